@@ -1,6 +1,7 @@
 // Checks that data is damaged only by faults, and that scrubs report damage.
 //
-//   damage    a replica discards its data as damaged only after a fault
+//   damage    a replica discards its data, or halts, because of damage only
+//             after a fault
 //   snapshot  a replica snapshot arrives damaged only after a fault
 //   scrub     a scrub reports the damage that it reads
 //
@@ -57,12 +58,12 @@ class DamageOracle final : public Oracle {
   }
   void OnStateLost(NodeId node, const absl::Status& damage) override {
     aside_.insert(node);
-    if (damaged_.contains(node) || write_failed_.contains(node)) return;
-    if (hides_losses_(node)) return;
-    log_->Add(node, "damage",
-              absl::StrCat("no fault had damaged its disk, but its data is "
-                           "damaged: ",
-                           damage.message()));
+    CheckDamage(node, damage);
+  }
+  // A replica that cannot restore its data from others halts instead.
+  void OnHalted(const replica::ReplicaHalted& halted) override {
+    if (!absl::IsDataLoss(halted.why) || aside_.contains(halted.node)) return;
+    CheckDamage(halted.node, halted.why);
   }
   // The sender is unknown, so damage to any disk may explain the bad snapshot.
   void OnSnapshotDamaged(NodeId node, const absl::Status& why) override {
@@ -95,6 +96,14 @@ class DamageOracle final : public Oracle {
     int missed = 0;    // steps that read damage but did not report it
   };
 
+  void CheckDamage(NodeId node, const absl::Status& damage) {
+    if (damaged_.contains(node) || write_failed_.contains(node)) return;
+    if (hides_losses_(node)) return;
+    log_->Add(node, "damage",
+              absl::StrCat("no fault had damaged its disk, but its data is "
+                           "damaged: ",
+                           damage.message()));
+  }
   void NoteDamage(NodeId node) {
     damaged_.insert(node);
     ever_damaged_ = true;

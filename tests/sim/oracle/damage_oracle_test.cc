@@ -58,6 +58,19 @@ TEST_F(DamageOracleTest, AFailedWriteExplainsDamageUntilARestart) {
   EXPECT_TRUE(IsBug(oracle_));
 }
 
+TEST_F(DamageOracleTest, AHaltOnDamageNeedsAFaultToo) {
+  const auto halt = [this](absl::Status why) {
+    oracle_.OnHalted({.node = kNode, .incarnation = {}, .why = std::move(why)});
+  };
+  oracle_.OnDiskError(kNode, /*read=*/false);
+  halt(absl::DataLossError("page 6: wrong checksum"));
+  oracle_.OnDeath({.node = kNode, .incarnation = {}});
+  halt(absl::UnavailableError("the sync failed"));
+  EXPECT_EQ(log_.total(), 0u);
+  halt(absl::DataLossError("page 6: wrong checksum"));
+  EXPECT_EQ(log_.total(), 1u);
+}
+
 TEST_F(DamageOracleTest, AFailedWriteExplainsDamageToWhatIsNeverSynced) {
   DamageOracle unsynced({kNode}, false, [](NodeId) { return false; }, &log_);
   unsynced.OnDiskError(kNode, /*read=*/false);
