@@ -62,6 +62,8 @@ struct Verdict {
   std::string id() const { return violations.empty() ? "" : violations[0].id; }
 };
 
+// If an overload outlasts the faults, this runs the scenario once more without
+// them. So it must not be called during a run.
 Verdict Judge(const Scenario& scenario, const RunResult& result);
 
 }  // namespace wringer::sim

@@ -223,6 +223,23 @@ std::optional<Interval> UnservedEnd(const Streams& streams,
   return std::nullopt;
 }
 
+// Runs the load again without faults, and returns true if it is not served then
+// either. An early fault may have come before the queues were full, so the run
+// itself cannot show that the load is too high.
+bool IsUnservedWithoutFaults(Scenario scenario, std::uint64_t seed) {
+  // A burst of load may be the cause of an overload, as a fault may.
+  const Nanos length = scenario.run.length;
+  if (!PlannedLoadOf(scenario.workload, length).bursts.empty()) return false;
+  scenario.faults = {};
+  RunOptions options;
+  options.seed = seed;
+  options.oracles = false;
+  options.until = length;
+  const absl::StatusOr<RunResult> result = Run(scenario, options);
+  return result.ok() &&
+         UnservedEnd(Streams(*result), {0, length}, kLongEnough).has_value();
+}
+
 // "none of 3,402 writes"
 std::string CountedText(const Tally& tally, const std::string& stream) {
   return absl::StrCat(
@@ -278,12 +295,18 @@ class Serving {
                      suspect ? "INCONCLUSIVE" : kNotJudged, verdict);
     }
     if (excused) return AddLine(LineSign::kNeutral, Text(why), "", verdict);
-    if (overload && !ServedBefore()) {
+    const bool never = overload && !ServedBefore();
+    const bool too_high =
+        overload && !never && IsUnservedWithoutFaults(scenario_, result_.seed);
+    if (never || too_high) {
       // A run that expects a violation must not become inconclusive here: it
       // has to fail if the violation does not appear.
       if (scenario_.expect.violation) return;
       verdict->inconclusive = true;
-      return AddLine(LineSign::kWarning, Text(why), "INCONCLUSIVE", verdict);
+      const char* note =
+          too_high ? "; the load is too high even without faults" : "";
+      return AddLine(LineSign::kWarning, Text(why) + note, "INCONCLUSIVE",
+                     verdict);
     }
     AddLine(LineSign::kViolated, Text(why), "LIVENESS", verdict);
     verdict->violations.push_back(
