@@ -227,8 +227,10 @@ std::optional<Interval> UnservedEnd(const Streams& streams,
 // either. An early fault may have come before the queues were full, so the run
 // itself cannot show that the load is too high.
 bool IsUnservedWithoutFaults(Scenario scenario, std::uint64_t seed) {
-  // A burst of load may be the cause of an overload, as a fault may.
+  // Without a fault, the queues need more time to fill.
+  scenario.run.length += 2 * kLongEnough;
   const Nanos length = scenario.run.length;
+  // A burst of load may be the cause of an overload, as a fault may.
   if (!PlannedLoadOf(scenario.workload, length).bursts.empty()) return false;
   scenario.faults = {};
   RunOptions options;
