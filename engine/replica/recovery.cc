@@ -81,9 +81,9 @@ absl::Status JoinLogAndState(LogStore* log, LogPosition applied,
   return absl::OkStatus();
 }
 
-// With `keep_log`, the log has many entries that the state contains already. A
-// model would cut the log at a damaged one, and lose the intact entries after
-// it. So drop the old entries instead.
+// The log may have entries that the state contains already; with `keep_log`,
+// many. A model would cut the log at a damaged one, and lose the intact entries
+// after it. So drop the old entries instead.
 void DropDamagedPrefix(LogStore* log, LogPosition applied,
                        RecoveredLog* recovered) {
   std::vector<LogIndex>& damaged = recovered->damaged;
@@ -173,9 +173,7 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
         parts.log.get(), start.applied,
         parts.replicator->capabilities().restores_state, &recovery.log));
     parts.damaged = recovery.log.damaged;
-    if (parts.options.keep_log > 0) {
-      DropDamagedPrefix(parts.log.get(), start.applied, &recovery.log);
-    }
+    DropDamagedPrefix(parts.log.get(), start.applied, &recovery.log);
     parts.state_lost =
         recovery.log.state_lost ||
         (recovery.log.restarted && start.applied == LogPosition{});

@@ -200,13 +200,17 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
   ledger.known_damage.clear();
   if (view.log_damaged != nullptr) {
     ledger.known_damage = *view.log_damaged;
-    const std::size_t needed = std::erase_if(
+    // The log must continue the state, so it needs the last applied entry, too.
+    const bool needed = std::ranges::any_of(
         ledger.known_damage,
-        [&view](LogIndex damaged) { return damaged > view.applied.index; });
+        [&view](LogIndex damaged) { return damaged >= view.applied.index; });
+    std::erase_if(ledger.known_damage, [&view](LogIndex damaged) {
+      return damaged > view.applied.index;
+    });
     // Recovery found damaged entries that the state still needs. An old fault
     // may explain them: earlier boots may have read good bytes from the page
     // cache.
-    ledger.damaged |= needed > 0 && ledger.ever_damaged;
+    ledger.damaged |= needed && ledger.ever_damaged;
   }
   for (const LogIndex damaged : ledger.damage_at_halt) {
     ledger.known_damage.push_back(damaged);
