@@ -597,12 +597,14 @@ void Driver::OnDiverged() {
     absl::Status aside =
         SetDamagedCopyAside(files, parts_->options.log.directory);
     if (aside.ok()) aside = SetDamagedCopyAside(files, data);
-    if (!aside.ok()) return ReportHalt(why);
-    ReportHalt(absl::DataLossError(absl::StrCat(
-        why.message(),
-        "; the next start gets the data from them. The old data "
-        "are kept in ",
-        parts_->options.log.directory, ".damaged and ", data, ".damaged")));
+    if (!aside.ok()) return ReportHalt(why, /*diverged=*/true);
+    ReportHalt(
+        absl::DataLossError(absl::StrCat(
+            why.message(),
+            "; the next start gets the data from them. The old data "
+            "are kept in ",
+            parts_->options.log.directory, ".damaged and ", data, ".damaged")),
+        /*diverged=*/true);
   });
 }
 
@@ -618,13 +620,14 @@ void Driver::NoticeRestored() {
   });
 }
 
-void Driver::ReportHalt(const absl::Status& why) {
+void Driver::ReportHalt(const absl::Status& why, bool diverged) {
   WR_MARK(kNodeHalted);
   parts_->env->trace->Log(Component::kNode, "node.halt", why.ToString());
   NoticeRole();
   parts_->observer->OnHalted({.node = parts_->options.replication.self,
                               .incarnation = parts_->outbox->incarnation(),
-                              .why = why});
+                              .why = why,
+                              .diverged = diverged});
 }
 
 }  // namespace wringer::replica

@@ -128,7 +128,7 @@ class Driver final : public Host,
   // Stops all parts, drops the outputs that wait for promises, and fails all
   // open requests.
   void StopParts();
-  void ReportHalt(const absl::Status& why);
+  void ReportHalt(const absl::Status& why, bool diverged = false);
   // Whether the data lost by `failure` can be restored from other replicas.
   bool Restorable(const absl::Status& failure) const;
   // Halts, because this replica has executed entries that the group has lost.

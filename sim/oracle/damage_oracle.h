@@ -62,7 +62,8 @@ class DamageOracle final : public Oracle {
   }
   // A replica that cannot restore its data from others halts instead.
   void OnHalted(const replica::ReplicaHalted& halted) override {
-    if (!absl::IsDataLoss(halted.why) || aside_.contains(halted.node)) return;
+    if (!absl::IsDataLoss(halted.why) || halted.diverged) return;
+    if (aside_.contains(halted.node)) return;  // OnStateLost has checked it
     CheckDamage(halted.node, halted.why);
   }
   // The sender is unknown, so damage to any disk may explain the bad snapshot.

@@ -162,6 +162,8 @@ struct ReplicaHalted {
   NodeId node;
   Incarnation incarnation;
   absl::Status why;
+  // The data is intact, but has entries that the other replicas have lost.
+  bool diverged = false;
 };
 
 // The node has left the group and deletes its replica. If the node becomes a

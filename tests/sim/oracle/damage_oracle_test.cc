@@ -66,6 +66,10 @@ TEST_F(DamageOracleTest, AHaltOnDamageNeedsAFaultToo) {
   halt(absl::DataLossError("page 6: wrong checksum"));
   oracle_.OnDeath({.node = kNode, .incarnation = {}});
   halt(absl::UnavailableError("the sync failed"));
+  oracle_.OnHalted({.node = kNode,
+                    .incarnation = {},
+                    .why = absl::DataLossError("the others lost entries"),
+                    .diverged = true});
   EXPECT_EQ(log_.total(), 0u);
   halt(absl::DataLossError("page 6: wrong checksum"));
   EXPECT_EQ(log_.total(), 1u);
