@@ -29,9 +29,9 @@ struct ConfigRequest {
   bool leads = false;
   // True if the sender knows that it has lost data that it had acknowledged.
   bool forgot = false;
-  // Set to ask for a lease. The value is the send time by the sender's clock.
-  // The lease is counted from that time (Gray, Cheriton 1989). The answer
-  // returns the value.
+  // Set to ask for a lease. The value is the send time by the sender's clock,
+  // plus an offset that only the sender knows. The lease is counted from that
+  // time (Gray, Cheriton 1989). The answer returns the value.
   std::optional<Nanos> lease_from;
   // Set to ask for a new view. Granted only if epoch `expected` is still
   // current.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/base/marks.h"
+#include "engine/base/random.h"
 
 namespace wringer::replica {
 
@@ -19,7 +20,9 @@ ConfigLink::ConfigLink(const ReplicaOptions& options, env::Env* env,
       outbox_(outbox),
       log_(log),
       replicator_(replicator),
-      host_(host) {}
+      host_(host),
+      lease_offset_(
+          Nanos(RandomKey(env->entropy, Purpose("lease.offset"), 0, 0) >> 3)) {}
 
 void ConfigLink::Start() {
   if (!options_.config_nodes.empty()) OnTimer(0);
@@ -63,7 +66,8 @@ void ConfigLink::SendRequest() {
   request.forgot = status.forgot;
   const auto& pb = options_.replication.primary_backup;
   const bool reads = request.leads || replication::IsChain(pb.ship);
-  if (pb.lease_reads && reads) request.lease_from = LeaseClock();
+  if (pb.lease_reads && reads)
+    request.lease_from = LeaseClock() + lease_offset_;
   request.propose = propose_;
   body_.clear();
   config_service::EncodeConfigRequest(request, &body_);
@@ -109,10 +113,13 @@ void ConfigLink::FollowRedirect(NodeId leader) {
 
 Nanos ConfigLink::LeaseUntil(const LeaseGrant& lease) const {
   if (lease.incarnation != outbox_->incarnation()) return 0;
+  if (lease.from < lease_offset_ || lease.from - lease_offset_ > LeaseClock()) {
+    return 0;
+  }
   // Count the lease from when the request was sent, which is before the service
   // granted it (Gray, Cheriton 1989). Subtract twice the maximum clock drift,
   // because the clocks of both sides may drift.
-  Nanos from = lease.from;
+  Nanos from = lease.from - lease_offset_;
   if (WR_MUTANT(kLeaseFromReceipt)) from = LeaseClock();
   const Nanos margin = lease.length / 1'000'000 * 2 *
                            options_.replication.primary_backup.drift_bound +

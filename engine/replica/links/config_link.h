@@ -49,7 +49,7 @@ class ConfigLink : private env::TimerTarget {
   void SendRequest();
   void FollowRedirect(NodeId leader);
   // Returns when the lease ends on this node's clock, or 0 if the lease was
-  // granted to an earlier incarnation.
+  // granted to an earlier process.
   Nanos LeaseUntil(const config_service::LeaseGrant& lease) const;
   Nanos LeaseClock() const;
 
@@ -59,6 +59,10 @@ class ConfigLink : private env::TimerTarget {
   const log_store::LogStore* const log_;
   const replication::Replicator* const replicator_;
   Host* const host_;
+  // A random number that is added to the time in requests for a lease. It tells
+  // this process from earlier ones, also if an empty or old disk repeats their
+  // incarnation.
+  const Nanos lease_offset_;
   bool stopped_ = false;
   std::size_t target_ = 0;  // the member to ask, in options_.config_nodes
   std::uint32_t silent_beats_ = 0;
