@@ -201,7 +201,8 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
   const bool acks_unsynced =
       pb_.acked_by == AckedBy::kRemoteWrite ||
       options_.durable_means != wire::WriteLevelKind::kLocal;
-  may_lack_acked_ = acks_unsynced && start.incarnation != Incarnation{1};
+  may_lack_acked_ =
+      forgot_ || (acks_unsynced && start.incarnation != Incarnation{1});
   // The log may have an entry of a newer epoch than the stored one. Adopt that
   // epoch, so that this node follows no primary of an older one.
   if (log_.last().term.value() > view_.epoch.value()) {

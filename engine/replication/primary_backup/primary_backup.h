@@ -297,9 +297,9 @@ class PrimaryBackup : public Replicator {
   // brought up to date.
   bool forgot_ = false;
   bool got_view_ = false;  // from the config service, since boot
-  // A power loss may have erased entries that this node had acknowledged
-  // without a sync, and it has not compared its log with the primary's since.
-  // Only chains use this.
+  // This node may have lost entries that it had acknowledged, with its disk or
+  // because it did not sync them. It has not compared its log with the
+  // primary's since. Only chains use this.
   bool may_lack_acked_ = false;
   bool latched_ = false;  // the log store failed
   // Consecutive heartbeats with pending work but no progress: in making the log
