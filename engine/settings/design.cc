@@ -220,7 +220,7 @@ const Table& RaftTable() {
        Value<ChoiceCodec<CorruptEntryRule>, &S::on_corrupt_entry>(
            "on_corrupt_entry",
            "what a node does with damaged entries it may have "
-           "acknowledged"),
+           "acknowledged, unless its state already contains them"),
        Value<FlagCodec, &S::joint_membership>(
            "joint_membership", "joint quorums; false: one node at a time"),
        Value<FlagCodec, &S::witness>(
