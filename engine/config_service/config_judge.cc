@@ -48,7 +48,7 @@ std::optional<ConfigCommand> ConfigJudge::OnRequest(
   }
   ConfigCommand command{ConfigCommand::Kind::kInSync, request.propose->expected,
                         view.primary, asked.in_sync};
-  if (Counts()) command.floor = request.durable;
+  command.primary_log = request.durable;
   if (Judge(command, view) != ConfigVerdict::kInstalled) return std::nullopt;
   if (LeaseForbids(now, view, view.primary, asked.in_sync)) return std::nullopt;
   return command;
@@ -161,7 +161,7 @@ std::optional<ConfigCommand> ConfigJudge::Propose(Nanos now, NodeId primary,
   ConfigCommand command{ConfigCommand::Kind::kAppoint, view.epoch, primary,
                         std::move(in_sync)};
   command.above = TakenByHand(view);
-  if (Counts()) command.floor = members_.at(primary).durable;
+  command.primary_log = members_.at(primary).durable;
   if (Judge(command, view) != ConfigVerdict::kInstalled) return std::nullopt;
   return command;
 }

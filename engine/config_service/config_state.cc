@@ -69,7 +69,8 @@ ConfigVerdict Execute(const ConfigCommand& command, ClusterView* view) {
   view->epoch = NextEpoch(view->epoch, command.above);
   view->primary = command.primary;
   view->in_sync = command.in_sync;
-  view->floor = std::max(view->floor, command.floor);
+  view->floor = std::max(view->floor, command.primary_log);
+  view->primary_log = command.primary_log;
   return verdict;
 }
 
@@ -88,6 +89,7 @@ void EncodeView(const ClusterView& view, Writer& w) {
   EncodeNodes(view.members, w);
   EncodeNodes(view.in_sync, w);
   replication::EncodePosition(view.floor, w);
+  replication::EncodePosition(view.primary_log, w);
 }
 
 ClusterView DecodeView(Reader& r) {
@@ -97,6 +99,7 @@ ClusterView DecodeView(Reader& r) {
   view.members = DecodeNodes(r);
   view.in_sync = DecodeNodes(r);
   view.floor = replication::DecodePosition(r);
+  view.primary_log = replication::DecodePosition(r);
   return view;
 }
 
@@ -107,7 +110,7 @@ void EncodeConfigCommand(const ConfigCommand& command, std::string* out) {
   w.Id(command.expected);
   w.Id(command.primary);
   EncodeNodes(command.in_sync, w);
-  replication::EncodePosition(command.floor, w);
+  replication::EncodePosition(command.primary_log, w);
   if (jumps) w.Id(command.above);
 }
 
@@ -120,7 +123,7 @@ absl::Status DecodeConfigCommand(Slice bytes, ConfigCommand* command) {
   command->expected = r.As<Epoch>();
   command->primary = r.As<NodeId>();
   command->in_sync = DecodeNodes(r);
-  command->floor = replication::DecodePosition(r);
+  command->primary_log = replication::DecodePosition(r);
   command->above = Epoch{0};
   if ((first & kJumps) != 0) {
     command->above = r.As<Epoch>();

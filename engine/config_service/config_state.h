@@ -48,7 +48,7 @@ struct ConfigCommand {
   Epoch expected;               // the epoch that the command replaces
   NodeId primary;               // none for kSeal
   std::vector<NodeId> in_sync;  // ascending
-  LogPosition floor{};          // new value of ClusterView::floor, if higher
+  LogPosition primary_log{};    // the end of the durable log of `primary`
   // The highest epoch that a replica has stored and the service does not know,
   // for example after a promotion by hand. The next epoch must be higher. 0:
   // none.

@@ -98,9 +98,12 @@ struct ClusterView {
   std::vector<NodeId> in_sync;  // ascending; subset of members
   // A new primary must hold the log at least up to here. Needed if writes wait
   // for only some of the in-sync replicas: then only the primary is sure to
-  // have all acknowledged writes. The value is the end of the primary's durable
-  // log when the view changed.
+  // have all acknowledged writes. The value is the highest `primary_log` so
+  // far.
   LogPosition floor{};
+  // The end of the primary's durable log, as it last reported it before this
+  // epoch was granted. With a shorter log, it must not begin the epoch.
+  LogPosition primary_log{};
   bool operator==(const ClusterView&) const = default;
 };
 

@@ -427,13 +427,16 @@ void PrimaryBackup::AdoptView(ClusterView view, Ready& ready) {
   view_ = std::move(view);
   PersistView(ready);
   proposed_in_sync_.clear();
+  // Rule 6 in the header.
+  const bool kept_log =
+      log_.last() >= view_.primary_log || WR_MUTANT(kPbBlankPrimaryLeads);
   if (WR_MUTANT(kPbTruncateToSafe) && !same_primary &&
       safe_ < log_.last().index && safe_ >= log_.base().index) {
     log_.TruncateAfter(safe_);
     ready.truncate_after = safe_;
     durable_ = std::min(durable_, safe_);
   }
-  if (view_.primary == options_.self && MayPromoteItself()) {
+  if (view_.primary == options_.self && kept_log && MayPromoteItself()) {
     BecomePrimary(ready);
   } else {
     BecomeBackup(ready);

@@ -20,7 +20,8 @@
 //     log, the backup is rebuilt from a replica snapshot.
 //  6. A node with an empty disk, except at the first start of the cluster, may
 //     have lost data that it acknowledged. It does not lead until a primary
-//     has brought it up to date.
+//     has brought it up to date. Nor does a node begin an epoch if it has lost
+//     the end of the log for which it was appointed (ClusterView::primary_log).
 //  7. A primary whose disk hangs steps down, because its heartbeats would
 //     prevent a failover forever. It may not lead again until the disk works.
 //     This rule applies only with kFenced and kUnfenced.

@@ -359,7 +359,7 @@ TEST_F(CountingJudgeTest, PositionsHeardBeforeTheSealDoNotCount) {
   ASSERT_TRUE(command.has_value());
   EXPECT_EQ(command->kind, ConfigCommand::Kind::kAppoint);
   EXPECT_EQ(command->primary, kB);
-  EXPECT_EQ(command->floor, At(1, 8));
+  EXPECT_EQ(command->primary_log, At(1, 8));
 }
 
 TEST_F(CountingJudgeTest, AnEpochThatNobodyCouldLeadIsNotSealed) {

@@ -81,6 +81,18 @@ TEST(ConfigState, TheFloorOnlyRises) {
   EXPECT_EQ(view.floor, high);
 }
 
+// An operator or the last resort may appoint a member whose log is below the
+// floor. That member must be able to begin its epoch.
+TEST(ConfigState, TheLogOfThePrimaryMayBeShorterThanTheFloor) {
+  ClusterView view = Three();
+  view.floor = view.primary_log = {Term{1}, LogIndex{9}};
+  const LogPosition low{Term{1}, LogIndex{4}};
+  ASSERT_EQ(Execute({Kind::kAppoint, Epoch{1}, kB, {kB}, low}, &view),
+            ConfigVerdict::kInstalled);
+  EXPECT_EQ(view.primary_log, low);
+  EXPECT_GT(view.floor, low);
+}
+
 TEST(ConfigState, UnknownAndDuplicateMembersAreRefused) {
   ClusterView view = Three();
   EXPECT_EQ(Execute({Kind::kInSync, Epoch{1}, kA, {kA, NodeId{9}}}, &view),
