@@ -94,6 +94,8 @@ bool GroupScript::SetOption(const std::string& key, const std::string& value,
     raft.snapshot_chunk = Number(value);
   } else if (key == "batch") {
     raft.max_batch_entries = static_cast<std::uint32_t>(Number(value));
+  } else if (key == "batch-bytes") {
+    pb.max_batch = Number(value);
   } else if (key == "window") {
     raft.max_inflight = static_cast<std::uint32_t>(Number(value));
   } else if (key == "ack") {

@@ -42,6 +42,18 @@ TEST(Swarm, EveryDrawnScenarioPassesTheChecks) {
   }
 }
 
+// With fewer sessions, the clients evict each other so often that a correct
+// cluster serves hardly any write.
+TEST(Swarm, MoreThanHalfOfTheClientsCanHaveASession) {
+  int scarce = 0;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario drawn = Drawn(seed);
+    EXPECT_GT(2 * drawn.cluster.sessions, drawn.workload.clients) << seed;
+    scarce += drawn.cluster.sessions < drawn.workload.clients;
+  }
+  EXPECT_GT(scarce, 0) << "no scenario evicts sessions";
+}
+
 // As by `--set cluster.groups=2`. The drawn orders may name other groups, and
 // not every drawn design can have several.
 TEST(Swarm, ADrawnScenarioWithOtherGroupsPassesTheChecks) {

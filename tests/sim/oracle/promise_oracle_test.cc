@@ -334,6 +334,29 @@ TEST_F(PromiseOracleTest, ThePageCacheMayHideDamageFromOneBoot) {
   }
 }
 
+// A node drops damaged entries that its state contains, and keeps the rest of
+// its log. It cannot do so if the last applied entry itself is damaged.
+TEST_F(PromiseOracleTest, OldDamageExcusesNoLossIfTheStateIsBeyondIt) {
+  const std::vector<LogIndex> damaged = {LogIndex(3)};
+  for (const std::uint64_t applied : {3u, 4u}) {
+    PromiseOracle oracle = Make(true);
+    Log(1, 9, 9);
+    oracle.OnDiskDamaged(kN1);
+    oracle.OnServing(view_);
+    Promise(&oracle, 1, 9);
+    EndOfEvent(&oracle);
+    Die(&oracle, true, false);
+    view_.applied = {Term(1), LogIndex(applied)};
+    view_.log_damaged = &damaged;
+    oracle.OnServing(view_);
+    view_.log_damaged = nullptr;
+    Log(1, 4, 4);
+    Promise(&oracle, 1, 1);
+    EndOfEvent(&oracle);
+    EXPECT_EQ(found() > 0, applied == 4);
+  }
+}
+
 // Recovery may have read the log before the damage came, so the node does not
 // know of it.
 TEST_F(PromiseOracleTest, DamageDuringABootCountsUntilTheNextOne) {
