@@ -682,8 +682,13 @@ std::optional<Symptom> StrongSymptom(const Scenario& scenario,
 
 // The symptom if there is no strong one. `error` is the one that most failed
 // operations had; it may be empty.
-Symptom WeakSymptom(const NodeCurves& curves, const std::string& error,
-                    const Interval& time) {
+Symptom WeakSymptom(const Scenario& scenario, const NodeCurves& curves,
+                    const std::string& error, const Interval& time) {
+  if (error == "unsupported" && scenario.cluster.upgrade) {
+    return {Reason::Kind::kRefused,
+            "calls failed with \"unsupported\": with cluster.upgrade, new "
+            "commands work only after every node has restarted"};
+  }
   const Queue disk = LongestOf(curves, &NodeCurve::disk_queue, time);
   const bool disk_busy = disk.mean >= kDiskNeverIdle;
   const std::string busy = absl::StrCat("the disk of ", disk.node, " was busy");
@@ -804,7 +809,8 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   const NodeCurves curves = CurvesOf(result, stream.group);
   const std::optional<Symptom> strong = StrongSymptom(
       scenario, result, streams.GroupsOf(stream), curves, failures, time);
-  Symptom symptom = strong ? *strong : WeakSymptom(curves, error, time);
+  Symptom symptom =
+      strong ? *strong : WeakSymptom(scenario, curves, error, time);
   if (!strong && leaders.next.size() > 1) {
     symptom = {symptom.kind, absl::StrCat("the leader changed ",
                                           leaders.next.size(), " times")};
