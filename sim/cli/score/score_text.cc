@@ -15,7 +15,7 @@ using reports::Color;
 using reports::PadRight;
 
 constexpr std::size_t kMutantWidth = 38;
-constexpr std::size_t kSourceWidth = 22;
+constexpr std::size_t kSourceWidth = 29;
 constexpr std::size_t kModelWidth = 15;
 constexpr std::size_t kStageWidth = 12;
 
