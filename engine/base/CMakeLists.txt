@@ -19,6 +19,7 @@ wringer_library(
     check.h
     containers/flat_queue.h
     containers/resize.h
+    containers/short_bytes.h
     counted.h
     crc32c.h
     group.h

@@ -7,70 +7,66 @@ namespace wringer {
 
 // Uses the string's existing capacity if that is enough, so that a few short
 // fields need no allocation.
-void Writer::Grow(std::size_t bytes) {
+[[gnu::noinline]] char* Writer::Grow(std::string* out, const char* at,
+                                     std::size_t bytes) {
   constexpr std::size_t kAtOnce = 128;
   const std::size_t used =
-      at_ == nullptr ? out_->size() : std::size_t(at_ - out_->data());
+      at == nullptr ? out->size() : std::size_t(at - out->data());
   const std::size_t ahead = std::max(bytes, kAtOnce);
-  const bool fits = used + bytes <= out_->capacity();
+  const bool fits = used + bytes <= out->capacity();
   const std::size_t size =
-      fits ? std::min(used + ahead, out_->capacity()) : used + ahead;
-  ResizeForOverwrite(out_, size);
-  at_ = out_->data() + used;
-  end_ = out_->data() + out_->size();
+      fits ? std::min(used + ahead, out->capacity()) : used + ahead;
+  ResizeForOverwrite(out, size);
+  return out->data() + used;
 }
 
-void Writer::RawLong(Slice s) {
+void Writer::AppendLong(std::string* out, Slice s) {
   // Room for some more fields, so that they do not make the string move again.
   constexpr std::size_t kSpare = 32;
-  Flush();
-  const std::size_t size = out_->size() + s.size();
-  if (size > out_->capacity()) {
-    out_->reserve(std::max(size + kSpare, 2 * out_->capacity()));
+  const std::size_t size = out->size() + s.size();
+  if (size > out->capacity()) {
+    out->reserve(std::max(size + kSpare, 2 * out->capacity()));
   }
-  out_->append(s.data(), s.size());
+  out->append(s.data(), s.size());
 }
 
-std::uint64_t Reader::LongVarint() {
-  const auto* const bytes =
-      reinterpret_cast<const unsigned char*>(rest_.data());
-  if (rest_.size() >= 2 && bytes[1] < 0x80 && bytes[1] != 0) {
-    rest_.remove_prefix(2);
-    return (bytes[0] & 0x7fu) | (std::uint64_t{bytes[1]} << 7);
+// Not inline, because a copy for each field of each message would fill the
+// CPU's cache for instructions.
+[[gnu::noinline]] Reader::Number Reader::LongVarint(Slice rest) {
+  const auto* const bytes = reinterpret_cast<const unsigned char*>(rest.data());
+  if (rest.size() >= 2 && bytes[1] < 0x80 && bytes[1] != 0) {
+    return {(bytes[0] & 0x7fu) | (std::uint64_t{bytes[1]} << 7), 2};
   }
-  if (rest_.size() >= 3 && bytes[1] >= 0x80 && bytes[2] < 0x80 &&
+  if (rest.size() >= 3 && bytes[1] >= 0x80 && bytes[2] < 0x80 &&
       bytes[2] != 0) {
-    rest_.remove_prefix(3);
-    return (bytes[0] & 0x7fu) | (bytes[1] & 0x7fu) << 7 |
-           unsigned{bytes[2]} << 14;
+    return {
+        (bytes[0] & 0x7fu) | (bytes[1] & 0x7fu) << 7 | unsigned{bytes[2]} << 14,
+        3};
   }
-  if (rest_.size() >= 8) return WordVarint();
-  return AnyVarint();
+  return rest.size() >= 8 ? WordVarint(rest) : AnyVarint(rest);
 }
 
 // Decodes a varint from one 8-byte load. REQUIRES: at least 8 bytes are left.
-std::uint64_t Reader::WordVarint() {
+inline Reader::Number Reader::WordVarint(Slice rest) {
   std::uint64_t word;
   static_assert(std::endian::native == std::endian::little);
-  std::memcpy(&word, rest_.data(), sizeof word);
+  std::memcpy(&word, rest.data(), sizeof word);
   const std::uint64_t last_bytes = ~word & 0x8080808080808080;
-  if (last_bytes == 0) return AnyVarint();
+  if (last_bytes == 0) return AnyVarint(rest);
   // Keep the bytes up to and including the first one without a continuation
   // bit.
   word &= last_bytes ^ (last_bytes - 1);
   const unsigned length = unsigned(std::countr_zero(last_bytes)) / 8 + 1;
-  if (rest_[length - 1] == 0) return AnyVarint();
-  rest_.remove_prefix(length);
+  if (rest[length - 1] == 0) return AnyVarint(rest);
   word = (word & 0x007f007f007f007f) | ((word & 0x7f007f007f007f00) >> 1);
   word = (word & 0x00003fff00003fff) | ((word & 0x3fff00003fff0000) >> 2);
-  return (word & 0x0fffffff) | ((word & 0x0fffffff00000000) >> 4);
+  return {(word & 0x0fffffff) | ((word & 0x0fffffff00000000) >> 4), length};
 }
 
-std::uint64_t Reader::AnyVarint() {
-  const auto* const bytes =
-      reinterpret_cast<const unsigned char*>(rest_.data());
+Reader::Number Reader::AnyVarint(Slice rest) {
+  const auto* const bytes = reinterpret_cast<const unsigned char*>(rest.data());
   std::uint64_t v = 0;
-  const std::size_t limit = std::min<std::size_t>(rest_.size(), 10);
+  const std::size_t limit = std::min<std::size_t>(rest.size(), 10);
   for (std::size_t i = 0; i < limit; ++i) {
     const std::uint64_t byte = bytes[i];
     // The tenth byte holds one bit; more would not fit in 64.
@@ -79,26 +75,13 @@ std::uint64_t Reader::AnyVarint() {
     // would have many encodings.
     if (i > 0 && byte == 0) break;
     v |= (byte & 0x7f) << (7 * i);
-    if (byte < 0x80) {
-      rest_.remove_prefix(i + 1);
-      return v;
-    }
+    if (byte < 0x80) return {v, i + 1};
   }
-  Fail();
-  return 0;
+  return {};
 }
 
 absl::Status Reader::Malformed(Slice what) {
   return absl::InvalidArgumentError("malformed " + std::string(what));
-}
-
-std::size_t Reader::Count(std::size_t min_bytes) {
-  const std::uint64_t n = Varint();
-  if (min_bytes > 0 && n > rest_.size() / min_bytes) {
-    Fail();
-    return 0;
-  }
-  return static_cast<std::size_t>(n);
 }
 
 std::optional<std::int64_t> ParseLongInteger(Slice text) {

@@ -4,6 +4,9 @@
 // byte strings are a varint length and the bytes. Writer appends to a string.
 // Reader consumes a Slice. After the first short or malformed field it stays in
 // the failed state, so a decoder can read all fields and check ok() once.
+//
+// The functions that are not inline are static. Because they get no pointer to
+// the Writer or Reader, the compiler can keep its fields in registers.
 #ifndef WR_ENGINE_BASE_CODING_H_
 #define WR_ENGINE_BASE_CODING_H_
 
@@ -47,8 +50,9 @@ class Writer {
     if (v < 0x80) [[likely]] {
       return U8(static_cast<std::uint8_t>(v));
     }
-    const auto bits = 64u - unsigned(std::countl_zero(v));
-    Room((bits + 6) / 7);
+    if (end_ - at_ < kLongestVarint) [[unlikely]] {
+      Room((64u - unsigned(std::countl_zero(v)) + 6) / 7);
+    }
     for (; v >= 0x80; v >>= 7) *at_++ = static_cast<char>(v | 0x80);
     *at_++ = static_cast<char>(v);
   }
@@ -64,7 +68,10 @@ class Writer {
     Raw(s);
   }
   void Raw(Slice s) {
-    if (s.size() > std::size_t(end_ - at_)) return RawLong(s);
+    if (s.size() > std::size_t(end_ - at_)) {
+      Flush();
+      return AppendLong(out_, s);
+    }
     if (s.empty()) return;  // a null data() must not reach memcpy
     std::memcpy(at_, s.data(), s.size());
     at_ += s.size();
@@ -81,9 +88,12 @@ class Writer {
   }
 
  private:
+  static constexpr std::ptrdiff_t kLongestVarint = 10;
+
   void Room(std::size_t bytes) {
     if (std::size_t(end_ - at_) < bytes) [[unlikely]] {
-      Grow(bytes);
+      at_ = Grow(out_, at_, bytes);
+      end_ = out_->data() + out_->size();
     }
   }
   template <typename Int>
@@ -93,8 +103,9 @@ class Writer {
     std::memcpy(at_, &v, sizeof v);
     at_ += sizeof v;
   }
-  void Grow(std::size_t bytes);
-  void RawLong(Slice s);
+  // Makes room for `bytes` after `at`, and returns the new value of `at`.
+  static char* Grow(std::string* out, const char* at, std::size_t bytes);
+  static void AppendLong(std::string* out, Slice s);
 
   std::string* const out_;
   // The part of `*out` that is still to be written. Null while `*out` has
@@ -122,7 +133,12 @@ class Reader {
     if (!rest_.empty() && std::uint8_t(rest_.front()) < 0x80) [[likely]] {
       return U8();
     }
-    return LongVarint();
+    const Number number = LongVarint(rest_);
+    if (number.bytes == 0) [[unlikely]] {
+      Fail();
+    }
+    rest_.remove_prefix(number.bytes);
+    return number.value;
   }
   std::uint32_t Varint32() {
     const std::uint64_t v = Varint();
@@ -173,7 +189,11 @@ class Reader {
   // Reads a count of items that take at least `min_bytes` each. Fails if they
   // cannot fit into the remaining bytes, so that damaged input never makes a
   // decoder reserve gigabytes.
-  std::size_t Count(std::size_t min_bytes);
+  std::size_t Count(std::size_t min_bytes) {
+    const std::uint64_t n = Varint();
+    if (min_bytes > 0 && n > rest_.size() / min_bytes) Fail();
+    return ok_ ? static_cast<std::size_t>(n) : 0;
+  }
 
   void Fail() {
     ok_ = false;
@@ -188,10 +208,16 @@ class Reader {
   }
 
  private:
+  struct Number {
+    std::uint64_t value = 0;
+    std::size_t bytes = 0;  // of its encoding; 0 if that is malformed
+  };
+
   static absl::Status Malformed(Slice what);
-  std::uint64_t LongVarint();
-  std::uint64_t WordVarint();
-  std::uint64_t AnyVarint();
+  // REQUIRES: `rest` does not begin with a varint of one byte.
+  [[gnu::pure]] static Number LongVarint(Slice rest);
+  static Number WordVarint(Slice rest);
+  static Number AnyVarint(Slice rest);
   template <std::size_t kBytes>
   std::uint64_t Fixed() {
     if (rest_.size() < kBytes) [[unlikely]] {

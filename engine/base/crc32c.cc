@@ -20,31 +20,38 @@ std::uint32_t CrcOfMany(Slice bytes, std::uint32_t crc) {
 // ISA-L, which has to set up wide registers.
 constexpr std::size_t kFew = 256;
 
+// Reads a number at `*at`, and moves `*at` behind it.
+template <typename Int>
+Int Take(const char** at) {
+  Int number;
+  std::memcpy(&number, *at, sizeof number);
+  *at += sizeof number;
+  return number;
+}
+
 // Uses the CRC-32C instruction of SSE 4.2, eight bytes at a time.
 [[gnu::target("sse4.2")]] std::uint32_t CrcOfFew(Slice bytes,
                                                  std::uint32_t crc) {
   const char* at = bytes.data();
-  const char* const end = at + bytes.size();
   std::uint64_t sum = ~crc;
-  for (; end - at >= 8; at += 8) {
-    std::uint64_t word;
-    std::memcpy(&word, at, sizeof word);
-    sum = __builtin_ia32_crc32di(sum, word);
+  const std::size_t n = bytes.size();
+  for (std::size_t left = n / 16; left > 0; --left) {
+    sum = __builtin_ia32_crc32di(sum, Take<std::uint64_t>(&at));
+    sum = __builtin_ia32_crc32di(sum, Take<std::uint64_t>(&at));
   }
+  if (n & 8) sum = __builtin_ia32_crc32di(sum, Take<std::uint64_t>(&at));
   auto rest = static_cast<std::uint32_t>(sum);
-  if (end - at >= 4) {
-    std::uint32_t word;
-    std::memcpy(&word, at, sizeof word);
-    rest = __builtin_ia32_crc32si(rest, word);
-    at += sizeof word;
-  }
-  for (; at != end; ++at) {
-    rest = __builtin_ia32_crc32qi(rest, static_cast<unsigned char>(*at));
-  }
+  if (n & 4) rest = __builtin_ia32_crc32si(rest, Take<std::uint32_t>(&at));
+  if (n & 2) rest = __builtin_ia32_crc32hi(rest, Take<std::uint16_t>(&at));
+  if (n & 1) rest = __builtin_ia32_crc32qi(rest, Take<std::uint8_t>(&at));
   return ~rest;
 }
 
+#if defined(__SSE4_2__)
+constexpr bool kHasInstruction = true;
+#else
 const bool kHasInstruction = __builtin_cpu_supports("sse4.2") != 0;
+#endif
 #endif
 
 }  // namespace

@@ -15,7 +15,9 @@ constexpr std::size_t kShort = 240;
 
 }  // namespace
 
-std::uint64_t Hash64(Slice bytes, std::uint64_t seed) {
+// Not inline, because a copy for each caller would fill the CPU's cache for
+// instructions.
+[[gnu::noinline]] std::uint64_t Hash64(Slice bytes, std::uint64_t seed) {
   if (bytes.size() > kShort) return HashLong64(bytes, seed);
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }

@@ -9,6 +9,7 @@ std::string NodeName(NodeId id) {
   if (v == 0) return "-";
   if (v > kClientNodeBase) return absl::StrCat("c", v - kClientNodeBase);
   if (v > kConfigNodeBase) return absl::StrCat("m", v - kConfigNodeBase);
+  if (v < 10) return {'n', static_cast<char>('0' + v)};  // the common case
   return absl::StrCat("n", v);
 }
 
