@@ -20,7 +20,7 @@ namespace wringer::replication {
 inline std::size_t Majority(std::size_t n) { return n / 2 + 1; }
 
 inline bool Contains(const std::vector<NodeId>& nodes, NodeId node) {
-  return std::binary_search(nodes.begin(), nodes.end(), node);
+  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
 // The nodes that vote. `outgoing` is empty unless the configuration is joint.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "engine/base/check.h"
@@ -187,7 +188,8 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
   RaiseFloor(session, std::min(acknowledged, seq.prev()), batch);
   const auto place = FirstAfter(session.results, seq);
   WR_CHECK(place == session.results.begin() || std::prev(place)->seq < seq);
-  encoded_.clear();
+  const std::size_t offset = OffsetOf(session, place);
+  const std::size_t end = session.bytes.size();
   const std::size_t size = result.value.size();
   if (size > kMostSmallBytes &&
       session.bytes.size() + size > kMostRecordBytes && format >= 3) {
@@ -195,13 +197,17 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
     EncodeResult(result, writer);
     session.large[seq] = result;
   } else {
-    Writer writer(&encoded_);
+    Writer writer(&session.bytes);
     writer.Id(seq);
     EncodeResult(result, writer);
-    writer.Flush();
-    session.bytes.insert(OffsetOf(session, place), encoded_);
   }
-  session.results.insert(place, {seq, encoded_.size()});
+  // The result was appended. Move it before the results of later requests.
+  const std::size_t added = session.bytes.size() - end;
+  if (offset < end) {
+    session.bytes.insert(offset, session.bytes.substr(end));
+    session.bytes.resize(end + added);
+  }
+  session.results.insert(place, {seq, added});
   while (session.results.size() > options_.max_results) {
     RaiseFloor(session, session.results.front().seq, batch);
   }
@@ -254,8 +260,8 @@ void SessionTable::EvictOldest(storage::WriteBatch* batch) {
   session.evicted = true;
   if (!session.large.empty())
     DropLarge(session, session.results.back().seq, batch);
+  session.results.clear();
   // Assigning `{}` would not free the memory.
-  std::vector<Kept>().swap(session.results);
   std::string().swap(session.bytes);
   Write(session, batch);
   WR_MARK(kSessionEvicted);

@@ -37,9 +37,9 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "engine/base/format.h"
 #include "engine/base/slice.h"
@@ -110,14 +110,14 @@ class SessionTable {
     RequestSeq floor;
     // Results of requests above the floor, ascending. Usually one or two, but a
     // thousand if the client still waits for an old request.
-    std::vector<Kept> results;
+    absl::InlinedVector<Kept, 2> results;
     // The encoded results, as stored in the record, which is written after each
     // request.
     std::string bytes;
     std::map<RequestSeq, Result> large;  // results with their own record
   };
 
-  using Place = std::vector<Kept>::const_iterator;
+  using Place = const Kept*;
   static std::size_t OffsetOf(const Session& session, Place place);
   static Lookup AnswerAt(const Session& session, Place place);
   void Touch(Session& session, LogIndex at);
@@ -133,7 +133,6 @@ class SessionTable {
   static bool Decode(Slice bytes, Session* session);
 
   const SessionOptions options_;
-  std::string encoded_;  // a member to reuse its memory
   // Never iterated, because the order differs between runs.
   absl::flat_hash_map<ClientId, Session> sessions_;
   std::uint64_t uses_ = 0;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "engine/base/containers/short_bytes.h"
 #include "engine/base/slice.h"
 
 namespace wringer::storage {
@@ -43,7 +44,7 @@ class WriteBatch {
     if (size_ == writes_.size()) writes_.emplace_back();
     Write& write = writes_[size_++];
     write.kind = kind;
-    Assign(&write.key, key);
+    AssignBytes(&write.key, key);
     write.value.clear();
     return &write.value;
   }

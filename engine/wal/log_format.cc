@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
+#include "engine/base/containers/short_bytes.h"
 #include "engine/base/crc32c.h"
 
 namespace wringer::wal {
@@ -90,9 +91,13 @@ void FrameRecord(const SegmentIdentity& identity, const RecordSpec& spec,
       BytesOf(covered).substr(0, 8 + kRecordHeaderBytes - 4), identity.seed());
   crc = Crc32c(body, Crc32c(head, crc));
   const std::uint64_t header[] = {crc | length << 32, unsynced | type << 32};
-  out->append(BytesOf(header).data(), kRecordHeaderBytes);
-  out->append(head.data(), head.size());
-  out->append(body.data(), body.size());
+  static_assert(sizeof header == kRecordHeaderBytes);
+  const std::size_t start = out->size();
+  ResizeForOverwrite(out, start + kRecordHeaderBytes + length);
+  char* const at = out->data() + start;
+  CopyBytes(at, BytesOf(header));
+  CopyBytes(at + kRecordHeaderBytes, head);
+  CopyBytes(at + kRecordHeaderBytes + head.size(), body);
 }
 
 std::optional<RecordView> ParseUnchecked(Slice rest) {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
 #include "engine/base/containers/resize.h"
+#include "engine/base/containers/short_bytes.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/presence.h"
 
@@ -96,9 +97,7 @@ void EncodeFrame(const FrameHeader& header, Slice body, std::string* out) {
   ResizeForOverwrite(out, start + kHeaderBytes + body.size() + kTrailerBytes);
   char* const at = out->data() + start;
   std::memcpy(at, words, kHeaderBytes);
-  if (!body.empty()) {
-    std::memcpy(at + kHeaderBytes, body.data(), body.size());
-  }
+  CopyBytes(at + kHeaderBytes, body);
   static_assert(sizeof crc == kTrailerBytes);
   std::memcpy(at + kHeaderBytes + body.size(), &crc, kTrailerBytes);
 }
@@ -168,7 +167,7 @@ absl::Status DecodeCommand(Slice bytes, Command* command) {
   command->seq = view.seq;
   command->op = view.op;
   command->kind = view.kind;
-  command->key.assign(view.key.data(), view.key.size());
+  AssignBytes(&command->key, view.key);
   command->value.assign(view.value.data(), view.value.size());
   command->expected_tag = view.expected_tag;
   command->acknowledged = view.acknowledged;

@@ -153,6 +153,7 @@ absl::Status Applier::ApplyPage() {
       env_->fibers->Sleep(0);
     }
   }
+  page_.clear();  // now, while the entries are in the CPU cache
   if (WR_MUTANT(kApplierSkipsCutPage)) applied_.index = commit;
   return absl::OkStatus();
 }

@@ -27,6 +27,7 @@
 
 #include <string>
 
+#include "engine/base/containers/short_bytes.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 
@@ -44,8 +45,8 @@ inline constexpr Slice kEndPrefix("\0u", 2);
 inline constexpr char kDataPrefix = '\1';
 
 inline void MakeDataKey(Slice key, std::string* out) {
-  out->assign(1, kDataPrefix);
-  out->append(key.data(), key.size());
+  AssignBytes(out, {&kDataPrefix, 1});
+  AppendBytes(out, key);
 }
 
 // With an empty `key`, builds the prefix of all hints kept for `owner`.

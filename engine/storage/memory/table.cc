@@ -44,6 +44,19 @@ const std::string* ValueAt(const Node& node, SequenceNumber at) {
   return version != nullptr && version->live ? &version->value : nullptr;
 }
 
+// Gives `*stored` the contents of `*value`. A small value is copied, so that
+// the batch keeps its buffer, which is in the CPU cache.
+void Replace(std::string* stored, std::string* value) {
+  constexpr std::size_t kSmall = 256;
+  const std::size_t most = 2 * value->size() + 64;  // limits unused capacity
+  if (value->size() <= kSmall && stored->capacity() <= most) {
+    return AssignBytes(stored, *value);
+  }
+  // A batch reuses its strings, so this one may have held a large value.
+  if (value->capacity() > most) value->shrink_to_fit();
+  stored->swap(*value);
+}
+
 }  // namespace
 
 const std::string* Table::GetAt(Slice key, SequenceNumber at) const {
@@ -69,9 +82,7 @@ void Table::Put(Slice key, std::string* value, SequenceNumber seq) {
     node->value = *value;  // a copy has no unused capacity
   } else {
     Preserve(*node);
-    // A batch reuses its strings, so this one may have held a large value.
-    if (value->capacity() > 2 * value->size() + 64) value->shrink_to_fit();
-    node->value.swap(*value);
+    Replace(&node->value, value);
   }
   node->seq = seq;
   node->live = true;

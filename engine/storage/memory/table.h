@@ -19,6 +19,8 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
+#include "engine/base/containers/short_bytes.h"
+#include "engine/base/hash.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/storage/write_batch.h"
@@ -139,8 +141,16 @@ class Table {
     return !pins_.empty() && pins_.rbegin()->first >= seq;
   }
 
+  struct KeyHash {
+    std::size_t operator()(Slice key) const { return Hash64(key); }
+  };
+  struct SameKey {
+    bool operator()(Slice a, Slice b) const { return SameBytes(a, b); }
+  };
+
   Map map_;
-  absl::flat_hash_map<Slice, Node*> by_key_;  // never iterated
+  // Never iterated.
+  absl::flat_hash_map<Slice, Node*, KeyHash, SameKey> by_key_;
   std::map<SequenceNumber, std::uint64_t> pins_;
   // Keys with older versions or tombstones, to be trimmed when pins are
   // removed.
