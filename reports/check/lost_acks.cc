@@ -231,9 +231,8 @@ class LostAckChecker {
       const Witness& place = history_.op(w->op).witness;
       return std::tuple(place.index, place.sub, place.term);
     };
-    absl::c_sort(placed, [&](const Acked* a, const Acked* b) {
-      return std::tuple(place_of(a), a->op) < std::tuple(place_of(b), b->op);
-    });
+    SortBy(placed,
+           [&](const Acked* w) { return std::tuple(place_of(w), w->op); });
     for (std::size_t i = 1; i < placed.size(); ++i) {
       const Witness& a = history_.op(placed[i - 1]->op).witness;
       const Witness& b = history_.op(placed[i]->op).witness;

@@ -12,7 +12,6 @@
 #include "reports/check/facts/scan_keys.h"
 #include "reports/check/facts/version_order.h"
 #include "reports/history/describe.h"
-#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
@@ -78,7 +77,7 @@ class SessionChecker {
     Sessions();
     Log();
     LogScans();
-    for (const OpIndex i : by_return_) Judge(i);
+    for (const auto& [returned, i] : by_return_) Judge(i);
     for (const Scan& scan : history_.scans()) JudgeScan(scan);
     for (std::size_t g = 0; g < kGuarantees; ++g) {
       CheckResult& result = results_[g];
@@ -119,11 +118,9 @@ class SessionChecker {
       if (op.outcome == Outcome::kUnknown) continue;
       if (busy_until[s] > op.call_seq) sequential_[s] = false;
       busy_until[s] = std::max(busy_until[s], op.return_seq);
-      by_return_.push_back(i);
+      by_return_.emplace_back(op.return_seq, i);
     }
-    SortBy(by_return_, [this](OpIndex i) {
-      return std::pair(history_.op(i).return_seq, i);
-    });
+    absl::c_sort(by_return_);
     seen_of_.assign(sequential_.size(),
                     std::vector<Places>(sequential_.size()));
   }
@@ -397,7 +394,7 @@ class SessionChecker {
   std::array<OpIndex, kGuarantees> last_violation_;
   std::vector<std::uint32_t> session_of_;  // by operation
   std::vector<bool> sequential_;           // by session
-  std::vector<OpIndex> by_return_;
+  std::vector<std::pair<std::uint64_t, OpIndex>> by_return_;
   std::vector<Places> before_;  // by operation: its session's steps before it
   // [s][t]: how many writes and reads of session t session s must see.
   std::vector<std::vector<Places>> seen_of_;

@@ -10,12 +10,14 @@
 namespace wringer::reports {
 
 // `key` is a pointer to a member, or a function of an item. The sort is not
-// stable.
+// stable. It is fast if the items are already in order, which is common for
+// the operations of a history.
 template <typename Items, typename Key>
 void SortBy(Items& items, Key key) {
-  absl::c_sort(items, [&key](const auto& a, const auto& b) {
+  const auto less = [&key](const auto& a, const auto& b) {
     return std::invoke(key, a) < std::invoke(key, b);
-  });
+  };
+  if (!absl::c_is_sorted(items, less)) absl::c_sort(items, less);
 }
 
 // Like SortBy, but items with equal keys keep their order.

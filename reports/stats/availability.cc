@@ -69,11 +69,9 @@ std::uint32_t Tally::OkPerMillion() const {
 
 Service::Service(std::vector<ClientCall> calls, const LoadSpan& load)
     : calls_(std::move(calls)), patience_(PatienceOf(calls_)) {
-  const auto earlier = [](const ClientCall& a, const ClientCall& b) {
-    return std::tuple(a.call_ns, a.return_ns, a.outcome) <
-           std::tuple(b.call_ns, b.return_ns, b.outcome);
-  };
-  absl::c_sort(calls_, earlier);
+  SortBy(calls_, [](const ClientCall& call) {
+    return std::tuple(call.call_ns, call.return_ns, call.outcome);
+  });
   if (calls_.empty()) return;
   asked_ = {calls_.front().call_ns, load.to};
   if (load.to == kNeverNs) {

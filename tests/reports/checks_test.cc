@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "reports/check/check_history.h"
+#include "reports/check/facts/index.h"
 #include "reports/check/linearizable.h"
 #include "tests/reports/failover.h"
 #include "tests/reports/sketch.h"
@@ -771,6 +772,24 @@ TEST(Untested, OneReplicaAgreesWithNobody) {
   Sketch s;
   HoldAtTheEnd(&s, "n1", s.TagOf(s.Put("k", 1, 2)));
   EXPECT_EQ(Judge(Check::kConvergence, s.history).status, kUntested);
+}
+
+// --- the index ---
+
+TEST(HistoryIndex, FindsSmallAndLargeIdsAndNoticesRepeats) {
+  for (const Tag id : {Tag{2}, Tag{1} << 60}) {
+    Sketch s;
+    s[s.Put("k", 1, 2)].op_id = 1;
+    s[s.Put("k", 3, 4)].op_id = id;
+    const HistoryIndex index(s.history);
+    EXPECT_EQ(index.ById(id), 1u);
+    EXPECT_EQ(index.ById(id + 1), kNoOp);
+    EXPECT_FALSE(index.ids_repeat());
+    Sketch twice = s;
+    twice[twice.Put("k", 5, 6)].op_id = id;
+    EXPECT_EQ(HistoryIndex(twice.history).ById(id), 1u);
+    EXPECT_TRUE(HistoryIndex(twice.history).ids_repeat());
+  }
 }
 
 // --- the overall verdict ---

@@ -26,25 +26,21 @@ HistoryIndex::HistoryIndex(const History& history) : history_(history) {
 }
 
 void HistoryIndex::IndexIds() {
-  for (OpIndex i = 0; i < history_.size() && dense_; ++i) {
-    dense_ = history_.op(i).op_id == history_.op(0).op_id + i;
-  }
-  if (dense_) return;
-  by_id_.reserve(history_.size());
+  by_small_id_.assign(2 * history_.size(), kNoOp);
   for (OpIndex i = 0; i < history_.size(); ++i) {
-    const bool added = by_id_.emplace(history_.op(i).op_id, i).second;
-    ids_repeat_ = ids_repeat_ || !added;
+    const Tag id = history_.op(i).op_id;
+    OpIndex& first = id < by_small_id_.size()
+                         ? by_small_id_[id]
+                         : by_large_id_.try_emplace(id, kNoOp).first->second;
+    ids_repeat_ = ids_repeat_ || first != kNoOp;
+    if (first == kNoOp) first = i;
   }
 }
 
 OpIndex HistoryIndex::ById(Tag id) const {
-  if (!dense_) {
-    const auto it = by_id_.find(id);
-    return it == by_id_.end() ? kNoOp : it->second;
-  }
-  if (history_.size() == 0) return kNoOp;
-  const Tag offset = id - history_.op(0).op_id;
-  return offset < history_.size() ? static_cast<OpIndex>(offset) : kNoOp;
+  if (id < by_small_id_.size()) return by_small_id_[id];
+  const auto it = by_large_id_.find(id);
+  return it == by_large_id_.end() ? kNoOp : it->second;
 }
 
 OpIndex HistoryIndex::WriterOf(KeyId key, Tag tag) const {

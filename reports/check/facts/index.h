@@ -45,9 +45,10 @@ class HistoryIndex {
   std::vector<OpIndex> by_key_;
   std::vector<std::uint32_t> begin_;
   std::vector<KeyId> keys_;
-  bool dense_ = true;  // ids are consecutive: no map needed
   bool ids_repeat_ = false;
-  absl::flat_hash_map<Tag, OpIndex> by_id_;
+  // Most ids are small numbers, so an array finds them faster than a map.
+  std::vector<OpIndex> by_small_id_;
+  absl::flat_hash_map<Tag, OpIndex> by_large_id_;
 };
 
 }  // namespace wringer::reports

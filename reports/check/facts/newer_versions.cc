@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 
@@ -34,8 +35,7 @@ NewerVersions::NewerVersions(const HistoryIndex& index)
 
 template <typename Position>
 void NewerVersions::Order(std::vector<Entry<Position>>* entries) {
-  absl::c_sort(*entries, [](const Entry<Position>& a,
-                            const Entry<Position>& b) { return a.at < b.at; });
+  SortBy(*entries, &Entry<Position>::at);
   for (std::size_t i = entries->size(); i > 1; --i) {
     Entry<Position>& entry = (*entries)[i - 2];
     entry.known = std::min(entry.known, (*entries)[i - 1].known);
