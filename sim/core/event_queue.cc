@@ -79,7 +79,8 @@ void EventQueue::RequeueFirst(EventIndex index, Nanos at) {
   WR_CHECK(event->state == EventState::kTaken);
   event->at = at;
   event->state = EventState::kQueued;
-  const unsigned position = Mark(event);
+  const unsigned position = PositionOf(*event);
+  Mark(position, event);
   PushFront(&slots_[position], index);
 }
 

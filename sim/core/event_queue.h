@@ -182,21 +182,30 @@ class EventQueue {
 
   // Puts an event, whose time is set, into its slot, behind the others.
   void Enter(EventIndex index, Event* event) {
-    const unsigned position = Mark(event);
-    Append(&slots_[position], index, event);
+    const unsigned position = PositionOf(*event);
+    // Ask the bitmap, because the slot is often not in the CPU cache.
+    if (Mark(position, event)) return Append(&slots_[position], index, event);
+    next_[index] = 0;
+    event->prev = 0;
+    slots_[position] = {index, index};
   }
-  // Finds the slot of an event relative to the base, and marks it used.
-  unsigned Mark(Event* event) {
-    const std::uint64_t time = std::uint64_t(event->at);
+  // The slot of an event, relative to the base.
+  unsigned PositionOf(const Event& event) const {
+    const std::uint64_t time = std::uint64_t(event.at);
     const unsigned bit = 63u - unsigned(std::countl_zero((time ^ base_) | 1));
     const unsigned level = bit / kDigitBits;
     const unsigned digit =
         unsigned(time >> (level * kDigitBits)) & (kSlots - 1);
-    const unsigned position = level * kSlots + digit;
-    used_[position / kGroup] |= std::uint64_t{1} << (position % kGroup);
+    return level * kSlots + digit;
+  }
+  // Marks the event's slot as used. Returns whether it was used before.
+  bool Mark(unsigned position, Event* event) {
+    const std::uint64_t bit = std::uint64_t{1} << (position % kGroup);
+    const bool was_used = (used_[position / kGroup] & bit) != 0;
+    used_[position / kGroup] |= bit;
     groups_ |= 1u << (position / kGroup);
     event->slot = std::uint16_t(position);
-    return position;
+    return was_used;
   }
   void Append(EventList* list, EventIndex index, Event* event) {
     next_[index] = 0;

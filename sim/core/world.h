@@ -49,8 +49,9 @@ struct WorldOptions {
   std::uint64_t max_events = ~std::uint64_t{0};
   // The digest is saved as a DigestMark every 2^digest_mark_shift events.
   int digest_mark_shift = 12;
-  // Events kept for the analysis of failures; a power of two.
-  std::size_t flight_recorder_events = 1 << 10;
+  // Events kept for the analysis of failures; a power of two. A failed check
+  // prints the last 16. A large ring would evict other data from the CPU cache.
+  std::size_t flight_recorder_events = 32;
   // The source of fiber stacks. If null, the world has its own reserve.
   fiber::StackReserve* stacks = nullptr;
 };

@@ -21,6 +21,16 @@ std::uint64_t PageRef::Digest() const {
   return page_->digest == kDigestOfZeros ? 0 : page_->digest;
 }
 
+// The CPU prefetches the rest by itself, but it cannot guess the address of the
+// next page.
+void PageRef::Prefetch() const {
+  constexpr std::size_t kLine = 64;
+  if (page_ == nullptr) return;
+  for (std::size_t at = 0; at < 8 * kLine; at += kLine) {
+    __builtin_prefetch(page_->bytes + at);
+  }
+}
+
 std::uint64_t PageTable::Digest() const {
   std::uint64_t digest = MulFold(size_ + 1, 0x9e3779b97f4a7c15u);
   for (std::size_t i = 0; i < pages_.size(); ++i) {
@@ -52,6 +62,7 @@ void PageTable::Read(std::uint64_t offset, std::size_t n,
     const std::uint64_t page = offset / kPageBytes;
     const std::uint64_t in_page = offset % kPageBytes;
     const std::uint64_t step = std::min(left, kPageBytes - in_page);
+    if (step < left && page + 1 < pages_.size()) pages_[page + 1].Prefetch();
     if (page < pages_.size() && pages_[page]) {
       out->append(pages_[page].bytes() + in_page, step);
     } else {

@@ -64,6 +64,8 @@ class PageRef {
   // Computed once per version of the page. 0 if all bytes are zeros, as in a
   // hole.
   std::uint64_t Digest() const;
+  // Loads the first bytes into the CPU cache.
+  void Prefetch() const;
 
  private:
   struct Page {

@@ -2,8 +2,8 @@
 #ifndef WR_SIM_ORACLE_BY_NODE_H_
 #define WR_SIM_ORACLE_BY_NODE_H_
 
-#include <vector>
-
+#include "absl/container/inlined_vector.h"
+#include "absl/types/span.h"
 #include "engine/base/types.h"
 
 namespace wringer::sim {
@@ -26,11 +26,13 @@ class ByNode {
     return node.value() < values_.size() ? &values_[node.value()] : nullptr;
   }
   // The index is the node number.
-  std::vector<T>& values() { return values_; }
-  const std::vector<T>& values() const { return values_; }
+  absl::Span<T> values() { return absl::MakeSpan(values_); }
+  absl::Span<const T> values() const { return values_; }
 
  private:
-  std::vector<T> values_;
+  // Oracles read these values in each event. With few nodes, the CPU can load a
+  // value without first waiting for a pointer.
+  absl::InlinedVector<T, 8> values_;
 };
 
 }  // namespace wringer::sim

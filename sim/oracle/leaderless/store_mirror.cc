@@ -15,7 +15,7 @@ StoreMirror::KeyState& StoreMirror::Key(Slice key) {
   if (at != keys_.end()) return at->second;
   KeyState& state = keys_[std::string(key)];
   state.owners = owners_of_(key);
-  state.behind.resize(state.owners.size());
+  state.copies.resize(state.owners.size());
   return state;
 }
 
@@ -23,7 +23,7 @@ void StoreMirror::OnBoot(NodeId node, Incarnation) {
   Items gone;
   gone.swap(stores_[node].items);
   stores_[node].hints.clear();
-  for (const auto& [key, held] : gone) Compare(key);
+  for (const auto& [key, held] : gone) Compare(key, node, Version{});
 }
 
 void StoreMirror::OnStoreChanged(const replica::StoreChanged& change) {
@@ -53,7 +53,8 @@ void StoreMirror::OnStoreChanged(const replica::StoreChanged& change) {
     if (held.version < change.held->version) ++newer_versions_;
     held = {change.held->version, change.held->tombstone};
   }
-  Compare(change.key);
+  Compare(change.key, change.node,
+          change.held == nullptr ? Version{} : change.held->version);
 }
 
 void StoreMirror::OnWriteAnswered(const replica::WriteAnswered& answer) {
@@ -82,20 +83,19 @@ std::vector<OpId> StoreMirror::LostWrites(
   return lost;
 }
 
-void StoreMirror::Compare(Slice key) {
+void StoreMirror::Compare(Slice key, NodeId node, const Version& version) {
   KeyState& state = Key(key);
-  versions_.clear();
-  for (const NodeId owner : state.owners) {
-    const Held* held = Find(owner, key);
-    versions_.push_back(held == nullptr ? Version{} : held->version);
+  Version newest;
+  for (std::size_t i = 0; i < state.owners.size(); ++i) {
+    if (state.owners[i] == node) state.copies[i].version = version;
+    newest = std::max(newest, state.copies[i].version);
   }
-  const Version newest = *absl::c_max_element(versions_);
   bool apart = false;
-  for (std::size_t i = 0; i < versions_.size(); ++i) {
-    const bool behind = versions_[i] < newest;
+  for (std::size_t i = 0; i < state.owners.size(); ++i) {
+    const bool behind = state.copies[i].version < newest;
     apart |= behind;
-    if (behind == state.behind[i]) continue;
-    state.behind[i] = behind;
+    if (behind == state.copies[i].behind) continue;
+    state.copies[i].behind = behind;
     std::size_t& keys = behind_[state.owners[i]];
     behind ? ++keys : --keys;
   }

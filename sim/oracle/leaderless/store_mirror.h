@@ -70,9 +70,13 @@ class StoreMirror final : public Oracle {
   const Items& ItemsOf(NodeId node) { return stores_[node].items; }
 
  private:
+  struct Copy {
+    replication::Version version;  // as in Store::items; {}: none
+    bool behind = false;           // see KeysBehind
+  };
   struct KeyState {
     std::vector<NodeId> owners;
-    std::vector<bool> behind;  // parallel to `owners`; see KeysBehind
+    std::vector<Copy> copies;  // parallel to `owners`
     bool apart = false;
     replication::Version collected;              // the newest removed tombstone
     std::vector<replication::Version> answered;  // acknowledged writes
@@ -85,8 +89,9 @@ class StoreMirror final : public Oracle {
 
   KeyState& Key(Slice key);
   bool Delivered(const Store& store, const std::set<NodeId>* owners) const;
-  // Updates which owners of `key` hold its newest version.
-  void Compare(Slice key);
+  // Updates which owners of `key` hold its newest version, after the version on
+  // `node` has changed to `version`.
+  void Compare(Slice key, NodeId node, const replication::Version& version);
 
   const OwnersOf owners_of_;
   ByNode<Store> stores_;
@@ -94,7 +99,6 @@ class StoreMirror final : public Oracle {
   std::uint64_t newer_versions_ = 0;
   std::size_t apart_ = 0;  // keys whose owners hold different versions
   ByNode<std::size_t> behind_;
-  std::vector<replication::Version> versions_;  // only used by Compare
 };
 
 }  // namespace wringer::sim

@@ -137,6 +137,7 @@ absl::flat_hash_map<OpId, bool> LineageOracle::Kept(
     const Survivors& survivors) const {
   const Line line = LineOf(survivors);
   absl::flat_hash_map<OpId, bool> result;
+  result.reserve(answered_.size());
   for (const auto& [write, place] : answered_) {
     if (IndexOf(place) < line.known_from) continue;
     bool& is_kept = result[write];
@@ -170,6 +171,9 @@ std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
     const Survivors& survivors) const {
   const Line line = LineOf(survivors);
   if (line.known_from > 0) return std::nullopt;
+  Forks result{.dropped = {}, .kept = TermsOf(line)};
+  const auto kept = [&line](const auto& op) { return line.kept[op.first]; };
+  if (std::ranges::all_of(ops_, kept)) return result;
   std::vector<Place> by_index(IndexOf(line.last) + std::size_t{2});
   for (Place at = line.last; at != 0; at = entries_[at].parent) {
     by_index[IndexOf(at)] = at;
@@ -182,7 +186,6 @@ std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
     if (ChangedData(place)) effects.try_emplace(op, IndexOf(place));
   }
   const std::vector<Place> forks = ForksOf(line);
-  Forks result{.dropped = {}, .kept = TermsOf(line)};
   for (const auto& [place, op] : ops_) {
     if (line.kept[place]) continue;
     const Entry& entry = entries_[place];
