@@ -43,12 +43,13 @@ void ReserveHeap(int, char**, char**) {
 // the same page.
 struct FreeList {
   void* first = nullptr;  // each block begins with the address of the next
-  std::size_t length = 0;
+  std::size_t bytes = 0;
 };
 
 constexpr std::size_t kStep = 16;  // between the sizes of two lists
 constexpr std::size_t kMostCachedBytes = 1024;
-constexpr std::size_t kLongestList = 256;
+// Enough for the entries that a checkpoint drops from the logs at once.
+constexpr std::size_t kMostListBytes = 4 << 20;
 // Needs no lock, because the command has only one thread.
 FreeList free_lists[kMostCachedBytes / kStep + 1];
 
@@ -69,7 +70,8 @@ void* operator new(std::size_t bytes) {
   FreeList& list = free_lists[ListOf(bytes)];
   void* const block = list.first;
   if (block == nullptr) return mi_new(BlockBytes(bytes));
-  list = {*static_cast<void**>(block), list.length - 1};
+  list = {*static_cast<void**>(block), list.bytes - BlockBytes(bytes)};
+  __builtin_prefetch(list.first, /*rw=*/1);
   return block;
 }
 
@@ -83,7 +85,7 @@ void operator delete(void* block) noexcept { mi_free(block); }
 void operator delete(void* block, std::size_t bytes) noexcept {
   if (bytes > kMostCachedBytes || block == nullptr) return mi_free(block);
   FreeList& list = free_lists[ListOf(bytes)];
-  if (list.length == kLongestList) return mi_free(block);
+  if (list.bytes >= kMostListBytes) return mi_free(block);
   *static_cast<void**>(block) = list.first;
-  list = {block, list.length + 1};
+  list = {block, list.bytes + BlockBytes(bytes)};
 }
