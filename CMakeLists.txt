@@ -14,6 +14,7 @@ option(WR_PCH "Precompile the headers of the standard library and Abseil" OFF)
 set(WR_TEST_FLAGS "" CACHE STRING "Added to the flags of tests, e.g. -O1")
 set(WR_RARE_FLAGS "" CACHE STRING
     "Added to the flags of code that only reads files and prints, e.g. -Og")
+option(WR_NEWER_CPU "Use x86-64-v3 (AVX2, BMI2) if this machine has it" OFF)
 set(WR_PROFILE "" CACHE FILEPATH "A profile that guides the optimiser of clang")
 set(WR_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 

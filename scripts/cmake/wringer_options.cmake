@@ -26,6 +26,18 @@ if(WR_PROFILE)
   add_compile_options(-fprofile-use=${WR_PROFILE})
 endif()
 
+# Not -march=native: the other machines of a campaign may run the same program,
+# and nearly all x86 servers made since 2015 have this level.
+if(WR_NEWER_CPU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  include(CheckCXXSourceRuns)
+  check_cxx_source_runs(
+    "int main() { return !__builtin_cpu_supports(\"x86-64-v3\"); }"
+    WR_HAS_X86_64_V3)
+  if(WR_HAS_X86_64_V3)
+    add_compile_options(-march=x86-64-v3)
+  endif()
+endif()
+
 add_library(wringer_options INTERFACE)
 target_compile_features(wringer_options INTERFACE cxx_std_20)
 target_compile_options(
