@@ -30,8 +30,10 @@ endif()
 # and nearly all x86 servers made since 2015 have this level.
 if(WR_NEWER_CPU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   include(CheckCXXSourceRuns)
+  # With _Exit, the preset profiling writes no profile into the current folder.
   check_cxx_source_runs(
-    "int main() { return !__builtin_cpu_supports(\"x86-64-v3\"); }"
+    "#include <cstdlib>
+     int main() { std::_Exit(!__builtin_cpu_supports(\"x86-64-v3\")); }"
     WR_HAS_X86_64_V3)
   if(WR_HAS_X86_64_V3)
     add_compile_options(-march=x86-64-v3)
