@@ -7,17 +7,18 @@ namespace wringer {
 
 // Uses the string's existing capacity if that is enough, so that a few short
 // fields need no allocation.
-[[gnu::noinline]] char* Writer::Grow(std::string* out, const char* at,
-                                     std::size_t bytes) {
+[[gnu::noinline]] Writer::Space Writer::Grow(std::string* out, const char* at,
+                                             std::size_t bytes) {
   constexpr std::size_t kAtOnce = 128;
   const std::size_t used =
       at == nullptr ? out->size() : std::size_t(at - out->data());
-  const std::size_t ahead = std::max(bytes, kAtOnce);
-  const bool fits = used + bytes <= out->capacity();
-  const std::size_t size =
-      fits ? std::min(used + ahead, out->capacity()) : used + ahead;
-  ResizeForOverwrite(out, size);
-  return out->data() + used;
+  const std::size_t wanted = used + std::max(bytes, kAtOnce);
+  if (used + bytes > out->capacity()) {
+    ResizeForOverwrite(out, used);
+    out->reserve(wanted);
+  }
+  const std::size_t size = MakeWritable(out, std::min(wanted, out->capacity()));
+  return {out->data() + used, out->data() + size};
 }
 
 void Writer::AppendLong(std::string* out, Slice s) {

@@ -29,8 +29,8 @@ namespace wringer {
 class Writer {
  public:
   // Appends to `*out`, which must outlive the writer. While the writer is in
-  // use, `*out` is longer than what was written: call Flush() or destroy the
-  // writer before you read or change `*out`.
+  // use, the size of `*out` is wrong: call Flush() or destroy the writer before
+  // you read or change `*out`.
   //
   // Fields are written directly into `*out`. Collecting them in a small buffer
   // and copying that was measurably slower: the copy reads wide words right
@@ -89,11 +89,16 @@ class Writer {
 
  private:
   static constexpr std::ptrdiff_t kLongestVarint = 10;
+  struct Space {
+    char* at;
+    char* end;
+  };
 
   void Room(std::size_t bytes) {
     if (std::size_t(end_ - at_) < bytes) [[unlikely]] {
-      at_ = Grow(out_, at_, bytes);
-      end_ = out_->data() + out_->size();
+      const Space space = Grow(out_, at_, bytes);
+      at_ = space.at;
+      end_ = space.end;
     }
   }
   template <typename Int>
@@ -103,8 +108,8 @@ class Writer {
     std::memcpy(at_, &v, sizeof v);
     at_ += sizeof v;
   }
-  // Makes room for `bytes` after `at`, and returns the new value of `at`.
-  static char* Grow(std::string* out, const char* at, std::size_t bytes);
+  // Makes room for `bytes` after `at`. That may move the string.
+  static Space Grow(std::string* out, const char* at, std::size_t bytes);
   static void AppendLong(std::string* out, Slice s);
 
   std::string* const out_;

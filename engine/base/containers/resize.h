@@ -34,6 +34,19 @@ inline void ResizeForOverwrite(std::string* text, std::size_t size) {
 #endif
 }
 
+// Lets the caller write at least `size` bytes at text->data(), and returns how
+// many it may write. It must call ResizeForOverwrite before any other use of
+// the text. REQUIRES: size <= text->capacity().
+inline std::size_t MakeWritable(std::string* text,
+                                [[maybe_unused]] std::size_t size) {
+#if defined(__GLIBCXX__) && _GLIBCXX_USE_CXX11_ABI
+  return text->capacity();
+#else
+  text->resize(size);
+  return size;
+#endif
+}
+
 }  // namespace wringer
 
 #endif  // WR_ENGINE_BASE_CONTAINERS_RESIZE_H_
