@@ -45,17 +45,19 @@ template <typename Value, typename ValueOf>
 Value QuorumValue(const VoterSets& voters, ValueOf value_of) {
   const auto of = [&](const std::vector<NodeId>& nodes) {
     if (nodes.empty()) return Value{};
-    // Insertion sort in descending order, because there are few nodes.
+    // Insertion sort in descending order, because there are few nodes. It has
+    // no branch on the values: the CPU cannot predict which node is ahead.
     absl::InlinedVector<Value, 8> sorted(nodes.size());
     Value* const values = sorted.data();
     std::size_t count = 0;
     for (const NodeId node : nodes) {
-      const Value value = value_of(node);
-      std::size_t place = count++;
-      for (; place > 0 && values[place - 1] < value; --place) {
-        values[place] = values[place - 1];
+      Value value = value_of(node);
+      for (std::size_t i = 0; i < count; ++i) {
+        const Value other = values[i];
+        values[i] = other < value ? value : other;
+        value = other < value ? other : value;
       }
-      values[place] = value;
+      values[count++] = value;
     }
     return values[Majority(count) - 1];
   };

@@ -153,12 +153,13 @@ void Raft::OnHeartbeat(Ready& ready) {
 }
 
 void Raft::OnAppendReply(NodeId from, const AppendReply& reply, Ready& ready) {
-  const auto sender = progress_.find(from);
-  if (sender == progress_.end()) return;
-  NoteAnswer(reply, &sender->second);
-  if (reply.forgot != 0) HealMembership(ready);
-  // HealMembership may have removed the sender from the group.
-  const auto it = progress_.find(from);
+  auto it = progress_.find(from);
+  if (it == progress_.end()) return;
+  NoteAnswer(reply, &it->second);
+  if (reply.forgot != 0) {
+    HealMembership(ready);
+    it = progress_.find(from);  // the sender may have been removed
+  }
   if (!leads() || it == progress_.end()) return;
   Progress& progress = it->second;
   if (!reply.ok) {

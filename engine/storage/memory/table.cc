@@ -25,7 +25,7 @@ void Table::Consume(WriteBatch* batch, SequenceNumber seq) {
 
 Node* Table::Find(Slice key) const {
   const auto it = by_key_.find(key);
-  return it == by_key_.end() ? nullptr : it->second;
+  return it == by_key_.end() ? nullptr : *it;
 }
 
 const std::string* Table::Get(Slice key) const {
@@ -76,7 +76,7 @@ void Table::Put(Slice key, std::string* value, SequenceNumber seq) {
   if (fresh) {
     auto owned = std::make_unique<Node>(key);
     node = owned.get();
-    by_key_.emplace(node->key, node);
+    by_key_.insert(node);
     map_.emplace(node->key, std::move(owned));
     ++shape_;
     node->value = *value;  // a copy has no unused capacity
@@ -211,7 +211,7 @@ void Table::Cursor::LookAhead() {
   for (; end_ < ahead_.size() && it_ != table_->map_.end(); ++it_) {
     const Node* const node = it_->second.get();
     __builtin_prefetch(node);
-    __builtin_prefetch(&node->live);
+    __builtin_prefetch(&node->older);
     ahead_[end_++] = {it_->first, node};
   }
 }

@@ -18,7 +18,7 @@
 #include <utility>
 
 #include "absl/container/btree_map.h"
-#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "engine/base/containers/short_bytes.h"
 #include "engine/base/hash.h"
 #include "engine/base/slice.h"
@@ -43,11 +43,12 @@ struct Version {
 struct Node {
   explicit Node(Slice k) : key(k.data(), k.size()) {}
 
+  // The fields that each lookup reads are together, for the CPU cache.
   const std::string key;
+  bool live = false;  // false: a tombstone, kept for pinned readers
+  SequenceNumber seq;
   std::string value;
   std::unique_ptr<Version> older;
-  SequenceNumber seq;
-  bool live = false;  // false: a tombstone, kept for pinned readers
 };
 
 class Table {
@@ -141,16 +142,22 @@ class Table {
     return !pins_.empty() && pins_.rbegin()->first >= seq;
   }
 
+  static Slice KeyOf(Slice key) { return key; }
+  static Slice KeyOf(const Node* node) { return node->key; }
   struct KeyHash {
-    std::size_t operator()(Slice key) const { return Hash64(key); }
+    using is_transparent = void;
+    std::size_t operator()(auto key) const { return Hash64(KeyOf(key)); }
   };
   struct SameKey {
-    bool operator()(Slice a, Slice b) const { return SameBytes(a, b); }
+    using is_transparent = void;
+    bool operator()(auto a, auto b) const {
+      return SameBytes(KeyOf(a), KeyOf(b));
+    }
   };
 
   Map map_;
   // Never iterated.
-  absl::flat_hash_map<Slice, Node*, KeyHash, SameKey> by_key_;
+  absl::flat_hash_set<Node*, KeyHash, SameKey> by_key_;
   std::map<SequenceNumber, std::uint64_t> pins_;
   // Keys with older versions or tombstones, to be trimmed when pins are
   // removed.

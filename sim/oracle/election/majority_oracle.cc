@@ -20,10 +20,8 @@ void MajorityOracle::OnRole(const replica::RoleChanged& role) {
   if (fresh && status != nullptr) it->second.commit = status->commit;
 }
 
-void MajorityOracle::AfterEvent(NodeId node,
-                                const replication::Status* status) {
-  if (!holds_ || status == nullptr) return;
-  if (status->role != replication::Role::kLeader) return;
+void MajorityOracle::AfterLeaderEvent(NodeId node,
+                                      const replication::Status* status) {
   const auto it = leaders_.find(node);
   if (it == leaders_.end()) return;
   std::deque<Append>& open = it->second.open;

@@ -48,7 +48,11 @@ class MajorityOracle final : public HeldLogs {
     leaders_.erase(death.node);
   }
   void OnUnsyncedLoss() override { holds_ = false; }
-  void AfterEvent(NodeId node, const replication::Status* status);
+  void AfterEvent(NodeId node, const replication::Status* status) {
+    if (!holds_ || status == nullptr) return;
+    if (status->role == replication::Role::kLeader)
+      AfterLeaderEvent(node, status);
+  }
 
  private:
   // `next` is empty, except in a joint configuration.
@@ -70,6 +74,7 @@ class MajorityOracle final : public HeldLogs {
     std::deque<Append> open{};
   };
 
+  void AfterLeaderEvent(NodeId node, const replication::Status* status);
   void Check(NodeId node, const replication::Status& status, Leader* leader);
   bool Majority(const Voters& voters, LogPosition entry) const;
   std::uint64_t WitnessNeeded() const {
