@@ -61,11 +61,10 @@ std::optional<Mutant> FindMutant(Slice name);
 // Returns whether the scenario switched the mutant on, and counts the call if
 // so.
 inline bool MutantIsOn(Mutant mutant) {
-  MutantState& state = CurrentRun().mutants[std::size_t(mutant)];
-  if (!state.on) [[likely]] {
+  if (!CurrentRun().mutant_on[std::size_t(mutant)]) [[likely]] {
     return false;
   }
-  ++state.reached;
+  ++CurrentRun().mutant_counts[std::size_t(mutant)];
   return true;
 }
 

@@ -23,13 +23,6 @@ enum class Mutant : std::uint16_t;
 inline constexpr std::size_t kMaxMarks = 256;
 inline constexpr std::size_t kMaxMutants = 256;
 
-// A mutant that is off costs one load and one predictable branch.
-struct MutantState {
-  bool on = false;
-  // How often the mutated line was executed while the mutant was on.
-  std::uint64_t reached = 0;
-};
-
 class RunContext {
  public:
   virtual ~RunContext() = default;
@@ -44,7 +37,11 @@ class RunContext {
                                           const std::string& message);
 
   std::array<std::uint64_t, kMaxMarks> mark_counts{};
-  std::array<MutantState, kMaxMutants> mutants{};
+  // A mutant that is off costs one load and one predictable branch. The flags
+  // are apart from the counts, so that they take few lines of the CPU cache.
+  std::array<bool, kMaxMutants> mutant_on{};
+  // How often the mutated line was executed while the mutant was on.
+  std::array<std::uint64_t, kMaxMutants> mutant_counts{};
 };
 
 // Never null. It is declared here only so that CurrentRun can be inline.

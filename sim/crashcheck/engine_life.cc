@@ -29,7 +29,7 @@ EngineLife::EngineLife(const EngineLifeOptions& options,
       runtime_(&world_, kOnlyNode),
       disk_(MakeDisk(&world_, options.disk)) {
   for (const Mutant mutant : options.mutants) {
-    world_.mutants[std::size_t(mutant)].on = true;
+    world_.mutant_on[std::size_t(mutant)] = true;
   }
   if (image != nullptr) disk_->Restore(*image);
   const WorldScope scope(&world_, kOnlyNode);

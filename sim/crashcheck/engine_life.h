@@ -49,7 +49,7 @@ class EngineLife final : private WorldObserver {
   const storage::StorageEngine& engine() const { return *engine_; }
   // Whether the line that the planted bug changes was executed.
   bool Reached(Mutant mutant) const {
-    return world_.mutants[std::size_t(mutant)].reached > 0;
+    return world_.mutant_counts[std::size_t(mutant)] > 0;
   }
   env::Fibers& fibers() { return runtime_; }
 

@@ -221,7 +221,7 @@ absl::Status Runner::SetUp() {
   world_.set_on_check_failed(options_.on_check_failed,
                              options_.on_check_failed_object);
   for (const Mutant mutant : scenario_.mutants) {
-    world_.mutants[std::size_t(mutant)].on = true;
+    world_.mutant_on[std::size_t(mutant)] = true;
   }
   if (options_.trace_sink) {
     trace_.Listen(options_.trace_filter, [this](TraceLine line) {
@@ -830,8 +830,8 @@ void Runner::Collect() {
     }
   }
   for (std::size_t i = 0; i < kAllMutants; ++i) {
-    if (world_.mutants[i].on) {
-      result_.mutants.push_back({Mutant(i), world_.mutants[i].reached});
+    if (world_.mutant_on[i]) {
+      result_.mutants.push_back({Mutant(i), world_.mutant_counts[i]});
     }
   }
   result_.halts = cluster_->halts();

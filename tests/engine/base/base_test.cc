@@ -310,10 +310,9 @@ TEST(Mutants, AreOffUnlessSwitchedOnAndCountUses) {
   RunContext context;
   RunContext* former = SetCurrentRun(&context);
   EXPECT_FALSE(MutantIsOn(Mutant::kWalAckBeforeSync));
-  context.mutants[std::size_t(Mutant::kWalAckBeforeSync)].on = true;
+  context.mutant_on[std::size_t(Mutant::kWalAckBeforeSync)] = true;
   EXPECT_TRUE(MutantIsOn(Mutant::kWalAckBeforeSync));
-  EXPECT_EQ(context.mutants[std::size_t(Mutant::kWalAckBeforeSync)].reached,
-            1u);
+  EXPECT_EQ(context.mutant_counts[std::size_t(Mutant::kWalAckBeforeSync)], 1u);
   SetCurrentRun(former);
 }
 

@@ -278,7 +278,7 @@ TEST_F(ClientTest, TheMutantCallsAnUnknownOutcomeAFailure) {
   Submit(7);
   Take();
   Wait(options_.attempt_timeout);
-  node_.world().mutants[std::size_t(Mutant::kClientNotLeaderIsFailure)].on =
+  node_.world().mutant_on[std::size_t(Mutant::kClientNotLeaderIsFailure)] =
       true;
   Answer(Take(), Outcome::kNotLeader);
   EXPECT_EQ(done_[0].fate, Fate::kFailed);

@@ -128,7 +128,7 @@ TEST(LogStoreRecovery, MutantCutsTheLogAtTheFirstDamagedEntry) {
     TenEntries(&disk);
     FlipByteOf(&disk, "e1.4");
     testing::TestNode node(&disk);
-    node.world().mutants[std::size_t(Mutant::kLogTruncateAtCorrupt)].on = on;
+    node.world().mutant_on[std::size_t(Mutant::kLogTruncateAtCorrupt)] = on;
     MemoryLogListener listener;
     auto store = NewLogStore({.directory = kDirectory, .wal = {}}, node.env());
     node.Run([&] {

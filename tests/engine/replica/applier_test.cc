@@ -32,7 +32,7 @@ class ApplierTest : public ::testing::Test {
     return AuditState(&engine, /*has_log=*/true, [](Slice, Slice) {});
   }
   void Switch(Mutant mutant) {
-    node_.world().mutants[std::size_t(mutant)].on = true;
+    node_.world().mutant_on[std::size_t(mutant)] = true;
   }
   TestNode node_{nullptr};
 };

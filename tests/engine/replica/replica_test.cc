@@ -105,7 +105,7 @@ TEST(Replica, MutantSingleCountsUnsyncedSelfLosesAnAcknowledgedWrite) {
   cluster.BootAll();
   cluster.Put("k", "durable");
   cluster.disk(kN1).SetSlow(1'000'000);  // percent
-  cluster.world().mutants[std::size_t(Mutant::kSingleCountsUnsyncedSelf)].on =
+  cluster.world().mutant_on[std::size_t(Mutant::kSingleCountsUnsyncedSelf)] =
       true;
   ASSERT_EQ(cluster.Put("k", "lost").fate, Fate::kOk);
   cluster.PowerLoss(kN1);
@@ -174,7 +174,7 @@ std::uint64_t LostAcrossRestarts(bool planted) {
     options->engine.checkpoint_bytes = 1 << 10;
   }});
   cluster.BootAll();
-  cluster.world().mutants[std::size_t(Mutant::kCursorInOwnBatch)].on = planted;
+  cluster.world().mutant_on[std::size_t(Mutant::kCursorInOwnBatch)] = planted;
   std::uint64_t lost = 0;
   for (int round = 0; round < 5; ++round) {
     const std::string value = std::string(100, 'x') + std::to_string(round);

@@ -119,7 +119,7 @@ TEST_P(PlantedBug, IsFound) {
   for (std::uint64_t seed = 1; seed <= 4000 && !found; ++seed) {
     options.seed = seed;
     RunContext context;
-    context.mutants[std::size_t(GetParam())].on = true;
+    context.mutant_on[std::size_t(GetParam())] = true;
     RunContext* former = SetCurrentRun(&context);
     {
       ModelWorld world(options);

@@ -10,7 +10,7 @@ namespace wringer::replication {
 class MutantContext : public RunContext {
  public:
   explicit MutantContext(Mutant mutant) {
-    mutants[std::size_t(mutant)].on = true;
+    mutant_on[std::size_t(mutant)] = true;
     former_ = SetCurrentRun(this);
   }
   ~MutantContext() override { SetCurrentRun(former_); }

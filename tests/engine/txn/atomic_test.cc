@@ -239,7 +239,7 @@ TEST(Atomic, EachPlantedBugBreaksIt) {
   for (const Mutant mutant :
        {Mutant::kTxnVoteKeepsNothing, Mutant::kTxnForgetsEarly}) {
     RunContext context;
-    context.mutants[std::size_t(mutant)].on = true;
+    context.mutant_on[std::size_t(mutant)] = true;
     RunContext* const before = SetCurrentRun(&context);
     const Found found = TryAll(2, /*one_by_one=*/false);
     SetCurrentRun(before);

@@ -282,7 +282,7 @@ TEST(WalMutants, StopAtCorruptMiddleDropsRecordsSilently) {
     bytes[kSegmentHeaderBytes + 30] ^= 1;  // in the second record
     disk.SetContents(path, bytes);
     testing::TestNode node(&disk);
-    node.world().mutants[std::size_t(Mutant::kWalStopAtCorruptMiddle)].on = on;
+    node.world().mutant_on[std::size_t(Mutant::kWalStopAtCorruptMiddle)] = on;
     const Seen seen = Look(&disk);
     EXPECT_EQ(seen.sink.damage.empty(), on);
     EXPECT_EQ(seen.sink.records.size(), on ? 1u : 2u);
@@ -301,8 +301,7 @@ TEST(WalMutants, AppendAfterTornTailLeavesGarbageInTheMiddle) {
     disk.SetContents(path, disk.Contents(path) + "torn");
     {
       testing::TestNode node(&disk);
-      node.world().mutants[std::size_t(Mutant::kWalAppendAfterTornTail)].on =
-          on;
+      node.world().mutant_on[std::size_t(Mutant::kWalAppendAfterTornTail)] = on;
       MemoryListener listener;
       MemorySink sink;
       Wal wal({}, kWalDirectory, node.env(), &listener);

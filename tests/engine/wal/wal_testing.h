@@ -92,7 +92,7 @@ class WalBoot {
   const absl::StatusOr<Recovered>& found() const { return found_; }
   bool opened() const { return found_.ok(); }
   void Switch(Mutant mutant) {
-    node_.world().mutants[std::size_t(mutant)].on = true;
+    node_.world().mutant_on[std::size_t(mutant)] = true;
   }
 
  private:
