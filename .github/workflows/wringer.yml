@@ -3,7 +3,7 @@
 #   pull request, push   every test; is this build fit to judge; three minutes of
 #                        the seeds that belong to the commit. Fails on what the
 #                        last push to the main branch did not show.
-#   every night          four hours of seeds nobody has tried
+#   every night          four hours of seeds nobody has tried, with the tuned build
 #
 # Exit codes of `wringer sweep`: 1 a finding, 3 not deterministic, 4 nothing
 # proven, 5 the tool failed, 6 a fault without effect or a mark never reached.
@@ -91,10 +91,12 @@ jobs:
           if [ "$EVENT" = schedule ]; then
             now=$(date +%s)
             set -- --seeds "${now}000000..${now}999999" "$@"
+            tool=scripts/wringer-tuned
           else
             set -- --seeds-from commit "$@"
+            tool=scripts/wringer
           fi
-          scripts/wringer sweep scenarios/ \
+          "$tool" sweep scenarios/ \
             --for "$DURATION" --github --junit junit.xml "$@"
 
       - name: Keep this as the next baseline

@@ -2,7 +2,7 @@
 shell commands work.
 
 The test runs the steps with `sh -e`, like the runner, in a temporary checkout with
-tiny scenarios. Its scripts/wringer starts this build.
+tiny scenarios. Its scripts/wringer and scripts/wringer-tuned start this build.
 
 Usage: workflow_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -20,6 +20,7 @@ from house import InScratch, wringer
 
 PATH = ".github/workflows/wringer.yml"
 TOOL = "scripts/wringer"
+TUNED = "scripts/wringer-tuned"
 # Contexts that GitHub defines. Others would be empty strings.
 CONTEXTS = {"github.ref", "github.event_name", "github.workspace", "github.sha",
             "runner.os", "inputs.duration"}
@@ -55,6 +56,9 @@ def calls_of_ours():
         for words in shell_lines(one.get("run", "")):
             if words[0].startswith("scripts/"):
                 yield one["name"], words
+            elif words[0] == "$tool":
+                for tool in re.findall(r"tool=(\S+)", one["run"]):
+                    yield one["name"], [tool, *words[1:]]
 
 
 class Reader(unittest.TestCase):
@@ -118,7 +122,7 @@ class Asks(unittest.TestCase):
             self.assertIn(flag, known)
 
     def test_what_a_sweep_is_given_is_there(self):
-        [words] = [w for n, w in calls_of_ours() if n == "Sweep"]
+        [words] = [w for n, w in calls_of_ours() if n == "Sweep" and w[0] == TOOL]
         for path in (w for w in words[2:] if w.endswith("/")):
             self.assertTrue(os.path.isdir(os.path.join(house.SOURCE, path)))
 
@@ -163,10 +167,12 @@ class Steps(InScratch):
         self.checkout = self.path("checkout")
         os.makedirs(os.path.join(self.checkout, "scripts"))
         os.makedirs(os.path.join(self.checkout, "scenarios"))
-        tool = os.path.join(self.checkout, TOOL)
-        with open(tool, "w", encoding="utf-8") as file:
-            file.write(f'#!/bin/sh\nexec {shlex.quote(house.WRINGER)} "$@"\n')
-        os.chmod(tool, 0o755)
+        for name in (TOOL, TUNED):
+            tool = os.path.join(self.checkout, name)
+            with open(tool, "w", encoding="utf-8") as file:
+                file.write(f'#!/bin/sh\necho {name} >> called\n'
+                           f'exec {shlex.quote(house.WRINGER)} "$@"\n')
+            os.chmod(tool, 0o755)
         self.scenario(house.TINY)
         self.sh("git init -q . && git add . && git -c user.name=a "
                 "-c user.email=a@b commit -q -m one")
@@ -230,6 +236,12 @@ class Steps(InScratch):
         self.assertEqual([night.returncode for night in nights], [0, 0])
         self.assertNotEqual(*(re.search(r"seeds from (\S+)", night.stdout)[1]
                               for night in nights))
+
+    def test_only_the_night_uses_the_tuned_build(self):
+        for event in ("pull_request", "schedule", "push"):
+            self.run_step("Sweep", event)
+        self.assertEqual(self.sh("cat called").stdout.split(),
+                         [TOOL, TUNED, TOOL])
 
     def uploaded(self):
         """The number of uploaded paths that match a file."""
