@@ -15,7 +15,8 @@ namespace wringer {
   const std::size_t wanted = used + std::max(bytes, kAtOnce);
   if (used + bytes > out->capacity()) {
     ResizeForOverwrite(out, used);
-    out->reserve(wanted);
+    // libc++ reserves exactly what is asked, which would take quadratic time.
+    out->reserve(std::max(wanted, 2 * out->capacity()));
   }
   const std::size_t size = MakeWritable(out, std::min(wanted, out->capacity()));
   return {out->data() + used, out->data() + size};
