@@ -18,8 +18,6 @@ wringer_library(
   HEADERS
     check.h
     containers/flat_queue.h
-    containers/resize.h
-    containers/short_bytes.h
     counted.h
     crc32c.h
     group.h

@@ -7,19 +7,15 @@ namespace wringer {
 
 // Uses the string's existing capacity if that is enough, so that a few short
 // fields need no allocation.
-[[gnu::noinline]] Writer::Space Writer::Grow(std::string* out, const char* at,
-                                             std::size_t bytes) {
+Writer::Space Writer::Grow(std::string* out, const char* at,
+                           std::size_t bytes) {
   constexpr std::size_t kAtOnce = 128;
   const std::size_t used =
       at == nullptr ? out->size() : std::size_t(at - out->data());
-  const std::size_t wanted = used + std::max(bytes, kAtOnce);
-  if (used + bytes > out->capacity()) {
-    ResizeForOverwrite(out, used);
-    // libc++ reserves exactly what is asked, which would take quadratic time.
-    out->reserve(std::max(wanted, 2 * out->capacity()));
-  }
-  const std::size_t size = MakeWritable(out, std::min(wanted, out->capacity()));
-  return {out->data() + used, out->data() + size};
+  const std::size_t spare = out->capacity() - used;
+  out->resize(used + std::max(bytes, bytes <= spare ? std::min(spare, kAtOnce)
+                                                    : kAtOnce));
+  return {out->data() + used, out->data() + out->size()};
 }
 
 void Writer::AppendLong(std::string* out, Slice s) {
@@ -32,40 +28,7 @@ void Writer::AppendLong(std::string* out, Slice s) {
   out->append(s.data(), s.size());
 }
 
-// Not inline, because a copy for each field of each message would fill the
-// CPU's cache for instructions.
-[[gnu::noinline]] Reader::Number Reader::LongVarint(Slice rest) {
-  const auto* const bytes = reinterpret_cast<const unsigned char*>(rest.data());
-  if (rest.size() >= 2 && bytes[1] < 0x80 && bytes[1] != 0) {
-    return {(bytes[0] & 0x7fu) | (std::uint64_t{bytes[1]} << 7), 2};
-  }
-  if (rest.size() >= 3 && bytes[1] >= 0x80 && bytes[2] < 0x80 &&
-      bytes[2] != 0) {
-    return {
-        (bytes[0] & 0x7fu) | (bytes[1] & 0x7fu) << 7 | unsigned{bytes[2]} << 14,
-        3};
-  }
-  return rest.size() >= 8 ? WordVarint(rest) : AnyVarint(rest);
-}
-
-// Decodes a varint from one 8-byte load. REQUIRES: at least 8 bytes are left.
-inline Reader::Number Reader::WordVarint(Slice rest) {
-  std::uint64_t word;
-  static_assert(std::endian::native == std::endian::little);
-  std::memcpy(&word, rest.data(), sizeof word);
-  const std::uint64_t last_bytes = ~word & 0x8080808080808080;
-  if (last_bytes == 0) return AnyVarint(rest);
-  // Keep the bytes up to and including the first one without a continuation
-  // bit.
-  word &= last_bytes ^ (last_bytes - 1);
-  const unsigned length = unsigned(std::countr_zero(last_bytes)) / 8 + 1;
-  if (rest[length - 1] == 0) return AnyVarint(rest);
-  word = (word & 0x007f007f007f007f) | ((word & 0x7f007f007f007f00) >> 1);
-  word = (word & 0x00003fff00003fff) | ((word & 0x3fff00003fff0000) >> 2);
-  return {(word & 0x0fffffff) | ((word & 0x0fffffff00000000) >> 4), length};
-}
-
-Reader::Number Reader::AnyVarint(Slice rest) {
+Reader::Number Reader::LongVarint(Slice rest) {
   const auto* const bytes = reinterpret_cast<const unsigned char*>(rest.data());
   std::uint64_t v = 0;
   const std::size_t limit = std::min<std::size_t>(rest.size(), 10);

@@ -19,7 +19,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/base/containers/resize.h"
 #include "engine/base/slice.h"
 #include "engine/base/strong_int.h"
 #include "engine/base/types.h"
@@ -83,7 +82,7 @@ class Writer {
 
   void Flush() {
     if (at_ == nullptr) return;
-    ResizeForOverwrite(out_, std::size_t(at_ - out_->data()));
+    out_->resize(std::size_t(at_ - out_->data()));
     at_ = end_ = nullptr;
   }
 
@@ -219,10 +218,7 @@ class Reader {
   };
 
   static absl::Status Malformed(Slice what);
-  // REQUIRES: `rest` does not begin with a varint of one byte.
-  [[gnu::pure]] static Number LongVarint(Slice rest);
-  static Number WordVarint(Slice rest);
-  static Number AnyVarint(Slice rest);
+  static Number LongVarint(Slice rest);
   template <std::size_t kBytes>
   std::uint64_t Fixed() {
     if (rest_.size() < kBytes) [[unlikely]] {

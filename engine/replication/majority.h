@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <set>
 #include <vector>
 
@@ -45,21 +46,10 @@ template <typename Value, typename ValueOf>
 Value QuorumValue(const VoterSets& voters, ValueOf value_of) {
   const auto of = [&](const std::vector<NodeId>& nodes) {
     if (nodes.empty()) return Value{};
-    // Insertion sort in descending order, because there are few nodes. It has
-    // no branch on the values: the CPU cannot predict which node is ahead.
-    absl::InlinedVector<Value, 8> sorted(nodes.size());
-    Value* const values = sorted.data();
-    std::size_t count = 0;
-    for (const NodeId node : nodes) {
-      Value value = value_of(node);
-      for (std::size_t i = 0; i < count; ++i) {
-        const Value other = values[i];
-        values[i] = other < value ? value : other;
-        value = other < value ? other : value;
-      }
-      values[count++] = value;
-    }
-    return values[Majority(count) - 1];
+    absl::InlinedVector<Value, 8> values;
+    for (const NodeId node : nodes) values.push_back(value_of(node));
+    std::sort(values.begin(), values.end(), std::greater<>());
+    return values[Majority(values.size()) - 1];
   };
   const Value incoming = of(voters.incoming);
   return voters.joint() ? std::min(incoming, of(voters.outgoing)) : incoming;

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "engine/base/containers/short_bytes.h"
 #include "engine/base/slice.h"
 
 namespace wringer::storage {
@@ -44,7 +43,7 @@ class WriteBatch {
     if (size_ == writes_.size()) writes_.emplace_back();
     Write& write = writes_[size_++];
     write.kind = kind;
-    AssignBytes(&write.key, key);
+    write.key.assign(key.data(), key.size());
     write.value.clear();
     return &write.value;
   }

@@ -8,7 +8,6 @@
 #include "absl/strings/str_format.h"
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
-#include "engine/base/containers/short_bytes.h"
 #include "engine/base/crc32c.h"
 
 namespace wringer::wal {
@@ -93,11 +92,11 @@ void FrameRecord(const SegmentIdentity& identity, const RecordSpec& spec,
   const std::uint64_t header[] = {crc | length << 32, unsynced | type << 32};
   static_assert(sizeof header == kRecordHeaderBytes);
   const std::size_t start = out->size();
-  ResizeForOverwrite(out, start + kRecordHeaderBytes + length);
+  out->resize(start + kRecordHeaderBytes + length);
   char* const at = out->data() + start;
-  CopyBytes(at, BytesOf(header));
-  CopyBytes(at + kRecordHeaderBytes, head);
-  CopyBytes(at + kRecordHeaderBytes + head.size(), body);
+  BytesOf(header).copy(at, kRecordHeaderBytes);
+  head.copy(at + kRecordHeaderBytes, head.size());
+  body.copy(at + kRecordHeaderBytes + head.size(), body.size());
 }
 
 std::optional<RecordView> ParseUnchecked(Slice rest) {

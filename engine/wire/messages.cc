@@ -6,8 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
-#include "engine/base/containers/resize.h"
-#include "engine/base/containers/short_bytes.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/presence.h"
 
@@ -94,10 +92,10 @@ void EncodeFrame(const FrameHeader& header, Slice body, std::string* out) {
   const Slice fields(reinterpret_cast<const char*>(words), kHeaderBytes);
   const std::uint32_t crc = Crc32c(body, Crc32c(fields));
   const std::size_t start = out->size();
-  ResizeForOverwrite(out, start + kHeaderBytes + body.size() + kTrailerBytes);
+  out->resize(start + kHeaderBytes + body.size() + kTrailerBytes);
   char* const at = out->data() + start;
   std::memcpy(at, words, kHeaderBytes);
-  CopyBytes(at + kHeaderBytes, body);
+  body.copy(at + kHeaderBytes, body.size());
   static_assert(sizeof crc == kTrailerBytes);
   std::memcpy(at + kHeaderBytes + body.size(), &crc, kTrailerBytes);
 }
@@ -167,7 +165,7 @@ absl::Status DecodeCommand(Slice bytes, Command* command) {
   command->seq = view.seq;
   command->op = view.op;
   command->kind = view.kind;
-  AssignBytes(&command->key, view.key);
+  command->key.assign(view.key.data(), view.key.size());
   command->value.assign(view.value.data(), view.value.size());
   command->expected_tag = view.expected_tag;
   command->acknowledged = view.acknowledged;

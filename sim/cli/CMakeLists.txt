@@ -161,17 +161,4 @@ if(WR_MIMALLOC AND NOT WR_SANITIZE)
   target_link_libraries(wringer PRIVATE mimalloc)
   # A small run takes less time than binding the symbols of the C++ runtime.
   target_link_options(wringer PRIVATE -static-libstdc++ -static-libgcc)
-  if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-    add_library(sim_cli_long_copies OBJECT long_copies.cc)
-    target_link_libraries(sim_cli_long_copies PRIVATE wringer_options)
-    # No LTO: the compiler may add calls of memcpy after it has dropped unused
-    # functions.
-    target_compile_options(
-      sim_cli_long_copies
-      PRIVATE -O2 -fno-plt -fno-lto
-              $<$<CXX_COMPILER_ID:Clang>:-fno-whole-program-vtables>)
-    target_link_options(sim_cli_long_copies INTERFACE
-                        LINKER:--wrap=memcpy,--wrap=memmove)
-    target_link_libraries(wringer PRIVATE sim_cli_long_copies)
-  endif()
 endif()

@@ -9,20 +9,6 @@ namespace wringer::sim {
 
 void GroupWatch::AddObserver(Oracle* observer) {
   observers_.push_back(observer);
-  for (Interested& interested : interested_) {
-    interested.observers.push_back(observer);
-    interested.untried = true;
-  }
-}
-
-template <typename Tell>
-void GroupWatch::TellInterested(Oracle::Frequent report, Tell tell) {
-  Interested& interested = interested_[report];
-  for (Oracle* oracle : interested.observers) tell(oracle);
-  if (!interested.untried) return;
-  interested.untried = false;
-  std::erase_if(interested.observers,
-                [report](Oracle* oracle) { return oracle->Ignores(report); });
 }
 
 void GroupWatch::OnDeath(DeathNotice death) {
@@ -120,8 +106,7 @@ void GroupWatch::OnServing(const replica::ReplicaView& view) {
 
 void GroupWatch::OnPromise(const replica::PromisingMessageSent& promise) {
   served_[promise.node] = 1;
-  TellInterested(Oracle::kPromise,
-                 [&](Oracle* oracle) { oracle->OnPromise(promise); });
+  for (Oracle* oracle : observers_) oracle->OnPromise(promise);
 }
 
 void GroupWatch::OnAppended(const replica::EntriesAppended& appended) {
@@ -131,15 +116,13 @@ void GroupWatch::OnAppended(const replica::EntriesAppended& appended) {
   }
   std::optional<Term>& held = may_hold_[appended.node];
   held = std::max(held.value_or(term), term);
-  TellInterested(Oracle::kAppended,
-                 [&](Oracle* oracle) { oracle->OnAppended(appended); });
+  for (Oracle* oracle : observers_) oracle->OnAppended(appended);
 }
 
 void GroupWatch::OnApplied(const replica::EntryApplied& applied) {
   served_[applied.node] = 1;
   newest_executed_ = std::max(newest_executed_, applied.position);
-  TellInterested(Oracle::kApplied,
-                 [&](Oracle* oracle) { oracle->OnApplied(applied); });
+  for (Oracle* oracle : observers_) oracle->OnApplied(applied);
 }
 
 void GroupWatch::OnStoreChanged(const replica::StoreChanged& change) {
@@ -169,8 +152,7 @@ void GroupWatch::OnScrubbed(NodeId node) {
 }
 
 void GroupWatch::OnWriteAnswered(const replica::WriteAnswered& answer) {
-  TellInterested(Oracle::kAnswered,
-                 [&](Oracle* oracle) { oracle->OnWriteAnswered(answer); });
+  for (Oracle* oracle : observers_) oracle->OnWriteAnswered(answer);
 }
 
 void GroupWatch::OnInstalling(const replica::SnapshotInstalling& installing) {

@@ -5,7 +5,6 @@
 #ifndef WR_SIM_CLUSTER_GROUP_WATCH_H_
 #define WR_SIM_CLUSTER_GROUP_WATCH_H_
 
-#include <array>
 #include <map>
 #include <set>
 #include <vector>
@@ -109,10 +108,6 @@ class GroupWatch final : public replica::ReplicaObserver {
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
 
  private:
-  // Passes a frequent report to the observers, and drops the observers that
-  // ignore it (see Oracle::Frequent).
-  template <typename Tell>
-  void TellInterested(Oracle::Frequent report, Tell tell);
   // Called with the first entries that a node appends as leader.
   void OnTermBegins(const replica::EntriesAppended& appended);
   // Leaderless only: whether an acknowledged write is in no store.
@@ -121,11 +116,6 @@ class GroupWatch final : public replica::ReplicaObserver {
   const GroupWatchOptions options_;
   GroupListener* const listener_;
   std::vector<Oracle*> observers_;
-  struct Interested {
-    std::vector<Oracle*> observers;
-    bool untried = false;  // some observer has not had this report yet
-  };
-  std::array<Interested, Oracle::kAnswered + 1> interested_;
   std::vector<Oracle*> viewers_;
   std::set<NodeId> reset_;  // nodes that discarded log and data since boot
   // Nodes with a failed write or sync since their boot, and leaderless nodes

@@ -1,5 +1,4 @@
-// Finds a node by its id with one or two memory reads. Uses 2 KB for the usual
-// ids.
+// Finds a node by its id with two memory reads.
 #ifndef WR_SIM_CORE_NODE_TABLE_H_
 #define WR_SIM_CORE_NODE_TABLE_H_
 
@@ -22,7 +21,6 @@ class NodeTable {
 
   // Returns null if no node has this id.
   NodeRuntime* Find(NodeId id) const {
-    if (id.value() < kPage) return first_[id.value()];
     const std::size_t page = id.value() / kPage;
     if (page >= pages_.size() || pages_[page] == nullptr) return nullptr;
     return (*pages_[page])[id.value() % kPage];
@@ -39,7 +37,6 @@ class NodeTable {
     NodeRuntime*& entry = (*pages_[page])[id.value() % kPage];
     WR_CHECK((entry == nullptr) != (node == nullptr));
     entry = node;
-    if (page == 0) first_[id.value()] = node;
   }
 
   // Returns the nodes sorted by id.
@@ -58,7 +55,6 @@ class NodeTable {
   static constexpr std::uint32_t kPage = 64;
   using Page = std::array<NodeRuntime*, kPage>;
   std::vector<std::unique_ptr<Page>> pages_;
-  Page first_{};  // a copy of *pages_[0], which has the usual servers
 };
 
 }  // namespace wringer::sim

@@ -6,7 +6,6 @@
 #ifndef WR_SIM_ORACLE_ORACLE_H_
 #define WR_SIM_ORACLE_ORACLE_H_
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -103,24 +102,6 @@ class ReplicaProbe {
 // after an event of the node. `status` is null while the node is down or boots.
 class Oracle : public replica::ReplicaObserver {
  public:
-  // The callbacks that run for every log entry. Most oracles need only some of
-  // them. The default implementations set `ignored_`, so that the caller can
-  // skip them from then on. So an override must not call the base function.
-  enum Frequent : std::uint8_t { kPromise, kAppended, kApplied, kAnswered };
-  bool Ignores(Frequent report) const { return ignored_[report]; }
-  void OnPromise(const replica::PromisingMessageSent&) override {
-    ignored_[kPromise] = true;
-  }
-  void OnAppended(const replica::EntriesAppended&) override {
-    ignored_[kAppended] = true;
-  }
-  void OnApplied(const replica::EntryApplied&) override {
-    ignored_[kApplied] = true;
-  }
-  void OnWriteAnswered(const replica::WriteAnswered&) override {
-    ignored_[kAnswered] = true;
-  }
-
   virtual void OnBoot(NodeId, Incarnation) {}
   virtual void OnDeath(const DeathNotice&) {}
   // A fault damaged stored bytes of the node.
@@ -155,9 +136,6 @@ class Oracle : public replica::ReplicaObserver {
 
  protected:
   std::uint64_t checked_ = 0;
-
- private:
-  std::array<bool, kAnswered + 1> ignored_{};
 };
 
 }  // namespace wringer::sim

@@ -27,7 +27,6 @@
 
 #include <string>
 
-#include "engine/base/containers/short_bytes.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 
@@ -45,8 +44,8 @@ inline constexpr Slice kEndPrefix("\0u", 2);
 inline constexpr char kDataPrefix = '\1';
 
 inline void MakeDataKey(Slice key, std::string* out) {
-  AssignBytes(out, {&kDataPrefix, 1});
-  AppendBytes(out, key);
+  out->assign(1, kDataPrefix);
+  out->append(key.data(), key.size());
 }
 
 // With an empty `key`, builds the prefix of all hints kept for `owner`.

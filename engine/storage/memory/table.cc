@@ -50,7 +50,8 @@ void Replace(std::string* stored, std::string* value) {
   constexpr std::size_t kSmall = 256;
   const std::size_t most = 2 * value->size() + 64;  // limits unused capacity
   if (value->size() <= kSmall && stored->capacity() <= most) {
-    return AssignBytes(stored, *value);
+    stored->assign(value->data(), value->size());
+    return;
   }
   // A batch reuses its strings, so this one may have held a large value.
   if (value->capacity() > most) value->shrink_to_fit();

@@ -19,7 +19,6 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_set.h"
-#include "engine/base/containers/short_bytes.h"
 #include "engine/base/hash.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
@@ -150,9 +149,7 @@ class Table {
   };
   struct SameKey {
     using is_transparent = void;
-    bool operator()(auto a, auto b) const {
-      return SameBytes(KeyOf(a), KeyOf(b));
-    }
+    bool operator()(auto a, auto b) const { return KeyOf(a) == KeyOf(b); }
   };
 
   Map map_;

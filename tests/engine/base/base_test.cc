@@ -8,8 +8,6 @@
 
 #include "engine/base/coding.h"
 #include "engine/base/containers/flat_queue.h"
-#include "engine/base/containers/resize.h"
-#include "engine/base/containers/short_bytes.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/hash.h"
 #include "engine/base/marks.h"
@@ -55,35 +53,6 @@ TEST(FlatQueue, FreesPoppedElementsEvenIfItIsNeverEmpty) {
     queue.push_back(shared);
     queue.pop_front();
     ASSERT_LE(shared.use_count(), 10);
-  }
-}
-
-TEST(Resize, KeepsTheOldBytesAndTheFinalZero) {
-  std::string text = "abc";
-  ResizeForOverwrite(&text, 100);
-  std::fill(text.begin() + 3, text.end(), 'x');
-  EXPECT_EQ(text.c_str(), "abc" + std::string(97, 'x'));
-  ResizeForOverwrite(&text, 2);
-  EXPECT_STREQ(text.c_str(), "ab");
-}
-
-TEST(ShortBytes, AreCopiedAndComparedAtEveryLength) {
-  const Slice letters = "abcdefghijklmnopqrstuvwxyz";
-  for (std::size_t n = 0; n <= letters.size(); ++n) {
-    const Slice bytes = letters.substr(0, n);
-    std::string text(n + 2, '.');
-    CopyBytes(text.data() + 1, bytes);
-    EXPECT_EQ(text, "." + std::string(bytes) + ".");
-    AssignBytes(&text, bytes);
-    EXPECT_TRUE(SameBytes(text, bytes));
-    for (char& letter : text) {
-      letter ^= 1;
-      EXPECT_FALSE(SameBytes(text, bytes)) << text;
-      letter ^= 1;
-    }
-    AppendBytes(&text, "!");
-    EXPECT_EQ(text, std::string(bytes) + "!");
-    EXPECT_FALSE(SameBytes(text, bytes));
   }
 }
 

@@ -81,8 +81,3 @@ wringer_test(
     sim_explore
     sim_scenario
   LABEL sim)
-
-if(TARGET sim_cli_long_copies)
-  wringer_test(sim_cli_long_copies_test SOURCES long_copies_test.cc
-               DEPS engine_base sim_cli_long_copies)
-endif()
