@@ -1,7 +1,7 @@
-// Planted bugs of storage engines, sessions, shards and transactions. They are
-// like those of mutants.def, but have a list of their own, planted.def. Almost
-// every file includes mutants.def through marks.h, so a new line in mutants.def
-// rebuilds everything. A new line in planted.def rebuilds far fewer files.
+// More planted bugs. They are like those of mutants.def, but have a list of
+// their own, planted.def. Almost every file includes mutants.def through
+// marks.h, so a new line in mutants.def rebuilds everything. A new line in
+// planted.def rebuilds far fewer files.
 //
 //   if (WR_PLANTED(kLsmDropsDeletions)) { ... }  // normally off
 #ifndef WR_ENGINE_BASE_PLANTED_H_

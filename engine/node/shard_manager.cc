@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/client/batches.h"
 #include "engine/node/node_frames.h"
 
@@ -168,6 +169,9 @@ shard::Mover* ShardManager::Find(std::uint64_t number) {
 
 void ShardManager::Go(std::uint64_t mover) {
   const shard::Step& step = Find(mover)->step();
+  const bool drops = step.kind == shard::Step::Kind::kChange &&
+                     step.change.kind == shard::Change::Kind::kDrop;
+  if (drops && WR_PLANTED(kShardMoveNeverEnds)) return;
   switch (step.kind) {
     case shard::Step::Kind::kRead:
     case shard::Step::Kind::kChange:

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 
 namespace wringer::node {
 namespace {
@@ -83,6 +84,7 @@ void TxnResolver::Consider(const Key& key, const txn::TxnRecord& record,
     seen = {.since = now, .state = record.state};
   }
   if (seen.under_way || now < seen.since + PatienceFor(seen.state)) return;
+  if (seen.state == State::kPrepared && WR_PLANTED(kTxnKeepsLocks)) return;
   if (seen.state == State::kAborted) {
     seen.since = now;  // to repeat the request if it gets lost
     return Transactions().Forget(key.first, key.second);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "engine/base/format.h"
+#include "engine/base/planted.h"
 
 namespace wringer::replica {
 namespace {
@@ -45,7 +46,7 @@ void IndexBuilder::Poke() {
 void IndexBuilder::OnTimer(std::uint64_t) {
   timer_ = {};
   const query::Index* const index = Incomplete();
-  builds_ = index != nullptr && !Moved(*index);
+  builds_ = index != nullptr && !Moved(*index) && !WR_PLANTED(kIndexNeverBuilt);
   if (builds_) order_(name_);
   Poke();
 }

@@ -5,6 +5,7 @@
 
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 
 namespace wringer::replica {
 namespace {
@@ -34,7 +35,8 @@ void Upgrader::Arm(Nanos pause) {
 void Upgrader::OnTimer(std::uint64_t) {
   armed_ = false;
   if (applier_->format() >= options_.newest_format || !Leads()) return;
-  Arm(kAskEvery);
+  armed_ = WR_PLANTED(kUpgraderAsksOnce);
+  if (!armed_) Arm(kAskEvery);
   known_.clear();
   for (const NodeId node : Others()) Send(node, /*question=*/true);
   Judge();
@@ -67,10 +69,15 @@ bool Upgrader::OnMessage(NodeId from, Slice body) {
 void Upgrader::Judge() {
   if (!Leads()) return;
   Format common = options_.newest_format;
-  for (const NodeId node : Others()) {
+  const std::vector<NodeId> others = Others();
+  const bool majority = 2 * known_.size() >= others.size();
+  for (const NodeId node : others) {
     const auto answer = known_.find(node);
-    if (answer == known_.end()) return;
-    common = std::min(common, answer->second);
+    if (answer != known_.end()) {
+      common = std::min(common, answer->second);
+    } else if (!majority || !WR_PLANTED(kUpgraderTakesMajority)) {
+      return;
+    }
   }
   if (common <= applier_->format()) return;
   WR_MARK(kFormatRaised);

@@ -16,6 +16,7 @@
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 
 namespace wringer::replication {
 namespace {
@@ -42,6 +43,11 @@ struct Dots {
   bool HasSeen(const Version& dot) const {
     const auto at = seen.find(dot.node);
     return at != seen.end() && at->second >= dot.time;
+  }
+  // REQUIRES: this copy lacks the part.
+  bool HasRemoved(const Part& part) const {
+    return HasSeen(part.dot) &&
+           !(part.kind == Kind::kSet && WR_PLANTED(kDotsReviveElements));
   }
   // REQUIRES: the parts are sorted.
   bool Has(const Part& part) const {
@@ -312,12 +318,12 @@ Versioned Join(const Versioned& a, const Versioned& b) {
     seen = std::max(seen, time);
   }
   for (const Part& part : left.parts) {
-    if (right.Has(part) || !right.HasSeen(part.dot)) {
+    if (right.Has(part) || !right.HasRemoved(part)) {
       joined.parts.push_back(part);
     }
   }
   for (const Part& part : right.parts) {
-    if (!left.Has(part) && !left.HasSeen(part.dot)) {
+    if (!left.Has(part) && !left.HasRemoved(part)) {
       joined.parts.push_back(part);
     }
   }

@@ -5,6 +5,7 @@
 
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 
 namespace wringer::txn {
 
@@ -93,6 +94,10 @@ void Coordinator::OnVote(GroupId id, Group* group, Fate fate,
     return;
   }
   if (way_ == Way::kVote && fate != Fate::kAnswered) {
+    if (WR_PLANTED(kTxnSilenceIsNo)) {
+      result.vote = StepResult::Vote::kNo;
+      return OnVote(id, group, Fate::kAnswered, std::move(result));
+    }
     // The group did not answer and may hold locks. Ask again, or send the
     // decision if there is one.
     group->stage =

@@ -6,6 +6,7 @@
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/replication/majority.h"
 
 namespace wringer::replication::primary_backup {
@@ -262,6 +263,10 @@ void PrimaryBackup::OnMessage(NodeId from, const Message& message,
       Send(from, {epoch(), Stale{}}, MetaPromise(), ready);
     } else if (leads() && message.epoch < primary_since_) {
       WR_MARK(kPrimaryBackupLateAnswer);
+      const auto* ack = std::get_if<Ack>(&message.body);
+      if (ack != nullptr && WR_PLANTED(kPbAcceptsOldAck)) {
+        OnAck(from, *ack, ready);
+      }
     }
     return;
   }

@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/replication/quorum/quorum_replicator.h"
 
 namespace wringer::replication::quorum {
@@ -232,7 +233,7 @@ void QuorumReplicator::MaybeRebuilt(Ready& ready) {
   }
   if (!HasCopiedEnough()) return;
   rebuild_->copied = true;
-  if (rebuild_->repeat_at) return;
+  if (rebuild_->repeat_at || WR_PLANTED(kQuorumRebuildNeverEnds)) return;
   WR_MARK(kQuorumRebuilt);
   rebuild_.reset();
   status_.forgot = false;

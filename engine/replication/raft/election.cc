@@ -5,6 +5,7 @@
 
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/replication/raft/raft.h"
 
 namespace wringer::replication::raft {
@@ -50,7 +51,7 @@ bool Raft::HeardLeaderRecently() const {
   const bool just_booted = raft_.lease_reads &&
                            now_.monotonic - started_at_ < raft_.election.low &&
                            !options_.bootstrap;
-  if (just_booted) return true;
+  if (just_booted && !WR_PLANTED(kRaftVotesAfterBoot)) return true;
   return heard_leader_at_ >= 0 &&
          now_.monotonic - heard_leader_at_ < raft_.election.low;
 }

@@ -8,6 +8,7 @@
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 
 namespace wringer::replication::raft {
 
@@ -458,7 +459,7 @@ void Raft::OnTimer(const Timer& timer, Ready& ready) {
       break;
     case kTransfer:
       // The other node did not take over, so continue to lead.
-      transfer_to_ = kNoNode;
+      if (!WR_PLANTED(kRaftTransferNeverEnds)) transfer_to_ = kNoNode;
       break;
     case kThrifty:
       EndPeriod(ready);
