@@ -1,10 +1,9 @@
 #include "sim/workload/merge_plan.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
-#include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -18,15 +17,13 @@ namespace {
 constexpr char kCounter[] = "counter/";
 constexpr char kSet[] = "set/";
 
-enum class Kind : std::uint8_t { kCount, kInsert, kRemove };
+// An element is shared by this many consecutive ids. Only some of these ids are
+// merges, so there are several widths: whatever the mix is, some elements are
+// changed two or three times.
+constexpr std::uint64_t kWidths[] = {32, 64, 256, 1024};
 
 std::uint64_t BitsOf(std::uint64_t id) {
   return Mix64(id ^ Purpose("workload.merge"));
-}
-Kind KindOf(std::uint64_t id) {
-  const std::uint64_t bits = BitsOf(id);
-  if (bits % 2 == 0) return Kind::kCount;
-  return (bits >> 8) % 4 == 0 ? Kind::kRemove : Kind::kInsert;
 }
 std::string KeyOf(Slice type, std::uint64_t id) {
   return absl::StrCat(type, (BitsOf(id) >> 16) % 2);
@@ -43,18 +40,50 @@ std::uint64_t NumberIn(const std::string& value) {
   return absl::SimpleAtoi(value, &number) ? number : 0;
 }
 
+// The changes of one element of a set that may have taken effect.
+class ElementChanges {
+ public:
+  void Add(const reports::Operation& op, bool removes) {
+    const bool acknowledged = op.WriteAcknowledged();
+    const bool had_effect = acknowledged && op.found == removes;
+    if (acknowledged && !removes) inserted_ = true;
+    if (acknowledged && !had_effect) return;
+    if (removes) {
+      removed_ |= had_effect;
+      last_removal_ = std::max(last_removal_, op.return_seq);
+    } else {
+      ++insertions_;
+      if (had_effect) last_insertion_ = std::max(last_insertion_, op.call_seq);
+    }
+  }
+  bool MustBePresent() const {
+    return last_removal_ == 0 ? inserted_ : last_insertion_ > last_removal_;
+  }
+  bool MustBeAbsent() const { return removed_ && insertions_ == 1; }
+
+ private:
+  bool inserted_ = false;
+  bool removed_ = false;
+  std::uint64_t insertions_ = 0;
+  std::uint64_t last_insertion_ = 0;  // when it was called
+  std::uint64_t last_removal_ = 0;    // when it ended; kNeverSeq if unknown
+};
+
 }  // namespace
 
-MergePlan PlanMerge(OpId id) {
-  std::uint64_t of = id.value();
-  const Kind kind = KindOf(of);
-  if (kind == Kind::kCount) return {.key = KeyOf(kCounter, of)};
-  if (kind == Kind::kRemove) {
-    while (of > 1 && KindOf(of) != Kind::kInsert) --of;
+MergePlan PlanMerge(OpId op) {
+  const std::uint64_t id = op.value();
+  const std::uint64_t bits = BitsOf(id);
+  if (bits % 2 == 0) return {.key = KeyOf(kCounter, id)};
+  const std::uint64_t kind = (bits >> 8) % 4;
+  if (kind >= 2) {
+    return {.key = KeyOf(kSet, id), .element = absl::StrCat("v", id)};
   }
-  return {.key = KeyOf(kSet, of),
-          .element = absl::StrCat("v", of),
-          .removes = kind == Kind::kRemove};
+  const std::uint64_t width = kWidths[(bits >> 24) % std::size(kWidths)];
+  const std::uint64_t first = id - id % width;
+  return {.key = KeyOf(kSet, first + width),
+          .element = absl::StrCat("v", first, "+", width),
+          .removes = kind == 0};
 }
 
 txn::Op ChangeOf(const MergePlan& plan, OpId id) {
@@ -75,29 +104,33 @@ std::string ValueAfter(const MergePlan& plan, const std::string& value) {
   return absl::StrCat("{", absl::StrJoin(elements, ","), "}");
 }
 
+bool IsSetKey(Slice key) { return absl::StartsWith(key, kSet); }
+
+bool HasElement(const MergePlan& plan, const std::string& value) {
+  return ElementsOf(value).contains(plan.element);
+}
+
 MergeLosses CompareMerges(const reports::History& history,
                           const std::map<std::string, std::string>& values) {
   struct Asked {
     std::uint64_t called = 0;
     std::uint64_t answered = 0;
-    std::vector<std::string> inserted{};
-    std::set<std::string> removed{};
+    std::map<std::string, ElementChanges> elements{};
   };
   std::map<std::string, Asked> keys;
   MergeLosses losses;
   for (const reports::Operation& op : history.ops()) {
     const Slice key = history.key_name(op.key);
-    if (!absl::StartsWith(key, kCounter) && !absl::StartsWith(key, kSet)) {
-      continue;
-    }
+    if (!absl::StartsWith(key, kCounter) && !IsSetKey(key)) continue;
     const MergePlan plan = PlanMerge(OpId(op.op_id));
     Asked& asked = keys[plan.key];
     ++asked.called;
-    if (plan.removes) asked.removed.insert(plan.element);
-    if (plan.removes || !op.WriteAcknowledged()) continue;
+    if (IsSetKey(key) && op.Writes()) {
+      asked.elements[plan.element].Add(op, plan.removes);
+    }
+    if (!op.WriteAcknowledged()) continue;
     ++losses.answered;
     ++asked.answered;
-    if (!plan.element.empty()) asked.inserted.push_back(plan.element);
   }
   for (const auto& [key, asked] : keys) {
     const auto at = values.find(key);
@@ -109,11 +142,11 @@ MergeLosses CompareMerges(const reports::History& history,
       continue;
     }
     const std::set<std::string> elements = ElementsOf(value);
-    losses.missing += std::uint64_t(
-        absl::c_count_if(asked.inserted, [&](const std::string& element) {
-          return !asked.removed.contains(element) &&
-                 !elements.contains(element);
-        }));
+    for (const auto& [element, changes] : asked.elements) {
+      const bool wrong = elements.contains(element) ? changes.MustBeAbsent()
+                                                    : changes.MustBePresent();
+      if (wrong) ++losses.missing;
+    }
   }
   return losses;
 }

@@ -358,7 +358,23 @@ void SimClient::WriteChanged(const PlannedOp& op, client::Completion& read) {
   }
   write.called = 0;
   write.value = ValueAfter(*op.merge, read.reply.value);
+  if (IsSetKey(op.key)) {
+    had_element_[op.id] = HasElement(*op.merge, read.reply.value);
+  }
   client_.Submit(std::move(write));
+}
+
+// For a change of a set, the history needs to know whether the set had the
+// element (merge_plan.h).
+void SimClient::NoteElement(client::Completion& completion) {
+  if (const auto had = had_element_.extract(completion.op); !had.empty()) {
+    completion.reply.found = had.mapped();
+  } else if (completion.fate == client::Fate::kOk) {
+    const auto result = client::BatchResultOf(completion);
+    WR_CHECK(result.ok() && result->results.size() == 1);
+    const bool changed = result->results.front().number > 0;
+    completion.reply.found = changed == PlanMerge(completion.op).removes;
+  }
 }
 
 void SimClient::OnCompleted(client::Completion& completion) {
@@ -377,6 +393,7 @@ void SimClient::OnCompleted(client::Completion& completion) {
   }
   WR_CHECK(in_flight_ > 0);
   --in_flight_;
+  if (IsSetKey(completion.operation.key)) NoteElement(completion);
   recorder_->Returned(completion);
   const auto it = key_of_.find(completion.op.value());
   WR_CHECK(it != key_of_.end());

@@ -101,6 +101,7 @@ class SimClient final : private client::CompletionSink,
   void CallScan(const PlannedOp& op);
   // Writes the value that `read` returned, with the change of `op` applied.
   void WriteChanged(const PlannedOp& op, client::Completion& read);
+  void NoteElement(client::Completion& completion);
   void CallTxn(PlannedOp op);
   void CallAudit(const PlannedOp& op);
   void CreateIndex();
@@ -134,6 +135,7 @@ class SimClient final : private client::CompletionSink,
   // Without `merges`: changes of counters and sets that wait for the read of
   // the old value, by the id of that read.
   std::map<OpId, PlannedOp> changes_;
+  std::map<OpId, bool> had_element_;  // what that read has shown, by change
   std::unique_ptr<client::IndexRunner> index_;  // while an index is created
   std::unique_ptr<client::Updates> updates_;  // made for the first transaction
   std::optional<HeldLock> lock_;              // used by the next `lock` txn
