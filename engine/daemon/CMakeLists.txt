@@ -23,6 +23,9 @@ wringer_library(
     groups.cc
     metrics_text.cc
     moment.cc
+    monitor/gate.cc
+    monitor/monitor.cc
+    monitor/report.cc
     process.cc
     process_metrics.cc
     replica_options.cc

@@ -17,6 +17,8 @@
 //               groups. Group 2 uses the flag in node.id instead
 //   origin      inode and creation time of node.id, see NoticeCopy
 //   stamp       its own inode and creation time, see RenewStamp
+//   probe       synced every few seconds, to notice a disk that hangs
+//   removed     exists once the node knows that it was removed from its cluster
 //   split_at    how the keys are divided among groups, see KeepSplit
 //   witness     exists if the node has ever been a witness, so it lacks data
 //   g2/log, g2/data    the replica of the data group

@@ -404,6 +404,12 @@ int RunNode(const CommandLine& line) {
                      " was exported, so it may contain writes that its cluster "
                      "never had. Import the exported file into a new cluster"));
   }
+  if (HasMark(line.data, "removed")) {
+    return Complain(kExitNotOurs,
+                    absl::StrCat(line.data,
+                                 " belongs to a node that was removed from its "
+                                 "cluster: delete the folder"));
+  }
   Opened opened;
   const int code = Open(line, &opened);
   return code == 0 ? Serve(line, std::move(opened)) : code;

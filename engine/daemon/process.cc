@@ -1,5 +1,6 @@
 #include "engine/daemon/process.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -10,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/check.h"
+#include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "engine/daemon/backup.h"
 #include "engine/gateway/connection.h"
@@ -19,7 +21,7 @@ namespace wringer::daemon {
 namespace {
 
 constexpr std::size_t kLanes = 16;
-static_assert(kLanes <= posix::kClientsOfNode);
+static_assert(kLanes < posix::kClientsOfNode);  // the Monitor has the last id
 constexpr Nanos kDrainMax = 5 * kSecond;
 // How long a leader that shuts down tries to transfer its leadership.
 constexpr Nanos kHandOverMax = 2 * kSecond;
@@ -27,6 +29,9 @@ constexpr Nanos kDrainStep = 5 * kMillisecond;
 // A replica is stuck if it executes nothing for this long although committed
 // entries are waiting.
 constexpr Nanos kStuckAfter = 5 * kSecond;
+constexpr Nanos kProbeEvery = 5 * kSecond;
+// A disk hangs if the sync of ProbeDisk takes longer than this.
+constexpr Nanos kDiskHangsAfter = 10 * kSecond;
 // How often RenewStamp (data_folder.h) is called. A restore into the existing
 // folder is detected only if the stamp was renewed after the backup was made.
 constexpr std::uint64_t kStampEverySeconds = 10;
@@ -101,6 +106,10 @@ absl::Status Process::Start() {
     }
   }
   world_->loop().Spawn("watch", [this] { Watch(); });
+  world_->loop().Spawn("probe", [this] { ProbeDisk(); });
+  Monitor::Host* const host = this;
+  monitor_.emplace(self_, world_.get(), node_.get(), bus_.get(), &members_,
+                   host);
   WR_ASSIGN_OR_RETURN(std::vector<gateway::User> users,
                       ReadUsers(options_.users));
   StartGateway();
@@ -522,6 +531,20 @@ void Process::WatchSpace() {
                         : ": writes are accepted again"));
 }
 
+void Process::ProbeDisk() {
+  const std::string path = folder_->path() + "/probe";
+  for (;;) {
+    world_->loop().Sleep(kProbeEvery);
+    probe_began_ = world_->loop().Monotonic();
+    // Only the time matters: a replica halts if its own writes fail.
+    world_->disk_pool().Run([&path] {
+      const posix::Fd file = posix::OpenFile(path, O_WRONLY | O_CREAT);
+      if (::write(file.get(), "\n", 1) == 1) ::fdatasync(file.get());
+    });
+    probe_began_ = 0;
+  }
+}
+
 void Process::WatchCertificate() {
   if (tls_ == nullptr) return;
   const std::int64_t left = tls_->Expiry() - world_->loop().Wall() / kSecond;
@@ -563,6 +586,50 @@ void Process::OnHalted(const replica::ReplicaHalted& halted) {
            : damaged                             ? Again::kDamage
                                                  : Again::kNo;
   End(kExitDiskFailed);
+}
+
+void Process::OnNoMember(NodeId by, bool certain) {
+  if (!certain) {
+    world_->log().Say(
+        "node.refused",
+        absl::StrCat("this node is no member, says ", NodeName(by),
+                     ": it was removed, or `members` in node.toml of the "
+                     "others lacks it"));
+    return End(kExitNotNow);
+  }
+  // Without the file, the next start would learn the same from the members.
+  CreateMark(folder_->path(), "removed").IgnoreError();
+  world_->log().Say(
+      "node.removed",
+      absl::StrCat("this node was removed from its cluster, says ",
+                   NodeName(by), ". It ends; delete its folder"));
+  End(kExitNotOurs);
+}
+
+// ---- health ----
+
+Problem Process::OwnProblem() const {
+  const Nanos now = world_->loop().Monotonic();
+  if (probe_began_ != 0 && now - probe_began_ > kDiskHangsAfter) {
+    return Problem::kDiskHangs;
+  }
+  if (disk_full_) return Problem::kDiskFull;
+  if (Recovers()) return Problem::kRecovers;
+  for (const auto& replica : node_->replicas()) {
+    if (replica->status() == nullptr) return Problem::kRecovers;
+    if (HasLeader() && !WhyBehind(*replica).empty()) return Problem::kBehind;
+  }
+  return Problem::kNone;
+}
+
+std::string Process::WhyNotHealthy() const {
+  if (HasMark(folder_->path(), "importing")) return "imports a backup";
+  if (std::string why = WhyNotServing(); !why.empty()) return why;
+  if (Recovers()) return kRecovers;
+  const Problem problem = monitor_->problem();
+  // Clients of a single node have no other one for reads and deletions.
+  const bool stays = problem == Problem::kDiskFull && members_.size() == 1;
+  return problem == Problem::kNone || stays ? "" : std::string(TextOf(problem));
 }
 
 NodeId Process::Leader() const {
@@ -662,11 +729,20 @@ Page Process::PageOf(Slice path) const {
     return {.status = 404,
             .text = "not found; this server has /metrics and /health\n"};
   }
-  std::string problem = WhyNotServing();
-  if (problem.empty() && Recovers()) problem = kRecovers;
-  if (HasMark(folder_->path(), "importing")) problem = "imports a backup";
-  if (problem.empty()) return {.status = 200, .text = "ok\n"};
-  return {.status = 503, .text = problem + "\n"};
+  const std::string problem = WhyNotHealthy();
+  Page page{.status = problem.empty() ? 200 : 503,
+            .text = problem.empty() ? "ok\n" : problem + "\n"};
+  for (const auto& replica : node_->replicas()) {
+    if (replica->status() == nullptr) continue;
+    const GroupHealth health = monitor_->HealthOf(*replica);
+    absl::StrAppend(&page.text, "group ", replica->group().value(),
+                    " survives ", Counted(health.tolerance, "more failure"));
+    for (const auto& [node, why] : health.problems) {
+      absl::StrAppend(&page.text, "; ", NodeName(node), " ", TextOf(why));
+    }
+    page.text += "\n";
+  }
+  return page;
 }
 
 }  // namespace wringer::daemon

@@ -28,6 +28,7 @@
 #include "engine/daemon/data_folder.h"
 #include "engine/daemon/groups.h"
 #include "engine/daemon/metrics_text.h"
+#include "engine/daemon/monitor/monitor.h"
 #include "engine/daemon/node_file.h"
 #include "engine/daemon/replica_options.h"
 #include "engine/daemon/status_server.h"
@@ -43,7 +44,8 @@ namespace wringer::daemon {
 inline constexpr int kExitStopped = 0;
 // An invalid command line, option or address.
 inline constexpr int kExitMistake = 2;
-inline constexpr int kExitNotOurs = 3;  // the data folder cannot be used
+// The data folder cannot be used, or its node was removed from the cluster.
+inline constexpr int kExitNotOurs = 3;
 // A system error that may be temporary: the port is in use, this machine
 // does not have the address yet, DNS does not answer, or the disk is full.
 inline constexpr int kExitNotNow = 4;
@@ -52,6 +54,7 @@ inline constexpr int kExitDiskFailed = 5;
 
 class Process final : private replica::ReplicaObserver,
                       private gateway::GatewayHost,
+                      private Monitor::Host,
                       private env::TimerTarget {
  public:
   // `read_again` is called after SIGHUP and returns the current options.
@@ -94,6 +97,9 @@ class Process final : private replica::ReplicaObserver,
   // Logs a line when the disk becomes too full for writes, and when it has
   // enough space again.
   void WatchSpace();
+  // Runs on a fiber. Syncs a small file every few seconds, so that a disk that
+  // hangs is noticed even if no client writes.
+  void ProbeDisk();
   // Logs a line if the certificate has expired or will expire soon.
   void WatchCertificate();
 
@@ -117,10 +123,17 @@ class Process final : private replica::ReplicaObserver,
   std::string BackUp(Slice after) override;
   void OnWebRequest(Slice from) override;
 
+  // Monitor::Host.
+  Problem OwnProblem() const override;
+  void OnNoMember(NodeId by, bool certain) override;
+
   Page PageOf(Slice path) const;
+  // Returns why /health fails, or "" if it is ok.
+  std::string WhyNotHealthy() const;
   // process_metrics.cc
   std::string Metrics() const;
   void AddReplica(MetricsText& text) const;
+  void AddHealth(MetricsText& text) const;
   bool Leads() const { return replica_->leads(); }
   bool LeadsAny() const;
   // Calls `give`, which sends an admin command, for each replica that leads; if
@@ -151,7 +164,8 @@ class Process final : private replica::ReplicaObserver,
   std::optional<Groups> groups_;
   std::unique_ptr<node::Node> node_;
   replica::Replica* replica_ = nullptr;  // in the first data group
-  replication::QuorumOptions quorum_;    // for the leaderless model
+  std::optional<Monitor> monitor_;
+  replication::QuorumOptions quorum_;  // for the leaderless model
   std::vector<std::unique_ptr<env::MessageBus>> lane_buses_;
   std::vector<std::unique_ptr<env::Env>> lane_envs_;
   std::optional<gateway::Lanes> lanes_;
@@ -164,6 +178,7 @@ class Process final : private replica::ReplicaObserver,
   Nanos drain_until_ = 0;  // 0 until a signal arrives
   Nanos hand_over_until_ = 0;
   bool disk_full_ = false;
+  Nanos probe_began_ = 0;   // 0 unless ProbeDisk waits for the disk
   Nanos next_warning_ = 0;  // limits HTTP warnings to one per minute
   struct Progress {
     LogPosition applied;

@@ -65,7 +65,9 @@ void Process::AddReplica(MetricsText& text) const {
       if (replica->status() != nullptr) value(*replica, LabelOf(*replica));
     }
   };
-  text.Gauge("serving", "1 if /health is ok; disk_full may still refuse writes")
+  text.Gauge(
+          "serving",
+          "1 if clients can use this node; disk_full may still refuse writes")
       .Add(kGroup, WhyNotServing().empty() ? 1 : 0);
   text.Gauge("recovering", "1 while this node copies lost data from the others")
       .Add(kGroup, Recovers() ? 1 : 0);
@@ -121,9 +123,38 @@ void Process::AddReplica(MetricsText& text) const {
         });
 }
 
+void Process::AddHealth(MetricsText& text) const {
+  text.Gauge("healthy", "1 if /health is ok")
+      .Add(WhyNotHealthy().empty() ? 1 : 0);
+  text.Gauge("disk_hangs", "1 if a sync of this node has not returned for 10 s")
+      .Add(OwnProblem() == Problem::kDiskHangs ? 1 : 0);
+  std::map<std::string, GroupHealth> groups;  // by label
+  for (const auto& replica : node_->replicas()) {
+    if (replica->status() == nullptr) continue;
+    groups[LabelOf(*replica)] = monitor_->HealthOf(*replica);
+  }
+  text.Gauge(
+      "failure_tolerance",
+      "How many more nodes may fail, as the leader of the group sees it");
+  for (const auto& [group, health] : groups) text.Add(group, health.tolerance);
+  text.Gauge("member_problem",
+             "1 for each member on which the group cannot count");
+  for (const auto& [group, health] : groups) {
+    for (const auto& [node, problem] : health.problems) {
+      text.Add(absl::StrCat(group, ",", NodeLabel(node), ",problem=\"",
+                            NameOf(problem), "\""),
+               1);
+    }
+  }
+  text.Counter("peer_messages_refused_total",
+               "Messages of nodes that are no members")
+      .Add(monitor_->gate().refused());
+}
+
 std::string Process::Metrics() const {
   MetricsText text;
   AddReplica(text);
+  AddHealth(text);
   std::uint64_t live_bytes = 0;
   std::uint64_t checkpoints = 0;
   // If the cluster has lost writes that this node had executed, the node keeps

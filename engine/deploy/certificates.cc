@@ -18,6 +18,17 @@ namespace fs = std::filesystem;
 constexpr Slice kNewKey =
     "-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes";
 
+// Strict clients, such as Python 3.13, demand these extensions (RFC 5280,
+// section 4.2). The configuration file of openssl must not add others.
+constexpr Slice kOfAuthority =
+    " -config /dev/null -addext basicConstraints=critical,CA:TRUE"
+    " -addext keyUsage=critical,keyCertSign,cRLSign"
+    " -addext subjectKeyIdentifier=hash";
+constexpr Slice kOfNode =
+    " -config /dev/null -addext basicConstraints=critical,CA:FALSE"
+    " -addext keyUsage=critical,digitalSignature"
+    " -addext extendedKeyUsage=serverAuth,clientAuth";
+
 // `words` is passed to a shell unquoted, so it must have no special characters.
 absl::Status OpenSsl(const std::string& folder, Slice words) {
   const Ended ended = RunProgram(
@@ -50,13 +61,13 @@ absl::StatusOr<std::string> NewCertificate(const std::string& authority,
   fs::create_directories(authority, error);
   if (!fs::exists(authority + "/ca.pem", error)) {
     WR_RETURN_IF_ERROR(OpenSsl(
-        authority, absl::StrCat("req -x509 ", kNewKey,
+        authority, absl::StrCat("req -x509 ", kNewKey, kOfAuthority,
                                 " -days 3650 -subj /CN=wringer -keyout ca.key "
                                 "-out ca.pem")));
   }
   const std::string& name = node.name;
   WR_RETURN_IF_ERROR(OpenSsl(
-      authority, absl::StrCat("req ", kNewKey, " -subj /CN=", name,
+      authority, absl::StrCat("req ", kNewKey, kOfNode, " -subj /CN=", name,
                               " -addext subjectAltName=", NameOf(node),
                               " -keyout ", name, ".key -out ", name, ".csr")));
   WR_RETURN_IF_ERROR(OpenSsl(

@@ -216,6 +216,26 @@ std::string NodeState::RoleOf(Slice node, Slice group) const {
   return {};
 }
 
+std::optional<std::uint64_t> NodeState::ToleranceIn(Slice group) const {
+  const auto found =
+      metrics.find(absl::StrCat("failure_tolerance{group=\"", group, "\"}"));
+  if (found == metrics.end()) return std::nullopt;
+  return found->second;
+}
+
+StringMap<std::string> NodeState::ProblemsIn(Slice group) const {
+  StringMap<std::string> problems;
+  for (const auto& [metric, value] : metrics) {
+    // member_problem{group="2",node="n2",problem="disk_hangs"}
+    const std::vector<std::string> parts = absl::StrSplit(metric, '"');
+    if (parts.size() == 7 && parts[0] == "member_problem{group=" &&
+        parts[1] == group) {
+      problems[parts[3]] = parts[5];
+    }
+  }
+  return problems;
+}
+
 bool NodeState::ReachesAllBut(Slice except) const {
   const std::string own = absl::StrCat("peer_up{node=\"", except, "\"}");
   for (const auto& [metric, value] : metrics) {

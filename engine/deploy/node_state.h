@@ -79,6 +79,12 @@ struct NodeState {
   }
   // True while the node copies lost data from the others and does not vote.
   bool recovers() const { return Metric("recovering{group=\"2\"}") == 1; }
+  // How many more nodes may fail in `group`, as its leader sees it. Returns
+  // nullopt if the node does not say that.
+  std::optional<std::uint64_t> ToleranceIn(Slice group) const;
+  // The members on which `group` cannot count, as its leader sees it, and why:
+  // {"n2": "disk_hangs"}. The reasons are those of daemon::Problem.
+  StringMap<std::string> ProblemsIn(Slice group) const;
   // True if the node started from a copy of its folder.
   bool restored() const { return Metric("restored_copy{group=\"2\"}") == 1; }
   // True if the node is connected to all nodes except `except`. Also true if

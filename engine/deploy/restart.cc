@@ -31,6 +31,7 @@ std::string WhyNotReady(const NodeState& state, Slice stops,
                         std::uint64_t newest) {
   if (!state.serves()) return "does not serve yet";
   if (state.recovers()) return "copies lost data from the others";
+  if (state.Metric("disk_hangs") == 1) return "has a disk that hangs";
   if (state.leader() == 0 && !state.ReachesAllBut(stops)) {
     return "is not connected to all others";
   }

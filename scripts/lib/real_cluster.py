@@ -14,6 +14,7 @@ import socket
 import subprocess
 import tempfile
 import time
+import urllib.error
 import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -120,13 +121,20 @@ class Cluster:
     def await_leader(self):
         return wait_for("a leader", self.leader)
 
+    def page(self, name, path):
+        """(HTTP status, text) of /health or /metrics of a running node."""
+        url = f"http://127.0.0.1:{self.port_of(name) + 2 * GAP}{path}"
+        try:
+            answer = urllib.request.urlopen(url, timeout=PATIENCE_S)
+        except urllib.error.HTTPError as error:
+            answer = error
+        with answer:
+            return answer.status, answer.read().decode()
+
     def by_group(self, name, metric):
         """{2: 17, ...}: a metric of a running node."""
-        port = self.port_of(name) + 2 * GAP
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics",
-                                    timeout=PATIENCE_S) as page:
-            found = re.findall(rf'wringer_{metric}{{group="(\d+)"}} (\d+)',
-                               page.read().decode())
+        found = re.findall(rf'wringer_{metric}{{group="(\d+)"}} (\d+)',
+                           self.page(name, "/metrics")[1])
         return {int(group): int(value) for group, value in found}
 
     def await_copies(self):

@@ -53,9 +53,16 @@ int ServePlayground(const PlaygroundOptions& options) {
   const std::string port = absl::StrCat(options.port);
   const std::string address = absl::StrCat("http://127.0.0.1:", port, "/");
   Out(absl::StrCat("The playground: ", address, "   (Ctrl-C ends it)\n"));
+  // The current folder may belong to someone else, so nothing in it may run.
+  // Leave it, because PATH may have a relative entry. With -I, Python imports
+  // no module from its working directory or from PYTHONPATH.
+  std::error_code error;
+  const std::string served = fs::absolute(folder, error).string();
+  if (!error) fs::current_path("/", error);
+  if (error) return Complain(absl::StrCat(folder, ": ", error.message()));
   if (options.open) OpenBrowser(address);
-  ::execlp("python3", "python3", "-m", "http.server", "--bind", "127.0.0.1",
-           "--directory", folder.c_str(), port.c_str(), nullptr);
+  ::execlp("python3", "python3", "-I", "-m", "http.server", "--bind",
+           "127.0.0.1", "--directory", served.c_str(), port.c_str(), nullptr);
   Complain(absl::StrCat("cannot start python3: ", std::strerror(errno)),
            absl::StrCat("any other web server can serve ", folder));
   return kToolFailed;

@@ -8,7 +8,7 @@ add_test(NAME real.groups
 add_test(NAME real.clients
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/clients_test.py
                  $<TARGET_FILE:wringerd>)
-foreach(name deploy disaster hosts)
+foreach(name deploy disaster health hosts security)
   add_test(NAME real.${name}
            COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
                    $<TARGET_FILE:wringer> $<TARGET_FILE:wringerd>)
@@ -25,7 +25,7 @@ add_test(NAME real.kill
                  --events 8 --seed 1)
 set_tests_properties(
   real.wringerd real.groups real.clients real.deploy real.tls real.upgrade
-  real.disaster real.hosts real.kill
+  real.disaster real.health real.hosts real.security real.kill
   PROPERTIES LABELS real ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 # It waits most of the time, so it starts first, beside the others.
 set_tests_properties(real.deploy PROPERTIES COST 1000)

@@ -341,7 +341,7 @@ class DeployTest(RealTest):
         self.begin_and_kill("replace", "n2")
         self.assertEqual(self.ask("n1", "SET", "k", "v"), "OK")
         text = cluster.deploy("status", check=False)[1]
-        self.assertIn("2 of 3 nodes serve: it survives no further failure", text)
+        self.assertIn("2 of 3 nodes serve\n  ! group 2 survives no further failure", text)
         self.assertRegex(text, "to go on with it: .* deploy replace .* n2")
         self.assertIn("n1 n3 n4 vote", cluster.deploy("replace", "n2")[1])
 

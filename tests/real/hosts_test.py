@@ -8,6 +8,7 @@ import pathlib
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import tempfile
 import time
@@ -96,6 +97,20 @@ class RemoteTest(HostsTest):
         cluster.deploy("down")
         self.assertIn("1 key imported", cluster.deploy("restore", saved)[1])
         self.assertEqual(self.cli("n4", "GET", "k"), "old")
+
+    def ping_strictly(self, node, authority):
+        """As Python 3.13 does by default."""
+        context = ssl.create_default_context(cadata=authority)
+        context.verify_flags = ssl.VERIFY_X509_STRICT | ssl.VERIFY_X509_PARTIAL_CHAIN
+        line = socket.create_connection(("127.0.0.1", self.cluster.port_of(node)), 100)
+        with context.wrap_socket(line, server_hostname="127.0.0.1") as secure:
+            secure.sendall(b"PING\r\n")
+            self.assertEqual(secure.recv(100), b"+PONG\r\n")
+
+    def test_strict_clients_accept_the_certificates(self):
+        self.cluster.deploy("up")
+        authority = pathlib.Path(self.cluster.folder, "authority/ca.pem")
+        self.ping_strictly("n1", authority.read_text("utf-8"))
 
     def test_an_import_repeats_only_the_piece_that_has_failed(self):
         cluster = self.cluster

@@ -376,7 +376,7 @@ class WringerdTest(unittest.TestCase):
         self.assertNotIn("rror", done)
         base = f"http://127.0.0.1:{self.node.metrics}"
         with urllib.request.urlopen(base + "/health", timeout=50) as answer:
-            self.assertEqual(answer.read(), b"ok\n")
+            self.assertEqual(answer.read(), b"ok\ngroup 2 survives 0 more failures\n")
         head = urllib.request.Request(base + "/health", method="HEAD")
         with urllib.request.urlopen(head, timeout=50) as answer:
             self.assertEqual(answer.status, 200)

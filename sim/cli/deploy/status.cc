@@ -4,7 +4,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/counted.h"
 #include "engine/deploy/notes.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/style.h"
@@ -16,13 +18,55 @@ namespace {
 
 using namespace deploy;  // NOLINT(google-build-using-namespace)
 
-Slice WordOf(const NodeState& state) {
+// The health of the cluster as the leaders of its groups see it.
+struct Health {
+  StringMap<std::uint64_t> tolerance;  // by group: how many more nodes may fail
+  StringMap<std::string> problems;     // by node, such as "disk hangs"
+};
+
+Health HealthOf(const std::vector<NodeState>& states) {
+  Health health;
+  for (const NodeState& state : states) {
+    for (const std::string& group : state.Groups()) {
+      const std::optional<std::uint64_t> tolerance = state.ToleranceIn(group);
+      // Without a leader, each node has its own view. The worst one counts.
+      const bool judges = state.Leads(group) || state.options.model() != "raft";
+      if (!tolerance || !judges) continue;
+      std::uint64_t& least =
+          health.tolerance.try_emplace(group, *tolerance).first->second;
+      least = std::min(least, *tolerance);
+      for (const auto& [node, problem] : state.ProblemsIn(group)) {
+        health.problems[node] = absl::StrReplaceAll(problem, {{"_", " "}});
+      }
+    }
+  }
+  return health;
+}
+
+// A leader learns a moment later that a node serves again. So if all nodes
+// serve, this waits a little for the leaders to agree.
+std::vector<NodeState> LookAtNodes(const Order& order) {
+  std::vector<NodeState> states;
+  WaitUntil(3, [&] {
+    states = order.deployment.LookAtAll();
+    return HealthOf(states).problems.empty() ||
+           !absl::c_all_of(
+               states, [](const NodeState& state) { return state.serves(); });
+  });
+  return states;
+}
+
+Slice WordOf(const DeployedNode& node, const NodeState& state,
+             const Health& health) {
   if (!state.unreachable.empty()) return "away";
   if (!state.formatted) return "missing";
   if (state.pid == 0) return "down";
   if (state.hangs) return "hangs";
   if (state.metrics.empty()) return "starting";
-  if (state.serves()) return state.recovers() ? "recovering" : "serving";
+  if (state.serves() && state.recovers()) return "recovering";
+  const auto problem = health.problems.find(node.name);
+  if (problem != health.problems.end()) return problem->second;
+  if (state.serves()) return "serving";
   return state.options.model() == "raft" ? "no leader" : "not ready";
 }
 
@@ -45,7 +89,7 @@ Slice ClientsOf(const DeployedNode& node, const NodeState& state) {
 }
 
 void WriteJson(const Order& order, const std::vector<NodeState>& states,
-               const NodeState* leader, bool well) {
+               const NodeState* leader, const Health& health, bool well) {
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-deploy-status-1");
@@ -53,21 +97,29 @@ void WriteJson(const Order& order, const std::vector<NodeState>& states,
   for (const std::size_t i : order.chosen) {
     const NodeState& state = states[i];
     json.Object().Field("node", order.deployment.nodes[i].name);
-    json.Field("state", WordOf(state)).Field("leads", state.leads());
+    json.Field("state", WordOf(order.deployment.nodes[i], state, health))
+        .Field("leads", state.leads());
     json.Field("role", RoleOf(order.deployment.nodes[i], state, leader));
     json.Field("pid", std::uint64_t(state.pid));
     json.Field("clients", ClientsOf(order.deployment.nodes[i], state));
     json.Field("folder", order.deployment.nodes[i].folder);
     json.Field("applied", state.applied()).End();
   }
+  json.End().Key("groups").Array();
+  for (const auto& [group, tolerance] : health.tolerance) {
+    json.Object().Field("group", Slice(group));
+    json.Field("failure_tolerance", tolerance).End();
+  }
   json.End().Field("well", well).End();
   order.say(out + "\n");
 }
 
 std::string LineOf(const Order& order, const DeployedNode& node,
-                   const NodeState& state, Slice role, std::uint64_t newest) {
-  std::string line = absl::StrCat("  ", reports::PadRight(node.name, 6),
-                                  reports::PadRight(WordOf(state), 11));
+                   const NodeState& state, const Health& health, Slice role,
+                   std::uint64_t newest) {
+  std::string line =
+      absl::StrCat("  ", reports::PadRight(node.name, 6),
+                   reports::PadRight(WordOf(node, state, health), 11));
   if (state.hangs) {
     return absl::StrCat(line, "does not answer (pid ", state.pid, ")\n");
   }
@@ -123,20 +175,28 @@ std::string Alarms(const Order& order, const std::vector<NodeState>& states) {
   return text;
 }
 
+std::string ToleranceLines(const Health& health) {
+  std::string text;
+  for (const auto& [group, tolerance] : health.tolerance) {
+    absl::StrAppend(&text, health.problems.empty() ? "  " : "  ! ", "group ",
+                    group, " survives ",
+                    tolerance == 0 ? "no further failure"
+                                   : Counted(tolerance, "more failure"),
+                    "\n");
+  }
+  return text;
+}
+
 // Describes the problems of the cluster, and the commands that fix them.
 std::string Remarks(const Order& order, const std::vector<NodeState>& states,
-                    const Service& service) {
+                    const Service& service, const Health& health) {
   std::string text;
   if (service.serving < service.voters) {
-    const std::size_t serving = service.serving;
-    absl::StrAppend(
-        &text, "  ! ", serving, " of ", service.voters, " nodes serve: ",
-        !service.works ? "the cluster is down"
-        : serving <= service.needed
-            ? "it survives no further failure"
-            : absl::StrCat("it survives ", serving - service.needed, " more"),
-        "\n");
+    absl::StrAppend(&text, "  ! ", service.serving, " of ", service.voters,
+                    " nodes serve",
+                    service.works ? "" : ": the cluster is down", "\n");
   }
+  if (service.works) text += ToleranceLines(health);
   const bool down = absl::c_any_of(states, [](const NodeState& state) {
     return state.pid == 0 && state.unreachable.empty();
   });
@@ -169,7 +229,8 @@ std::string Remarks(const Order& order, const std::vector<NodeState>& states,
 
 Outcome ShowStatus(const Order& order, bool as_json) {
   const std::vector<DeployedNode>& nodes = order.deployment.nodes;
-  const std::vector<NodeState> states = order.deployment.LookAtAll();
+  const std::vector<NodeState> states = LookAtNodes(order);
+  const Health health = HealthOf(states);
   std::uint64_t newest = 0;
   const NodeState* leader = nullptr;
   for (const NodeState& state : states) {
@@ -187,20 +248,21 @@ Outcome ShowStatus(const Order& order, bool as_json) {
       states, [](const NodeState& state) { return state.restored(); });
   const std::string alarms = Alarms(order, states);
   const bool well = !ComplainAboutUnfinished(order) && alarms.empty() &&
+                    health.problems.empty() &&
                     service.serving == nodes.size() && !restored &&
                     !order.roster.changing();
   if (as_json) {
-    WriteJson(order, states, leader, well);
+    WriteJson(order, states, leader, health, well);
     return well ? Outcome::kDone : Outcome::kUnhealthy;
   }
   std::string text =
       "  node  state      role       applied  behind      data        up   "
       "clients\n";
   for (const std::size_t i : order.chosen) {
-    text += LineOf(order, nodes[i], states[i],
+    text += LineOf(order, nodes[i], states[i], health,
                    RoleOf(nodes[i], states[i], leader), newest);
   }
-  order.say(text + Remarks(order, states, service) + alarms);
+  order.say(text + Remarks(order, states, service, health) + alarms);
   return well ? Outcome::kDone : Outcome::kUnhealthy;
 }
 

@@ -5,12 +5,14 @@ Usage: options_test.py PATH_OF_WRINGER SOURCE_DIR
 import fcntl
 import json
 import os
+import pathlib
 import pty
 import re
 import resource
 import shlex
 import shutil
 import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -18,6 +20,7 @@ import tempfile
 import termios
 import time
 import unittest
+import urllib.request
 
 import house
 from house import MUTANT, InScratch, wringer
@@ -378,6 +381,31 @@ class Labs(unittest.TestCase):
         done = wringer("run", "scenarios/gallery")
         self.assertEqual(done.returncode, 2)
         self.assertIn("is a folder, not a scenario", done.stderr)
+
+    def test_the_playground_executes_nothing_from_the_current_folder(self):
+        with tempfile.TemporaryDirectory() as folder:
+            place = pathlib.Path(folder)
+            (place / "site").mkdir()
+            (place / "site/index.html").write_text("page", encoding="utf-8")
+            (place / "html.py").write_text("raise SystemExit(7)", encoding="utf-8")
+            (place / "python3").write_text("#!/bin/sh\nexit 7", encoding="utf-8")
+            (place / "python3").chmod(0o755)
+            with socket.create_server(("127.0.0.1", 0)) as free:
+                port = free.getsockname()[1]
+            with subprocess.Popen(
+                    [house.WRINGER, "playground", "--no-open", "--dir", "site",
+                     "--port", str(port)], cwd=folder,
+                    env={**os.environ, "PATH": ".:" + os.environ["PATH"]},
+                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
+                page = None
+                while page is None and server.poll() is None:
+                    try:
+                        with urllib.request.urlopen(f"http://127.0.0.1:{port}/") as answer:
+                            page = answer.read()
+                    except OSError:
+                        time.sleep(0.1)
+                server.kill()
+        self.assertEqual(page, b"page")
 
     def test_a_playground_that_is_not_built_says_how_to_build_it(self):
         with tempfile.TemporaryDirectory() as folder:
