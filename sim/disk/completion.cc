@@ -267,11 +267,6 @@ void SimDisk::MoveToDevice(Inode& file, const InFlight& request) {
 }
 
 void SimDisk::CommitSizes(Inode& file, UnitSeq upto) {
-  UnitSeq forced = 0;
-  for (const FileUnit& unit : file.units) {
-    if (unit.seq <= upto) forced = std::max(forced, unit.rewrite_until);
-  }
-  if (forced > 0) Persist(file, forced, 0, kWholeFile, true);
   // A truncation may become durable before earlier growth that is not in the
   // journal yet: the durable size then only shrinks.
   std::uint64_t size = file.durable_size;
@@ -292,10 +287,6 @@ void SimDisk::CommitSizes(Inode& file, UnitSeq upto) {
 }
 
 void SimDisk::CommitJournal(UnitSeq upto) {
-  for (const NameUnit& unit : tree_.pending()) {
-    if (!unit.forces_data || unit.seq > upto) continue;
-    Persist(*tree_.Find(unit.inode), unit.seq, 0, kWholeFile, true);
-  }
   for (const InodeId id : dirty_) {
     Inode* file = tree_.Find(id);
     if (file != nullptr && file->size_units > 0) CommitSizes(*file, upto);

@@ -48,19 +48,17 @@ bool SimDisk::InFlightAt(const Inode& file, const FileUnit& unit) const {
 
 namespace {
 
-// A truncation of a file: its sequence number, the new size, and the last write
-// that a crash keeps or loses together with it (FileUnit::rewrite_until).
+// A truncation of a file: its sequence number and the new size.
 struct Cut {
   UnitSeq seq;
   std::uint64_t size;
-  UnitSeq rewrite_until;
 };
 
 std::vector<Cut> CutsOf(const Inode& file) {
   std::vector<Cut> cuts;
   for (const FileUnit& unit : file.units) {
     if (unit.kind != FileUnit::Kind::kTruncate) continue;
-    cuts.push_back({unit.seq, unit.offset, unit.rewrite_until});
+    cuts.push_back({unit.seq, unit.offset});
   }
   return cuts;
 }
@@ -68,13 +66,6 @@ std::vector<Cut> CutsOf(const Inode& file) {
 UnitSeq CutBy(const std::vector<Cut>& cuts, UnitSeq seq, std::uint64_t low) {
   for (const Cut& cut : cuts) {
     if (cut.seq > seq && cut.size <= low) return cut.seq;
-  }
-  return 0;
-}
-
-UnitSeq RewriteOf(const std::vector<Cut>& cuts, UnitSeq seq) {
-  for (const Cut& cut : cuts) {
-    if (cut.seq < seq && seq <= cut.rewrite_until) return cut.seq;
   }
   return 0;
 }
@@ -91,7 +82,6 @@ void SimDisk::ExpandFile(const Inode& file, CrashKind kind,
     u.inode = file.id;
     u.lost = unit.state == UnitState::kLost;
     u.must_survive = kind == CrashKind::kOs && unit.state == UnitState::kDevice;
-    if (!cuts.empty()) u.rewrite_of = RewriteOf(cuts, unit.seq);
     if (!unit.is_write()) {
       u.kind = unit.kind == FileUnit::Kind::kExtend ? Kind::kExtend
                                                     : Kind::kTruncate;
@@ -101,7 +91,8 @@ void SimDisk::ExpandFile(const Inode& file, CrashKind kind,
       out->push_back(u);
       continue;
     }
-    u.extends = unit.extends && !unit.in_tail;
+    u.extends = unit.extends;
+    u.direct = unit.direct;
     u.in_flight = InFlightAt(file, unit);
     if (unit.atomic) {
       u.atomic = true;
@@ -134,7 +125,6 @@ std::vector<CrashUnit> SimDisk::ExpandUnits(CrashKind kind) const {
     u.kind = Kind::kName;
     u.seq = unit.seq;
     u.inode = unit.inode;
-    u.forces_data = unit.forces_data;
     u.must_survive = kind == CrashKind::kOs && unit.at_device;
     out.push_back(u);
   }

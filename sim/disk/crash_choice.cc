@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -26,6 +27,26 @@ bool ShareSector(const CrashUnit& a, const CrashUnit& b) {
          b.sector <= a.sector + a.more_sectors;
 }
 
+// The first byte of the last page of a file that has the size of `extend`.
+std::uint64_t LastPageStart(const CrashUnit& extend) {
+  return extend.low == 0 ? 0 : (extend.low - 1) / kPageBytes * kPageBytes;
+}
+
+// A later size waits for `data` if its last page starts below this offset.
+std::uint64_t AwaitedBelow(const DiskProfile& profile, const CrashUnit& data) {
+  if (!data.extends) return 0;
+  if (data.direct && profile.delayed_size) {
+    return std::numeric_limits<std::uint64_t>::max();
+  }
+  return profile.last_page_before_size ? data.high : 0;
+}
+
+// Whether `size` may be durable without earlier growth that is not in the
+// journal. That growth would wait for its own last page, which may be late.
+bool Overtakes(const DiskProfile& profile, const CrashUnit& size) {
+  return profile.last_page_before_size && size.kind == Kind::kExtend;
+}
+
 // Whether `a` must be durable before `b`, if both are units of one file and `a`
 // was issued first.
 bool PrecedesInFile(const DiskProfile& profile, const CrashUnit& a,
@@ -36,12 +57,11 @@ bool PrecedesInFile(const DiskProfile& profile, const CrashUnit& a,
   if (a.kind == Kind::kData && b.kind == Kind::kData) {
     return ShareSector(a, b) && !CutBefore(a, b.seq);
   }
-  if (b.rewrite_of != 0) return false;
   if (a.kind == Kind::kData) {
-    return profile.data_before_size && b.kind == Kind::kExtend && a.extends &&
-           !CutBefore(a, b.seq);
+    return b.kind == Kind::kExtend && !CutBefore(a, b.seq) &&
+           AwaitedBelow(profile, a) > LastPageStart(b);
   }
-  return profile.journal && IsSize(a) && IsSize(b);
+  return profile.journal && IsSize(b) && !Overtakes(profile, b);
 }
 
 // The state of one file during the forward pass.
@@ -49,12 +69,18 @@ struct FileState {
   // A truncation to this size was dropped. Later size changes, and later writes
   // that end beyond this offset, must be dropped too.
   std::uint64_t blocked_from = std::numeric_limits<std::uint64_t>::max();
-  bool any_dropped = false;
   bool size_dropped = false;
-  // An append was dropped, and no later truncation cuts off its bytes.
-  bool growth_dropped = false;
-  // The newest truncation that cuts off the bytes of a dropped append.
-  UnitSeq growth_dropped_until = 0;
+  // The greatest AwaitedBelow of the dropped appends, by CrashUnit::cut_by.
+  std::map<UnitSeq, std::uint64_t> dropped_growth;
+
+  bool LacksData(const CrashUnit& extend) {
+    std::erase_if(dropped_growth, [&](const auto& growth) {
+      return growth.first != 0 && growth.first < extend.seq;
+    });
+    return std::ranges::any_of(dropped_growth, [&](const auto& growth) {
+      return growth.second > LastPageStart(extend);
+    });
+  }
 };
 
 struct SectorState {
@@ -71,15 +97,13 @@ void ForEachSector(const CrashUnit& u, Visit visit) {
 }
 
 // Drops each kept unit that needs a dropped unit. One forward pass is enough,
-// because a unit needs only earlier units. Exception: a truncation to zero and
-// the writes that refill the file survive only together (FindBrokenRewrites).
+// because a unit needs only earlier units.
 class Closer {
  public:
   Closer(const DiskProfile& profile, std::vector<CrashUnit>* units)
       : profile_(profile), units_(*units) {}
 
   void Run() {
-    FindBrokenRewrites();
     for (CrashUnit& u : units_) {
       if (u.lost) {
         u.kept = false;
@@ -92,32 +116,19 @@ class Closer {
   }
 
  private:
-  void FindBrokenRewrites() {
-    for (const CrashUnit& u : units_) {
-      if (u.rewrite_of != 0 && !u.kept && !u.lost) broken_[u.rewrite_of] = true;
-    }
-  }
-
   bool Allowed(const CrashUnit& u) {
     if (profile_.total_order) return !anything_dropped_;
-    if (u.kind == Kind::kName) {
-      if (profile_.journal && journal_broken_) return false;
-      return !u.forces_data || !files_[u.inode.value()].any_dropped;
-    }
-    const FileState& file = files_[u.inode.value()];
+    if (u.kind == Kind::kName) return !profile_.journal || !journal_broken_;
+    FileState& file = files_[u.inode.value()];
     if (u.kind == Kind::kData) {
       return u.high <= file.blocked_from && !SectorBlocked(u);
     }
     if (file.blocked_from != std::numeric_limits<std::uint64_t>::max()) {
       return false;
     }
-    if (u.rewrite_of != 0) return true;
-    if (u.kind == Kind::kTruncate && broken_.contains(u.seq)) return false;
-    if (profile_.journal && (journal_broken_ || file.size_dropped)) {
-      return false;
-    }
-    return u.kind == Kind::kTruncate || !profile_.data_before_size ||
-           (!file.growth_dropped && file.growth_dropped_until < u.seq);
+    if (profile_.journal && journal_broken_) return false;
+    if (u.kind == Kind::kExtend && file.LacksData(u)) return false;
+    return !profile_.journal || Overtakes(profile_, u) || !file.size_dropped;
   }
 
   bool SectorBlocked(const CrashUnit& u) const {
@@ -144,11 +155,10 @@ class Closer {
       return;
     }
     FileState& file = files_[u.inode.value()];
-    file.any_dropped = true;
     if (u.kind == Kind::kData) {
       if (!u.extends) return;
-      if (u.cut_by == 0) file.growth_dropped = true;
-      file.growth_dropped_until = std::max(file.growth_dropped_until, u.cut_by);
+      std::uint64_t& end = file.dropped_growth[u.cut_by];
+      end = std::max(end, AwaitedBelow(profile_, u));
       return;
     }
     file.size_dropped = true;
@@ -164,11 +174,11 @@ class Closer {
   bool journal_broken_ = false;
   absl::flat_hash_map<std::uint32_t, FileState> files_;
   absl::flat_hash_map<SectorKey, SectorState> sectors_;
-  absl::flat_hash_map<UnitSeq, bool> broken_;
 };
 
 // The opposite of Closer: a backward pass that also keeps every unit that a
-// kept unit needs. It ignores rewrites, so Close must still run afterwards.
+// kept unit needs. It may keep more than that, so Close must still run
+// afterwards.
 class Grower {
  public:
   Grower(const DiskProfile& profile, std::vector<CrashUnit>* units)
@@ -187,17 +197,16 @@ class Grower {
     // Earlier truncations to a size below `high` must be kept.
     std::uint64_t high = 0;
     bool sizes = false;
-    bool growth = false;
-    bool all = false;
+    // The least LastPageStart of the kept sizes.
+    std::uint64_t growth_from = std::numeric_limits<std::uint64_t>::max();
   };
 
   bool Needed(const CrashUnit& u) {
     if (profile_.total_order) return anything_kept_;
     if (u.kind == Kind::kName) return journal_needed_;
     const Needs& needs = needs_[u.inode.value()];
-    if (needs.all) return true;
     if (u.kind == Kind::kData) {
-      if (needs.growth && u.extends) return true;
+      if (AwaitedBelow(profile_, u) > needs.growth_from) return true;
       bool needed = false;
       ForEachSector(u, [&](const SectorKey& sector) {
         const auto later = sectors_.find(sector);
@@ -213,7 +222,6 @@ class Grower {
     anything_kept_ = true;
     if (u.kind == Kind::kName) {
       journal_needed_ = journal_needed_ || profile_.journal;
-      if (u.forces_data) needs_[u.inode.value()].all = true;
       return;
     }
     Needs& needs = needs_[u.inode.value()];
@@ -224,10 +232,10 @@ class Grower {
       return;
     }
     needs.high = std::numeric_limits<std::uint64_t>::max();
-    needs.sizes = needs.sizes || profile_.journal;
     journal_needed_ = journal_needed_ || profile_.journal;
-    if (u.kind == Kind::kExtend && profile_.data_before_size) {
-      needs.growth = true;
+    needs.sizes |= profile_.journal && !Overtakes(profile_, u);
+    if (u.kind == Kind::kExtend) {
+      needs.growth_from = std::min(needs.growth_from, LastPageStart(u));
     }
   }
 
@@ -238,16 +246,6 @@ class Grower {
   absl::flat_hash_map<std::uint32_t, Needs> needs_;
   absl::flat_hash_map<SectorKey, UnitSeq> sectors_;
 };
-
-// The writes that replace a file's contents survive or are lost together with
-// the truncation before them, so they copy its `kept`.
-void AlignRewrites(std::vector<CrashUnit>* units) {
-  absl::flat_hash_map<UnitSeq, bool> fate;
-  for (CrashUnit& u : *units) {
-    if (u.kind == Kind::kTruncate) fate[u.seq] = u.kept;
-    if (u.rewrite_of != 0) u.kept = fate[u.rewrite_of];
-  }
-}
 
 std::uint32_t DrawKeepPpm(RandomDraw* draw) {
   constexpr std::uint32_t kChoices[] = {0, 100'000, 500'000, 900'000,
@@ -272,12 +270,10 @@ bool MustPrecede(const DiskProfile& profile, const CrashUnit& a,
   const bool a_name = a.kind == Kind::kName;
   const bool b_name = b.kind == Kind::kName;
   const bool same_file = !a_name && !b_name && a.inode == b.inode;
-  if (same_file && a.rewrite_of == b.seq) return true;
   if (a.seq >= b.seq) return false;
   if (same_file && PrecedesInFile(profile, a, b)) return true;
-  if (b_name && b.forces_data && !a_name && a.inode == b.inode) return true;
   const bool metadata = (a_name || IsSize(a)) && (b_name || IsSize(b));
-  return profile.journal && metadata && !a.floats && b.rewrite_of == 0;
+  return profile.journal && metadata && !a.floats;
 }
 
 void Close(const DiskProfile& profile, std::vector<CrashUnit>* units) {
@@ -305,11 +301,7 @@ std::uint32_t Choose(const DiskProfile& profile, const CrashOptions& options,
     const bool wish = reached && keep.At(u.seq).Chance(keep_ppm);
     u.kept = (wish || u.must_survive) && !u.lost;
   }
-  AlignRewrites(units);
-  if (grow) {
-    Grower(profile, units).Run();
-    AlignRewrites(units);
-  }
+  if (grow) Grower(profile, units).Run();
   Close(profile, units);
   return keep_ppm;
 }

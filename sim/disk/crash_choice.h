@@ -35,14 +35,11 @@ struct CrashUnit {
   std::uint64_t sector = 0;        // kData: number of the atomic block
   std::uint64_t more_sectors = 0;  // further blocks of an atomic write
   UnitSeq cut_by = 0;  // kData: seq of the first truncation over it, or 0
-  // If the unit rewrites a file after a truncation to zero: `seq` of that
-  // truncation. Both survive, or both are lost. 0: none.
-  UnitSeq rewrite_of = 0;
   Kind kind = Kind::kData;
   bool atomic = false;        // kData: the device cannot tear it
   bool extends = false;       // kData: the write extended the file
+  bool direct = false;        // kData: the write bypassed the page cache
   bool floats = false;        // kExtend that is not in the journal yet
-  bool forces_data = false;   // kName: needs all earlier units of `inode`
   bool lost = false;          // its write-back failed; cannot survive
   bool must_survive = false;  // this kind of crash cannot lose it
   bool in_flight = false;     // at the device, not completed

@@ -23,8 +23,8 @@ class StateSearch {
               std::size_t bound)
       : units_(units), bound_(bound), needs_(units.size()) {
     for (std::size_t b = 0; b < units.size(); ++b) {
-      for (std::size_t a = 0; a < units.size(); ++a) {
-        if (a == b || Fixed(units[a]) || Fixed(units[b])) continue;
+      for (std::size_t a = 0; a < b; ++a) {
+        if (Fixed(units[a]) || Fixed(units[b])) continue;
         if (MustPrecede(profile, units[a], units[b])) needs_[b].set(a);
       }
     }
@@ -44,31 +44,16 @@ class StateSearch {
   bool Decide(std::size_t n) {
     if (n == units_.size()) return Note();
     const CrashUnit& unit = units_[n];
-    // Check only the earlier units that this unit needs; Note() checks the
-    // later ones. Only a truncation can need later units: the writes that fill
-    // the file again (CrashUnit::rewrite_of).
-    const UnitSet earlier = needs_[n] & decided_;
-    if (!unit.lost && (earlier & ~kept_).none()) {
+    if (!unit.lost && (needs_[n] & ~kept_).none()) {
       kept_.set(n);
-      decided_.set(n);
       const bool goes_on = Decide(n + 1);
       kept_.reset(n);
-      decided_.reset(n);
       if (!goes_on) return false;
     }
-    if (unit.must_survive) return true;
-    decided_.set(n);
-    const bool goes_on = Decide(n + 1);
-    decided_.reset(n);
-    return goes_on;
+    return unit.must_survive || Decide(n + 1);
   }
 
   bool Note() {
-    // Rejected states cost time as well, so limit them too.
-    if (++looked_at_ > 4 * bound_) return false;
-    for (std::size_t n = 0; n < units_.size(); ++n) {
-      if (kept_[n] && (needs_[n] & ~kept_).any()) return true;
-    }
     if (found_->size() == bound_) return false;
     std::vector<bool> state(units_.size());
     for (std::size_t n = 0; n < units_.size(); ++n) state[n] = kept_[n];
@@ -80,8 +65,6 @@ class StateSearch {
   const std::size_t bound_;
   std::vector<UnitSet> needs_;
   UnitSet kept_;
-  UnitSet decided_;
-  std::size_t looked_at_ = 0;
   std::vector<std::vector<bool>>* found_ = nullptr;
 };
 

@@ -142,7 +142,7 @@ void FileTree::Remove(Inode& directory, Slice name, UnitSeq seq) {
   SetVisible(directory, key, nullptr);
 }
 
-NameUnit& FileTree::Rename(const Place& from, const Place& to, UnitSeq seq) {
+void FileTree::Rename(const Place& from, const Place& to, UnitSeq seq) {
   NameUnit& unit = pending_.emplace_back();
   unit.seq = seq;
   unit.kind = NameUnit::Kind::kRename;
@@ -154,7 +154,6 @@ NameUnit& FileTree::Rename(const Place& from, const Place& to, UnitSeq seq) {
   ++from.target->pending_names;
   SetVisible(*to.directory, to.name, from.target);
   SetVisible(*from.directory, from.name, nullptr);
-  return unit;
 }
 
 void FileTree::Exchange(const Place& a, const Place& b, UnitSeq seq) {

@@ -51,7 +51,7 @@ class FileTree {
   // caller has validated the arguments.
   void Add(Inode& directory, Slice name, Inode& inode, UnitSeq seq);
   void Remove(Inode& directory, Slice name, UnitSeq seq);
-  NameUnit& Rename(const Place& from, const Place& to, UnitSeq seq);
+  void Rename(const Place& from, const Place& to, UnitSeq seq);
   void Exchange(const Place& a, const Place& b, UnitSeq seq);
   // Returns true if a unit was logged. The first attributes of an inode are
   // part of its creation, so they log no unit.

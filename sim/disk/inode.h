@@ -47,15 +47,12 @@ struct FileUnit {
   std::uint64_t offset = 0;  // write: first byte; size change: the new size
   std::uint64_t length = 0;  // write: bytes; size change: the old size
   Nanos at = 0;  // time of the call; if kDevice: arrival at the device
-  // Truncation to zero: writes up to this number survive or are lost together
-  // with it. 0: none.
-  UnitSeq rewrite_until = 0;
   Kind kind = Kind::kWrite;
   UnitState state = UnitState::kCached;
   bool atomic = false;     // write: survives a crash as a whole or not at all
   bool extends = false;    // write: some byte was beyond the size at that time
-  bool in_tail = false;    // write: see DiskProfile::size_before_tail
-  bool journaled = false;  // kExtend: its data was written back
+  bool direct = false;     // write: it bypassed the page cache
+  bool journaled = false;  // kExtend: it has entered the journal
   bool promised = false;   // covered by a sync that the device ignored
   // The old bytes from `offset` on, for an undo. If the unit covers more bytes,
   // the undo sets the rest to zero.
@@ -82,8 +79,6 @@ struct NameUnit {
 
   UnitSeq seq = 0;
   Kind kind = Kind::kAdd;
-  // Rename: earlier writes to `inode` are forced to the media first.
-  bool forces_data = false;
   bool at_device = false;  // acknowledged by a device that lies about flushes
   bool promised = false;   // covered by a sync that the device ignored
   // Rename across directories without a journal: which directories were synced.

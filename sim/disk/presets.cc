@@ -147,18 +147,20 @@ DiskProfile Journaled(Slice name) {
   return p;
 }
 
+// With the default option dioread_nolock (Linux 5.6), the size enters the
+// journal when the data I/O starts, and the new blocks read as zeros until it
+// completes.
 DiskProfile Ext4Ordered() {
   DiskProfile p = Journaled("ext4-ordered");
   p.delayed_size = true;
-  p.data_before_size = true;
   p.size_before_tail = true;
-  p.replace_forces_data = true;
+  p.flushes_replacement = true;
   return p;
 }
 
 DiskProfile Ext4Writeback() {
   DiskProfile p = Journaled("ext4-writeback");
-  p.replace_forces_data = true;
+  p.flushes_replacement = true;
   p.stale_tail = true;
   return p;
 }
@@ -168,7 +170,7 @@ DiskProfile Ext4Writeback() {
 DiskProfile XfsLike() {
   DiskProfile p = Journaled("xfs-like");
   p.delayed_size = true;
-  p.data_before_size = true;
+  p.last_page_before_size = true;
   return p;
 }
 
@@ -179,7 +181,7 @@ DiskProfile Btrfs() {
   DiskProfile p = Journaled("btrfs");
   p.syncs_own_names = true;
   p.delayed_size = true;
-  p.data_before_size = true;
+  p.last_page_before_size = true;
   p.copies_on_write = true;
   p.checksummed = true;
   p.atomic_bytes = 4096;

@@ -25,7 +25,7 @@ enum class SyncFailure : std::uint8_t {
   kSticky,        // every later sync of the file fails until the next mount
 };
 
-inline constexpr std::uint64_t kForcedBytesMax = std::uint64_t{1} << 20;
+inline constexpr std::uint64_t kFlushedBytesMax = std::uint64_t{1} << 20;
 
 struct DiskProfile {
   std::string name;
@@ -43,19 +43,21 @@ struct DiskProfile {
   bool syncs_own_names = false;
   // A file's greater size enters the journal only when its data has been
   // written back (delayed allocation). So a sync of one file does not make the
-  // new size of another file durable.
+  // new size of another file durable. A direct write sets the size only when
+  // all its data is written.
   bool delayed_size = false;
-  // Data that extends a file is durable before its new size is.
-  bool data_before_size = false;
-  // An exception from `data_before_size`: a buffered append into the last,
-  // partly filled page needs no new block, so the size can be durable without
-  // these bytes.
+  // A greater size is durable only after the new bytes in its last page. The
+  // pages before that one may still be missing, and then read as zeros, because
+  // a disk finishes writes in any order. Without this rule, all may be missing.
+  bool last_page_before_size = false;
+  // A buffered append that fills the last page needs no new block for these
+  // bytes, so the end of that page is a size that may become durable.
   bool size_before_tail = false;
-  // If a file is replaced by rename, or truncated to zero and rewritten, its
-  // new data is written before the journal commits that change (auto_da_alloc).
-  // This does not apply to files above kForcedBytesMax, for which it is only a
-  // best effort.
-  bool replace_forces_data = false;
+  // If a file is replaced by rename, or truncated to zero, rewritten and
+  // closed, its write-back starts and its size enters the journal
+  // (auto_da_alloc). The commit does not wait for the data. This does not apply
+  // to files above kFlushedBytesMax, for which it is only a best effort.
+  bool flushes_replacement = false;
   // If a file's new size survives a power loss but its data does not, the end
   // of the file may contain old bytes of the disk instead of zeros.
   bool stale_tail = false;

@@ -85,7 +85,7 @@ void SimDisk::ArmFlusher() {
 
 // ---------------------------------------------------------------- changes
 
-void SimDisk::Write(Inode& file, std::uint64_t offset, Slice bytes,
+void SimDisk::Write(Inode& file, std::uint64_t offset, Slice bytes, bool direct,
                     bool atomic) {
   WR_CHECK(!bytes.empty());
   const std::uint64_t end = offset + bytes.size();
@@ -96,6 +96,7 @@ void SimDisk::Write(Inode& file, std::uint64_t offset, Slice bytes,
   const std::uint64_t tear = TearBytes() == 0 ? kPageBytes : TearBytes();
   FileUnit& unit = file.units.emplace_back();
   unit.seq = TakeSeq(atomic ? 1 : (end - 1) / tear - offset / tear + 1);
+  unit.direct = direct;
   unit.atomic = atomic;
   unit.offset = offset;
   unit.length = bytes.size();
@@ -116,7 +117,7 @@ void SimDisk::Write(Inode& file, std::uint64_t offset, Slice bytes,
 }
 
 // With `size_before_tail`, the part of an append that fills the last page is a
-// write of its own, and the new file size may become durable without it. The
+// write of its own, with a size of its own. The
 // append is split even if the last page is not synced yet, because a real
 // system may have written that page to disk at any time.
 void SimDisk::WriteBuffered(Inode& file, std::uint64_t offset, Slice bytes) {
@@ -128,8 +129,6 @@ void SimDisk::WriteBuffered(Inode& file, std::uint64_t offset, Slice bytes) {
   }
   const Slice tail = bytes.substr(0, page_end - offset);
   Write(file, offset, tail);
-  // The last two units are this write and its size.
-  file.units[file.units.size() - 2].in_tail = true;
   bytes.remove_prefix(tail.size());
   if (!bytes.empty()) Write(file, page_end, bytes);
 }
@@ -200,16 +199,21 @@ void SimDisk::SetSize(Inode& file, std::uint64_t size) {
   NoteDirty(file);
 }
 
+void SimDisk::FlushReplacement(Inode& file) {
+  if (!options_.profile.flushes_replacement) return;
+  if (file.bytes.size() > kFlushedBytesMax) return;
+  StartWriteBack(file);
+  for (FileUnit& unit : file.units) unit.journaled |= !unit.is_write();
+}
+
 void SimDisk::SealRewrite(Inode& file) {
-  if (!options_.profile.replace_forces_data || file.size_units == 0) return;
-  if (file.bytes.size() > kForcedBytesMax) return;
+  if (!options_.profile.flushes_replacement || file.size_units == 0) return;
   const auto cut = std::find_if(
       file.units.rbegin(), file.units.rend(), [](const FileUnit& unit) {
         return unit.kind == FileUnit::Kind::kTruncate && unit.offset == 0;
       });
   if (cut == file.units.rend() || cut == file.units.rbegin()) return;
-  cut->rewrite_until = next_seq_ - 1;
-  StartWriteBack(file);
+  FlushReplacement(file);
 }
 
 // ------------------------------------------------------------------ space

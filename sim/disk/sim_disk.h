@@ -78,6 +78,9 @@ struct DiskOptions {
   bool neighbour_damage = false;
   // The device acknowledges flushes but does not carry them out.
   bool ignores_syncs = false;
+  // False: data that no call waits for stays in the page cache, as if the
+  // device finished such writes arbitrarily late.
+  bool writes_in_background = true;
   SyncReporting reporting = SyncReporting::kEachDescription;
   bool traces = false;       // keeps trace_hash(), for tests
   Nanos cpu_per_call = 500;  // charged to the caller
@@ -306,15 +309,17 @@ class SimDisk {
 
   // ---- sim_disk.cc: changes in the page cache ----
   void Write(Inode& file, std::uint64_t offset, Slice bytes,
-             bool atomic = false);
+             bool direct = false, bool atomic = false);
   void WriteBuffered(Inode& file, std::uint64_t offset, Slice bytes);
   void SetSize(Inode& file, std::uint64_t size);
   void TouchWritten(Inode& file, std::uint64_t low, std::uint64_t high,
                     UnitSeq seq);
   UnitSeq TakeSeq(std::uint64_t n);
   void LogSize(Inode& file, std::uint64_t old_size, std::uint64_t new_size);
+  // Applies DiskProfile::flushes_replacement to a file that replaces another.
+  void FlushReplacement(Inode& file);
   // Call it when the file is closed. If it was truncated to zero and written
-  // again, applies DiskProfile::replace_forces_data to these writes.
+  // again, it counts as a replacement.
   void SealRewrite(Inode& file);
   void NoteDirty(Inode& file);
   void NoteChange() {

@@ -238,7 +238,7 @@ absl::Status SimFile::Write(std::uint64_t offset, Slice bytes, bool direct,
     if (!options_.direct && offset < inode_->bytes.size()) {
       WR_RETURN_IF_ERROR(LoadBorders(offset, end));
     }
-    direct ? disk().Write(*inode_, offset, fits, atomic)
+    direct ? disk().Write(*inode_, offset, fits, direct, atomic)
            : disk().WriteBuffered(*inode_, offset, fits);
     disk().stats_.bytes_written += fits.size();
     wrote_ = true;
@@ -331,7 +331,7 @@ absl::Status SimFile::SyncUpTo(UnitSeq upto, bool full, std::uint64_t low,
 bool SimFile::SyncExceeds(UnitSeq upto, std::uint64_t low,
                           std::uint64_t high) const {
   const bool whole =
-      inode_->size_units > 0 && disk().options().profile.data_before_size;
+      inode_->size_units > 0 && disk().options().profile.last_page_before_size;
   for (const FileUnit& unit : inode_->units) {
     if (unit.seq > upto || !unit.is_write()) continue;
     const bool inside = unit.offset >= low && unit.end() <= high;

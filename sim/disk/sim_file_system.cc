@@ -178,12 +178,10 @@ absl::Status SimFileSystem::Rename(Slice from, Slice to) {
       target.target != nullptr && !source.target->is_directory;
   const UnitSeq seq = disk.TakeSeq(1);
   disk.Trace(seq, *source.target, 2, target.name);
-  NameUnit& unit = disk.tree_.Rename(source, target, seq);
-  unit.forces_data = replaces && disk.options_.profile.replace_forces_data &&
-                     source.target->bytes.size() <= kForcedBytesMax;
+  disk.tree_.Rename(source, target, seq);
   source.target->path = std::string(to);
   if (source.target->is_directory) disk.tree_.RenewPaths();
-  if (unit.forces_data) disk.StartWriteBack(*source.target);
+  if (replaces) disk.FlushReplacement(*source.target);
   disk.NoteNames();
   return absl::OkStatus();
 }
@@ -266,11 +264,7 @@ absl::Status SimFileSystem::MoveIn(const SimFile& file, Slice path) {
   disk.Trace(seq, inode, 2, place.name);
   disk.tree_.Add(*place.directory, place.name, inode, seq);
   inode.path = std::string(path);
-  if (disk.options_.profile.replace_forces_data &&
-      inode.bytes.size() <= kForcedBytesMax) {
-    disk.tree_.pending().back().forces_data = true;
-    disk.StartWriteBack(inode);
-  }
+  disk.FlushReplacement(inode);
   disk.NoteNames();
   return absl::OkStatus();
 }
@@ -373,9 +367,7 @@ env::DeviceInfo SimFileSystem::Device() const {
   info.physical_sector = device.physical_sector;
   info.power_safe_overwrite = device.power_safe_overwrite;
   info.atomic_write_max = device.atomic_write_max;
-  const DiskProfile& profile = view_->disk->options().profile;
-  info.safe_append = (profile.data_before_size && !profile.size_before_tail) ||
-                     profile.total_order;
+  info.safe_append = view_->disk->options().profile.total_order;
   return info;
 }
 

@@ -135,8 +135,8 @@ class SimFile final : public env::File {
   absl::Status SyncUpTo(UnitSeq upto, bool full, std::uint64_t low = 0,
                         std::uint64_t high = ~std::uint64_t{0});
   // True if SyncUpTo with these arguments would also make bytes outside [low,
-  // high) durable. The disk syncs a write only as a whole, and a new size only
-  // together with all its data.
+  // high) durable. The disk syncs a write only as a whole, and on XFS and
+  // btrfs a new size only together with all its data.
   bool SyncExceeds(UnitSeq upto, std::uint64_t low, std::uint64_t high) const;
   // As SimFileSystem::SetAttributes.
   void SetAttributes(std::string attributes);

@@ -54,7 +54,7 @@ void SimDisk::SplitByPage(Inode& file) {
       piece.at = unit.at;
       piece.state = unit.state;
       piece.extends = unit.extends;
-      piece.in_tail = unit.in_tail;
+      piece.direct = unit.direct;
       piece.promised = unit.promised;
       if (at - unit.offset < unit.before.size()) {
         piece.before = unit.before.substr(at - unit.offset, end - at);

@@ -131,9 +131,9 @@ Nanos SimDisk::WriteBackDone(InodeId file, Nanos at) const {
 Nanos SimDisk::StartSync(Inode& file, std::uint64_t low, std::uint64_t high,
                          bool full, UnitSeq upto) {
   Settle();
-  // This sync also makes the new size durable, and the data must be durable
-  // first. So write the whole file, not only the range.
-  if (file.size_units > 0 && options_.profile.data_before_size) {
+  // This sync also makes the new size durable, and its last page must be
+  // durable first. So write the whole file, not only the range.
+  if (file.size_units > 0 && options_.profile.last_page_before_size) {
     low = 0;
     high = kWholeFile;
   }
@@ -200,6 +200,7 @@ Nanos SimDisk::StartDirectWrite(Inode& file, std::uint64_t low,
 
 Nanos SimDisk::StartWriteBack(Inode& file) {
   Settle();
+  if (!options_.writes_in_background) return now();
   const DirtyExtent extent = CachedExtent(file, 0, kWholeFile);
   if (extent.runs == 0) return WriteBackDone(file.id, now());
   InFlight request;
@@ -234,13 +235,9 @@ Nanos SimDisk::StartCommit() {
   request.upto = next_seq_ - 1;
   request.flush = true;
   request.commit = true;
-  Nanos at = request.issued;
-  for (const NameUnit& unit : tree_.pending()) {
-    if (!unit.forces_data) continue;
-    at = std::max(at, StartWriteBack(*tree_.Find(unit.inode)));
-  }
   stats_.device_bytes_written += kJournalBytes;
-  at = device_.Write(at, kJournalAddress, kJournalBytes, 1);
+  const Nanos at =
+      device_.Write(request.issued, kJournalAddress, kJournalBytes, 1);
   request.done = device_.Flush(at);
   DecideFate(tree_.root(), DiskOp::kJournal, false, &request);
   Submit(request);

@@ -37,10 +37,10 @@ WR_ENUM_NAMES(DiskDevice, kPerfect, "disk device",
               {"cloud-volume", "about 1 ms, capped"},
               {"perfect", "no time passes"})
 WR_ENUM_NAMES(FileSystemProfile, kRaw, "file system",
-              {"ext4-ordered", "journalled names, data before size"},
+              {"ext4-ordered", "journalled names; appends may leave zeros"},
               {"posix-strict", "nothing but what POSIX promises"},
-              {"ext4-writeback", "a size may survive without its data"},
-              {"xfs-like", "as ext4-ordered, but a rename forces no data out"},
+              {"ext4-writeback", "as ext4-ordered, but with stale bytes"},
+              {"xfs-like", "journalled names; a size waits for its last page"},
               {"btrfs", "a sync saves one file and its names; checksums"},
               {"prefix", "every change is durable before every later one"},
               {"raw", "names and sizes are durable at once, bytes are not"})

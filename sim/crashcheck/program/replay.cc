@@ -64,6 +64,7 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Start(
   options.capacity_bytes = std::uint64_t{1} << 44;
   // Neither a timer nor a full cache starts a write-back, so a crash may lose
   // everything that the program did not sync.
+  options.writes_in_background = false;
   options.cache_bytes = std::uint64_t{1} << 42;
   // btrfs restores the old bytes after a failed sync. Do not simulate that,
   // because the replay would then differ from what the program saw.

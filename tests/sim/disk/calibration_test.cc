@@ -63,6 +63,8 @@ std::string Bytes(const std::string& word) {
 
 absl::Status MakeCall(TestDisk* d, const std::vector<std::string>& words) {
   const std::string& call = words[0];
+  // The profiles allow what these two cause at any moment.
+  if (call == "start" || call == "journal") return absl::OkStatus();
   if (call == "commit") {
     d->disk().SyncAll(d->disk().last_change());
     return absl::OkStatus();
@@ -112,6 +114,7 @@ std::set<std::string> AllowedStates(const Sequence& sequence,
                                     const std::string& profile) {
   DiskOptions options = TestOptions(profile);
   options.tear_bytes = 4096;
+  options.writes_in_background = false;
   TestDisk d(options);
   d.Install("/a", Fill('x', 100));
   d.Install("/b", Fill('x', 100));
@@ -136,7 +139,7 @@ std::set<std::string> AllowedStates(const Sequence& sequence,
 
 TEST(Calibration, ProfilesAllowWhatRealFileSystemsLeave) {
   const std::vector<Sequence> sequences = ReadSequences();
-  EXPECT_EQ(sequences.size(), 19u);
+  EXPECT_EQ(sequences.size(), 25u);
   for (const Sequence& sequence : sequences) {
     EXPECT_EQ(sequence.results.size(), 3u) << sequence.name;
     for (const auto& [file_system, real] : sequence.results) {

@@ -300,34 +300,38 @@ TEST(Durability, ASectorNeverShowsAnOlderVersionOnceANewerPersisted) {
   EXPECT_EQ(seen, (std::set<std::string>{"00", "10", "12", "32"}));
 }
 
-TEST(Durability, SizeNeverExceedsDurableDataInXfsLike) {
-  int grown = 0;
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    TestDisk d("xfs-like", seed);
-    d.Install("/f", Fill('a', 100));
+// What two appends of one page each may leave: a letter a page, '.' for zeros.
+std::set<std::string> PagesAfterAppends(Slice profile) {
+  std::set<std::string> seen;
+  for (std::uint64_t seed = 1; seed <= 2 * kSeeds; ++seed) {
+    DiskOptions options = TestOptions(profile, "perfect", seed);
+    options.tear_bytes = 4096;
+    TestDisk d(options);
+    d.Install("/f", Fill('a', 4096));
     auto file = d.Open("/f");
-    ASSERT_TRUE(file->WriteAt(100, Fill('b', 2000)).ok());
-    ASSERT_TRUE(file->WriteAt(2100, Fill('c', 2000)).ok());
+    EXPECT_TRUE(file->WriteAt(4096, Fill('b', 4096)).ok());
+    EXPECT_TRUE(file->WriteAt(8192, Fill('c', 4096)).ok());
     d.PowerLoss();
     const std::string now = d.Read("/f");
-    const std::string full = Fill('a', 100) + Fill('b', 2000) + Fill('c', 2000);
-    ASSERT_EQ(now, full.substr(0, now.size())) << "seed " << seed;
-    grown += now.size() > 100;
+    std::string pages;
+    for (std::size_t at = 0; at < now.size(); at += 4096) {
+      pages += now[at] == '\0' ? '.' : now[at];
+    }
+    seen.insert(pages);
   }
-  EXPECT_GT(grown, 20);
+  return seen;
 }
 
-TEST(Durability, OnlyTheOldLastPageMayReadZerosInExt4Ordered) {
-  const int zeros = CountSeeds([](std::uint64_t seed) {
-    TestDisk d("ext4-ordered", seed);
-    d.Install("/f", Fill('a', 4000));
-    EXPECT_TRUE(d.Open("/f")->WriteAt(4000, Fill('b', 2000)).ok());
-    d.PowerLoss();
-    const std::string now = d.Read("/f");
-    EXPECT_EQ(now.find('\0', 4096), std::string::npos) << "seed " << seed;
-    return now.find('\0') == 4000;
-  });
-  EXPECT_GT(zeros, 0);
+TEST(Durability, AnyAppendedPageButTheLastMayReadZerosInXfsAndBtrfs) {
+  const std::set<std::string> expected = {"a", "ab", "abc", "a.c"};
+  EXPECT_EQ(PagesAfterAppends("xfs-like"), expected);
+  EXPECT_EQ(PagesAfterAppends("btrfs"), expected);
+}
+
+TEST(Durability, AnyAppendedPageMayReadZerosInExt4Ordered) {
+  EXPECT_EQ(
+      PagesAfterAppends("ext4-ordered"),
+      (std::set<std::string>{"a", "ab", "a.", "abc", "a.c", "ab.", "a.."}));
 }
 
 TEST(Durability, TheTailMayReadZerosInPosixStrict) {

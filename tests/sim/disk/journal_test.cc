@@ -83,9 +83,9 @@ std::set<std::string> ReplaceByRename(Slice profile) {
   return seen;
 }
 
-TEST(Journal, ReplacingByRenameIsSafeInExt4Only) {
+TEST(Journal, ReplacingByRenameForcesOnlyTheSizeInExt4) {
   EXPECT_EQ(ReplaceByRename("ext4-ordered"),
-            (std::set<std::string>{"old", "new"}));
+            (std::set<std::string>{"old", "new", Fill('\0', 3)}));
   EXPECT_TRUE(ReplaceByRename("xfs-like").contains(""));
   EXPECT_TRUE(ReplaceByRename("posix-strict").contains(""));
 }
@@ -104,13 +104,14 @@ std::set<std::string> ReplaceByTruncation(Slice profile) {
   return seen;
 }
 
-TEST(Journal, ReplacingByTruncationIsSafeInExt4Only) {
+TEST(Journal, ReplacingByTruncationIsNeverSafe) {
   EXPECT_EQ(ReplaceByTruncation("ext4-ordered"),
-            (std::set<std::string>{"old", "new"}));
-  EXPECT_TRUE(ReplaceByTruncation("xfs-like").contains(""));
+            (std::set<std::string>{"old", "new", "", Fill('\0', 3)}));
+  EXPECT_EQ(ReplaceByTruncation("xfs-like"),
+            (std::set<std::string>{"old", "new", ""}));
 }
 
-TEST(Journal, ACommitTakesTheForcedDataAlong) {
+TEST(Journal, AReplacementIsWrittenBackAtOnce) {
   TestDisk d;
   d.Install("/f", "old");
   ASSERT_TRUE(d.Open("/tmp")->WriteAt(0, "new").ok());

@@ -2,7 +2,8 @@
 
 Runs each sequence of tests/testdata/power_losses.txt on a small real file
 system, copies the block device right after the last call, as a power loss would
-leave it, and mounts the copy. It needs root, loop devices and the mkfs programs.
+leave it, and mounts the copy. It needs root, loop devices, FUSE and the mkfs
+programs.
 
 Usage: real_power_loss.py SEQUENCES OUTPUT [TEST...]
 
@@ -11,12 +12,16 @@ it runs TEST, which finds that file by $WRINGER_POWER_LOSSES. On a machine that
 cannot mount file systems, TEST uses the results that were recorded before.
 """
 import ctypes
+import fcntl
 import os
 import re
 import shutil
 import subprocess
 import sys
 import tempfile
+import time
+
+from late_disk import LateDisk
 
 FILE_SYSTEMS = {
     # Without -b, a small ext4 gets smaller blocks than a real disk has.
@@ -45,6 +50,25 @@ def sync_path(path):
     os.close(file)
 
 
+def start_write_back(path):
+    file = os.open(path, os.O_RDONLY)
+    whole, only_start = ctypes.c_long(0), 2  # SYNC_FILE_RANGE_WRITE
+    ctypes.CDLL(None).sync_file_range(file, whole, whole, only_start)
+    os.close(file)
+    time.sleep(0.2)  # for the writes that are not late
+
+
+def commit_journal():
+    """Makes names and sizes durable, and waits for no data of other files."""
+    put("other", b"x", NEW, sync=True)
+    folder = os.open(".", os.O_RDONLY)
+    try:  # BTRFS_IOC_START_SYNC and BTRFS_IOC_WAIT_SYNC
+        fcntl.ioctl(folder, 0x40089416, fcntl.ioctl(folder, 0x80089418, bytes(8)))
+    except OSError:
+        pass  # not btrfs: the fsync has committed the journal
+    os.close(folder)
+
+
 NEW = os.O_CREAT | os.O_TRUNC
 CALLS = {
     "write": lambda path, data: put(path, content(data), NEW),
@@ -53,6 +77,8 @@ CALLS = {
     "overwrite": lambda path, data: put(path, content(data), 0),
     "sync": sync_path,
     "commit": os.sync,
+    "start": start_write_back,
+    "journal": commit_journal,
     "rename": os.rename,
     "unlink": os.unlink,
     "link": os.link,
@@ -96,11 +122,11 @@ class Device:
         self.mounted = os.path.join(scratch, "mounted")
         os.makedirs(self.mounted, exist_ok=True)
 
-    def mount(self, image):
+    def mount(self, image, options="loop"):
         if self.name == "btrfs":  # two devices with the same identity
             subprocess.run(["btrfs", "device", "scan", "--forget"], check=False,
                            capture_output=True)
-        run("mount", "-o", "loop", image, self.mounted)
+        run("mount", "-o", options, image, self.mounted)
 
     def result_of(self, calls):
         # A new file: the kernel may still use the old one as a device.
@@ -110,7 +136,16 @@ class Device:
         with open(self.image, "wb") as file:
             file.truncate(self.megabytes << 20)
         run(*self.make, self.image)
-        self.mount(self.image)
+        late = None
+        if any(words[-1].startswith("L") for words in calls):
+            late = LateDisk(self.image, self.image + ".late")
+            # Without direct I/O, a loop device makes one write at a time.
+            loop = subprocess.check_output(
+                ["losetup", "--direct-io=on", "--find", "--show", late.path], text=True).strip()
+            self.mount(loop, "defaults")
+            run("losetup", "--detach", loop)  # takes effect at the umount
+        else:
+            self.mount(self.image)
         here = os.getcwd()
         os.chdir(self.mounted)
         for path in ("a", "b"):
@@ -123,10 +158,16 @@ class Device:
             CALLS[call](*words)
         run("cp", "--sparse=always", self.image, self.copy)
         os.chdir(here)
+        if late:
+            late.release()
         run("umount", self.mounted)
+        if late:
+            late.close()
         self.mount(self.copy)
         if os.path.isdir(os.path.join(self.mounted, "lost+found")):
             os.rmdir(os.path.join(self.mounted, "lost+found"))
+        if os.path.exists(os.path.join(self.mounted, "other")):
+            os.unlink(os.path.join(self.mounted, "other"))
         left = tree(self.mounted)
         run("umount", self.mounted)
         return left
@@ -156,7 +197,7 @@ def own_mounts():
 
 
 def can_mount():
-    if os.geteuid() != 0 or not os.path.exists("/dev/loop-control"):
+    if os.geteuid() != 0 or not all(map(os.path.exists, ["/dev/loop-control", "/dev/fuse"])):
         return False
     if not own_mounts():
         return False
@@ -180,7 +221,7 @@ def main():
         with open(target, "w", encoding="utf-8") as file:
             file.write("\n".join(new).rstrip("\n") + "\n")
     elif not test:
-        sys.exit("this needs root, loop devices and mkfs for all of: " +
+        sys.exit("this needs root, loop devices, FUSE and mkfs for all of: " +
                  ", ".join(FILE_SYSTEMS))
     if test:
         print("results are", "new" if fresh else "the recorded ones", flush=True)
