@@ -485,6 +485,7 @@ class Programs(house.InScratch):
                           ("append", 4)):
             with self.subTest(how):
                 done, text = self.check(f"{run} {how}", verify,
+                                        "--file-system", "xfs",
                                         setup="truncate -s 16K db")
                 self.assertEqual(done.returncode, code, text)
                 self.assertEqual("not followed" in text, code == 4, text)
@@ -604,7 +605,7 @@ while True:
             PYTHON + self.write("save.py", IGNORE_THE_SECOND_SYNC),
             "test $(grep -ac x b) -ge $(wc -l < $WRINGER_ACKS)",
             "--ack", "saved", "--also", "full", "--file-system", "xfs",
-            "--for", "8", setup="touch a b")
+            "--for", "0", setup="touch a b")
         self.assertIn("fails (fsync of b)", done.stdout, text)
         done, text = self.check(
             "set -Ce; for n in $(seq 10); do echo $n > new; sync new; "
@@ -620,7 +621,7 @@ while True:
             with self.subTest(how):
                 done, text = self.check("truncate -s 16K new; mv new db",
                                         f"{recover} {how}", "--also",
-                                        "recovery", "--file-system", "ext4")
+                                        "recovery", "--file-system", "xfs")
                 self.assertEqual(done.returncode, code, text)
                 self.assertRegex(done.stdout, said)
 
