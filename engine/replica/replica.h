@@ -117,6 +117,10 @@ class Replica {
                ? &parts_.applier->transactions()
                : nullptr;
   }
+  // The indexes of the group. Null in the same cases as transactions().
+  const IndexState::Indexes* indexes() const {
+    return transactions() != nullptr ? &parts_.applier->indexes() : nullptr;
+  }
   // The cluster view that this replica has applied last. Null unless this
   // replica is a member of the config group.
   const replication::ClusterView* config_view() const {

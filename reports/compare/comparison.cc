@@ -163,7 +163,7 @@ std::string MissedLimit(const Comparison& comparison,
                         const ComparedCell& cell) {
   const auto met = [](const ComparedRun& run) { return run.unmet.empty(); };
   const auto missed = [](const ComparedRun& run) {
-    return !run.unmet.empty() && !run.unmeasured();
+    return !run.unmet.empty() && !run.unmeasured;
   };
   if (absl::c_any_of(cell.runs, missed) || absl::c_none_of(cell.runs, met)) {
     return "[expect]";

@@ -46,15 +46,12 @@ struct ComparedRun {
   // latency limit, that the run did not meet or could not measure; empty if
   // there is none.
   std::string unmet{};
-  bool unmeasured() const { return unmet.find(": not measured") != unmet.npos; }
+  bool unmeasured = false;  // `unmet` could not be measured
   // True if the longest write outage lasted until a client's timeout. The
   // cluster may have recovered earlier.
   bool client_decides = false;
   // True if the load ended during a write outage, so its length is unknown.
   bool ends_in_outage = false;
-  // True if the run was repeated with a longer load (`run --longer-load`). The
-  // outages are then those of the longer run, and violations count from both.
-  bool repeated = false;
   bool hit_leader = false;        // a fault hit a node while it was the leader
   std::uint64_t kinds_fired = 0;  // one bit for each kind of fault that fired
 };

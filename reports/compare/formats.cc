@@ -156,11 +156,6 @@ class JsonDocument {
     json_.End().Key("digests").Array();
     for (const ComparedRun& run : cell.runs) json_.Hex(run.digest);
     json_.End().List("faults", cell.runs, &ComparedRun::faults_effective);
-    json_.Key("repeated").Array();
-    for (const ComparedRun& run : cell.runs) {
-      if (run.repeated) json_.String(absl::StrCat(run.seed));
-    }
-    json_.End();
     TextsBySeed("defects", cell, &ComparedRun::defect);
     TextsBySeed("dead", cell, &ComparedRun::dead);
     TextsBySeed("unmet", cell, &ComparedRun::unmet);

@@ -33,7 +33,6 @@ namespace wringer::reports {
 //            guarantees: {linearizable: "+.-?", ..}   a sign for each seed:
 //              holds, not checked, violated, undecided
 //            digests: ["9f3c..", ..], faults: [effective, ..],
-//            repeated: ["seed", ..]   see ComparedRun
 //            defects, dead, unmet: {"seed": "why"}, as in ComparedRun}]
 // Values are integers: ns, per million, bytes, thousandths, counts.
 std::string ComparisonJson(const Comparison& comparison);

@@ -225,12 +225,7 @@ class TextPage {
       first = false;
       Line(absl::StrCat("  ", cell.name, run.defect.empty() ? "" : ": DEFECT, ",
                         run.defect));
-      const std::string command =
-          absl::StrCat("    ", cell.command, " --seed ", run.seed);
-      Line(command);
-      if (!run.repeated) continue;
-      Line("    Its load ended in an outage, so this longer run counts too:");
-      Line(command + " --longer-load");
+      Line(absl::StrCat("    ", cell.command, " --seed ", run.seed));
     }
   }
 

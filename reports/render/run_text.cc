@@ -186,6 +186,13 @@ void WriteVerdict(const RunReport& run, JsonWriter* json) {
     json->Field("summary", Slice(violation.summary));
     json->Field("excused", violation.excused).End();
   }
+  json->End().Field("recovery", Slice(run.recovery)).Key("rules").Array();
+  for (const ReportRule& rule : run.rules) {
+    json->Object().Field("id", Slice(rule.id));
+    json->Field("status", Slice(rule.status));
+    if (!rule.waiver.empty()) json->Field("waiver", Slice(rule.waiver));
+    json->End();
+  }
   json->End().End();
 }
 
@@ -223,10 +230,6 @@ std::string RunText(const CheckedRun& run, const RunTextOptions& options,
   }
   for (const std::string& halt : report.halts) {
     absl::StrAppend(&out, "  ! halted: ", halt, "\n");
-  }
-  if (report.stuck_excused) {
-    absl::StrAppend(&out, "  ", style.Sign("\u00b7", "-"),
-                    " excused: ", report.stuck_because, "\n");
   }
   for (const auto& [bug, reached] : report.planted) {
     if (reached == 0) continue;  // `report.lines` already warns of this

@@ -34,6 +34,14 @@ struct VerdictLine {
   std::string name;
   std::string text;
   std::string word;  // "LIVENESS" or "INCONCLUSIVE", for example; may be empty
+  bool of_oracle = false;
+};
+
+// The result of one rule, for programs: the ids of sim/rules.
+struct ReportRule {
+  std::string id;      // "liveness/unserved"
+  std::string status;  // held, violated, untested or undecided
+  std::string waiver;  // may be empty
 };
 
 struct Violation {
@@ -308,12 +316,12 @@ struct RunReport {
   // Violations that fail the run come first, excused violations last.
   std::vector<Violation> violations;
   std::vector<VerdictLine> lines;
+  std::vector<ReportRule> rules;
+  std::string recovery;            // the result of the liveness phase
   std::vector<std::string> halts;  // nodes that stopped permanently, and why
   // If the cluster did not recover: why its design does not have to recover
   // from these faults. Empty if it recovered, or should have.
   std::string stuck_because;
-  // True if the cluster is not required to recover, so the run does not fail.
-  bool stuck_excused = false;
   std::string repro;  // the command that repeats the run
 
   // ==== Only for the HTML page ====

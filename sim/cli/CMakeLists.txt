@@ -51,6 +51,7 @@ wringer_library(
     reports_stats
     sim_core
     sim_design
+    sim_explain
     sim_film
     sim_run
     sim_scenario

@@ -63,8 +63,8 @@ struct RunOptionsCli {
   bool ledger = false;
   // --no-expect: judge by what the design promises, not by [expect].
   bool expect = true;
-  bool keep = true;          // save findings below `out`
-  bool longer_load = false;  // `run` only; see sim::WithLongerLoad
+  bool keep = true;  // save findings below `out`
+
   // Only `replay` uses these:
   bool force = false;  // go on although the run differs from the capsule
   bool gdb = false;

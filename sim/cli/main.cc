@@ -86,8 +86,6 @@ void AddRun(CommandLine* line) {
   AddChosenRun(app, options.get());
   line->AddCommon(app);
   AddRunOutput(app, options.get());
-  app->add_flag("--longer-load", options->longer_load,
-                "Add 4 to 10 s of load without new faults, as compare does");
 }
 
 void AddReplay(CommandLine* line) {

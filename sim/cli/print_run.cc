@@ -11,8 +11,10 @@
 #include "engine/base/marks.h"
 #include "sim/cli/program.h"
 #include "sim/design/design.h"
+#include "sim/explain/failure.h"
+#include "sim/explain/liveness_words.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/failure.h"
 
 namespace wringer::cli {
 namespace {
@@ -208,20 +210,29 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
   if (v.coverage) {
     report->promising = v.coverage->answers;
     report->judged = v.coverage->judged;
-    report->not_judged = v.not_judged;
+    report->not_judged = sim::WhyNotJudged(v);
   }
   report->partly_judged = v.inconclusive || v.untested;
   report->stopped = v.stopped;
   report->expected = v.expected;
   report->expected_seen = v.expected_seen;
   report->fingerprint = FailureOf(v).fingerprint;
-  report->violations = v.violations;
-  report->lines = v.lines;
-  report->halts = run.result.halts;
-  report->stuck_because = run.result.stuck_because;
-  const bool must_survive =
-      !run.result.dead.empty() && run.scenario.expect.survives;
-  report->stuck_excused = !report->stuck_because.empty() && !must_survive;
+  for (const sim::Violation& violation : v.violations) {
+    report->violations.push_back(
+        {violation.id, SummaryOf(run.judged(), violation), violation.excused});
+  }
+  report->lines = LinesOf(run.judged());
+  for (const sim::RuleResult& result : v.rules) {
+    report->rules.push_back(
+        {.id = std::string(Info(result.rule).id),
+         .status = std::string(RuleStatusName(result.status)),
+         .waiver = std::string(result.waiver ? Info(*result.waiver).id : "")});
+  }
+  report->recovery = std::string(RecoveryName(v.recovery));
+  for (const sim::Halt& halt : run.result.halts) {
+    report->halts.push_back(halt.text());
+  }
+  report->stuck_because = WhyNoRecovery(run.judged());
   report->repro = run.replay;
 }
 

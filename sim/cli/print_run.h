@@ -11,6 +11,7 @@
 #include "reports/report/figures.h"
 #include "reports/report/run_report.h"
 #include "sim/cli/commands.h"
+#include "sim/explain/judged_run.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/judge.h"
@@ -26,6 +27,8 @@ struct PrintedRun {
   std::int64_t real_ns = 0;
   bool ledger = false;
   bool verbose = false;
+
+  sim::JudgedRun judged() const { return {scenario, result, verdict}; }
 };
 
 // "3 nodes, raft, wal group 2 ms, 8 clients".

@@ -133,7 +133,7 @@ std::string AgainLine(Slice command, const RunOptionsCli& options,
   std::string line =
       RunLine(command, options.swarm, options.scenario, seed, options.settings);
   if (!options.expect) absl::StrAppend(&line, " --no-expect");
-  if (options.longer_load) absl::StrAppend(&line, " --longer-load");
+
   if (options.until) {
     absl::StrAppend(&line, " --until ",
                     settings::FormatQuantity(*options.until,

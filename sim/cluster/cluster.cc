@@ -3,7 +3,6 @@
 #include "sim/cluster/cluster.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -61,6 +60,8 @@ bool RefusesDisk(NodeId node, const DurableImage& own,
 }
 
 constexpr std::uint32_t kPatientAttempts = 20;
+// How long after the load the clients may still follow their load curve.
+constexpr Nanos kLongestLivenessPhase = 120 * kSecond;
 
 // Returns the number of clients that are not part of the workload: one for
 // preloading and final reads, and, with several groups, one for the
@@ -98,7 +99,8 @@ Cluster::Cluster(const Scenario& scenario, const ClusterOptions& options,
       directory_(world, born_),
       replicas_(ReplicasOf(scenario)),
       config_nodes_(ConfigNodesOf(scenario)),
-      source_(scenario.workload, world->seed(), 2 * scenario.run.length),
+      source_(scenario.workload, world->seed(),
+              2 * scenario.run.length + kLongestLivenessPhase),
       recorder_(world, history, this,
                 DesignOf(scenario).facts().has_log
                     ? 0
@@ -450,11 +452,15 @@ void Cluster::BuildShardOperator() {
   network_.SetTrace(id, trace_->ForNode(id));
 }
 
+bool Cluster::MovesShards() const {
+  return operator_ != nullptr &&
+         (!operator_->idle() || !directory_.directory().tasks().empty());
+}
+
 bool Cluster::ShardsRest() const {
-  if (operator_ == nullptr) return true;
-  const shard::Directory& directory = directory_.directory();
-  return operator_->idle() && directory.tasks().empty() &&
-         (directory.paused() || !scenario_.cluster.balancer.on);
+  return !MovesShards() &&
+         (operator_ == nullptr || directory_.directory().paused() ||
+          !scenario_.cluster.balancer.on);
 }
 
 SimClientOptions Cluster::ScriptOptions() const {
@@ -475,7 +481,8 @@ SimClientOptions Cluster::ScriptOptions() const {
   return options;
 }
 
-SimClient& Cluster::ReplaceScriptClient(SimClientOptions options) {
+SimClient& Cluster::ReplaceScriptClient(SimClientOptions options,
+                                        Recorder* recorder) {
   script_client_.reset();
   // Use a new incarnation, so that the new client does not accept late answers
   // that were meant for the client that it replaces.
@@ -483,7 +490,7 @@ SimClient& Cluster::ReplaceScriptClient(SimClientOptions options) {
   script_client_ = std::make_unique<ClientHost>(
       world_, &network_,
       trace_->ForNode(NodeId(kClientNodeBase + options.number)), options,
-      &source_, &recorder_);
+      &source_, recorder);
   return script_client_->client();
 }
 
@@ -496,11 +503,13 @@ SimClient& Cluster::NewScriptClient() {
   client.attempt_timeout = std::max(client.attempt_timeout, kSecond);
   client.deadline = (client.attempt_timeout + client.backoff_max) *
                     static_cast<Nanos>(client.max_attempts);
-  return ReplaceScriptClient(options);
+  return ReplaceScriptClient(options, &recorder_);
 }
 
-SimClient& Cluster::NewProbeClient(std::uint32_t attempt) {
+SimClient& Cluster::NewProbeClient(std::uint32_t attempt, bool strong,
+                                   Recorder* recorder) {
   SimClientOptions options = ScriptOptions();
+  if (!strong) options.read_level = ReadLevelOf(scenario_);
   client::ClientOptions& client = options.client;
   client.home = replicas_[attempt % replicas_.size()];
   // Every probe guesses the leader at the same place of its list. Without the
@@ -516,7 +525,7 @@ SimClient& Cluster::NewProbeClient(std::uint32_t attempt) {
   // Allow enough time to look for the leader on every replica.
   const std::size_t tries = capabilities_.has_leader ? replicas_.size() + 1 : 1;
   client.deadline = kProbeAttempt * static_cast<Nanos>(tries);
-  return ReplaceScriptClient(options);
+  return ReplaceScriptClient(options, recorder);
 }
 
 void Cluster::StartClients(Nanos elapsed) {
@@ -535,6 +544,11 @@ void Cluster::StopClients() {
 bool Cluster::ClientsIdle() const {
   return absl::c_all_of(clients_,
                         [](const auto& host) { return host->client().idle(); });
+}
+
+bool Cluster::ClientsFinished() const {
+  return absl::c_all_of(
+      clients_, [](const auto& host) { return host->client().finished(); });
 }
 
 // ---- startup and state ----
@@ -667,14 +681,18 @@ void Cluster::OnOwnership(const replica::OwnershipChanged& change) {
 }
 
 void Cluster::OnHalted(const replica::ReplicaHalted& halted) {
-  std::string text =
-      absl::StrCat(NodeName(halted.node), ": ", halted.why.message());
+  const Slice why = halted.why.message();
   // A node that is restarted may halt for the same reason many times.
-  const bool known = absl::c_linear_search(halts_, text);
-  if (!known) halts_.push_back(std::move(text));
-  if (halted_now_.emplace(halted.node, halted_.size()).second) {
-    halted_.push_back(
-        {world_->scenario_now(), std::numeric_limits<Nanos>::max()});
+  const bool known = absl::c_any_of(halts_, [&](const Halt& halt) {
+    return halt.node == halted.node && halt.why == why;
+  });
+  if (!known) {
+    const DiskStats& disk = FindProcess(halted.node)->disk().stats();
+    halts_.push_back({.node = halted.node,
+                      .at = world_->scenario_now(),
+                      .why = std::string(why),
+                      .diverged = halted.diverged,
+                      .disk_was_full = disk.no_space_errors > 0});
   }
   supervisor_.OnHalted(halted.node);
 }

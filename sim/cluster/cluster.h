@@ -23,6 +23,7 @@
 #include "sim/cluster/config_host.h"
 #include "sim/cluster/directory_mirror.h"
 #include "sim/cluster/group_watch.h"
+#include "sim/cluster/halt.h"
 #include "sim/cluster/role_recorder.h"
 #include "sim/cluster/shard_operator.h"
 #include "sim/cluster/sim_node.h"
@@ -91,14 +92,19 @@ class Cluster final : public FaultTarget,
   void StartClients(Nanos elapsed);
   void StopClients();
   bool ClientsIdle() const;
+  // True if the workload has no further call to make or to wait for.
+  bool ClientsFinished() const;
   // Creates the "script client", which sends the simulator's own requests, such
   // as preloading and final reads. Destroys the previous script client.
   SimClient& NewScriptClient();
   // Like NewScriptClient, for a single request while some replicas may be down.
   // The client has about enough time to try each replica once; in a leaderless
   // model, to try only one replica. Each `attempt` (0, 1, ...) starts at a
-  // different replica and has its own session.
-  SimClient& NewProbeClient(std::uint32_t attempt);
+  // different replica and has its own session. It reports to `recorder`, which
+  // must outlive the cluster. It reads at the level of the final reads if
+  // `strong`, and otherwise at that of the workload.
+  SimClient& NewProbeClient(std::uint32_t attempt, bool strong,
+                            Recorder* recorder);
   OpSource& source() { return source_; }
   const Recorder& recorder() const { return recorder_; }
 
@@ -145,9 +151,10 @@ class Cluster final : public FaultTarget,
   std::vector<DatedTable> Tables() const { return directory_.Tables(); }
   // Returns the initial members of every group, and all later changes.
   std::vector<DatedMembers> MembersOverTime() const;
-  // True if no split, move or merge of a shard is pending, and the balancer is
-  // off or paused.
+  // True if !MovesShards(), and the balancer is off or paused.
   bool ShardsRest() const;
+  // True if a split, move or merge of a shard is pending.
+  bool MovesShards() const;
   // Called after each change of the directory of shards.
   void set_on_directory(DirectoryMirror::Hook hook) {
     directory_.set_on_change(std::move(hook));
@@ -172,13 +179,10 @@ class Cluster final : public FaultTarget,
   const std::vector<std::unique_ptr<SimNode>>& config_members() const {
     return config_members_;
   }
-  // Defects() lists calls that a node made after it was killed. halts() lists
-  // why replicas halted. Each is empty if nothing of that kind happened.
+  // The calls that nodes made after they were killed.
   std::vector<std::string> Defects() const;
-  const std::vector<std::string>& halts() const { return halts_; }
-  // One interval for each halt: from the halt until the process ended. If the
-  // process still runs, the interval ends at the greatest possible time.
-  const std::vector<std::pair<Nanos, Nanos>>& halted() const { return halted_; }
+  // The first halt of each node for each reason.
+  const std::vector<Halt>& halts() const { return halts_; }
 
   // FaultTarget.
   const std::vector<NodeId>& Replicas() const override { return replicas_; }
@@ -261,7 +265,7 @@ class Cluster final : public FaultTarget,
   client::ShardedOptions PatientClient() const;
   SimClientOptions ClientOptions(std::uint32_t number) const;
   SimClientOptions ScriptOptions() const;
-  SimClient& ReplaceScriptClient(SimClientOptions options);
+  SimClient& ReplaceScriptClient(SimClientOptions options, Recorder* recorder);
   // Makes the config service appoint `node` as the primary.
   OrderResult Grant(NodeId node, const std::vector<NodeId>& in_sync);
   // Tells the replica directly to become leader, without the config service.
@@ -325,9 +329,7 @@ class Cluster final : public FaultTarget,
   std::uint32_t script_clients_ = 0;         // created so far
   std::unique_ptr<ShardOperator> operator_;  // null without shards
 
-  std::vector<std::string> halts_;
-  std::vector<std::pair<Nanos, Nanos>> halted_;
-  std::map<NodeId, std::size_t> halted_now_;  // indexes into halted_
+  std::vector<Halt> halts_;
   std::set<NodeId> fallen_;  // nodes that were down at least once
   std::set<std::pair<NodeId, GroupId>> followers_;  // only on nodes that are up
   Supervisor supervisor_;

@@ -125,9 +125,6 @@ DeathReport Cluster::Kill(NodeId node, Death death,
     report.fibers = 0;
     return report;
   }
-  if (const auto halt = halted_now_.extract(node)) {
-    halted_[halt.mapped()].second = world_->scenario_now();
-  }
   fallen_.insert(node);
   Note(node, reports::NodeEventKind::kDown);
   if (driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeDown, node);

@@ -103,15 +103,15 @@ std::string NodeNames(const std::vector<NodeId>& nodes) {
   return text;
 }
 
-std::string RefusedText(const ClusterState& state) {
+std::optional<Waived> WhoRefuses(const ClusterState& state) {
   std::vector<NodeId> refused;
   for (const NodeId node : state.Replicas()) {
     if (state.Refuses(node)) refused.push_back(node);
   }
-  if (refused.empty()) return "";
-  return absl::StrCat(NodeNames(refused),
-                      refused.size() == 1 ? " refuses" : " refuse",
-                      " what is left on disk after a fault");
+  if (refused.empty()) return std::nullopt;
+  return Waive(Waiver::kDamagedDisk, NodeNames(refused),
+               refused.size() == 1 ? " refuses" : " refuse",
+               " what is left on disk after a fault");
 }
 
 }  // namespace wringer::sim

@@ -3,9 +3,11 @@
 #define WR_SIM_DESIGN_COMMON_H_
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/settings/diagnostics_by_path.h"
@@ -67,9 +69,14 @@ std::vector<NodeId> Remaining(std::vector<NodeId> nodes,
                               const ClusterState& state);
 // "n1, n2"
 std::string NodeNames(const std::vector<NodeId>& nodes);
-// A sentence that names the nodes that do not boot because their files are
-// damaged. Empty if there are none.
-std::string RefusedText(const ClusterState& state);
+// Names the nodes that do not boot because their files are damaged. Nullopt if
+// there are none.
+std::optional<Waived> WhoRefuses(const ClusterState& state);
+// Returns `waiver`, with the parts joined as its detail.
+template <typename... Parts>
+Waived Waive(Waiver waiver, const Parts&... parts) {
+  return {waiver, absl::StrCat(parts...)};
+}
 
 inline bool WritesWaitForAll(const Scenario& s) {
   return s.workload.levels.write.kind == WriteLevelSpec::Kind::kAll;

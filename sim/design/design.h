@@ -13,11 +13,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "engine/settings/units.h"
 #include "sim/design/expectation.h"
+#include "sim/rules/rules.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::replication {
@@ -156,6 +158,8 @@ class Design {
   // How long a healed cluster may show no progress while it waits for the
   // model's timers (for elections, failovers, hints, anti-entropy).
   virtual Nanos RepairTime(const Scenario& s) const = 0;
+  // The part of RepairTime for which the cluster may also answer no request.
+  virtual Nanos FailoverTime(const Scenario& s) const { return RepairTime(s); }
   // True if the cluster still serves when all nodes with state.IsLost() fail
   // permanently.
   virtual bool CanSpareLost(const Scenario& s,
@@ -167,21 +171,20 @@ class Design {
   virtual bool IsMember(NodeId /*node*/, const ClusterState&) const {
     return true;
   }
-  // Explains why the remaining nodes cannot serve requests. Returns "" if they
-  // can, or if the model always needs all nodes.
-  virtual std::string WhyNoService(const Scenario& /*s*/,
-                                   const ClusterState&) const {
-    return "";
+  // Why the remaining nodes cannot serve requests. Nullopt if they can, or if
+  // the model always needs all nodes.
+  virtual std::optional<Waived> WhyNoService(const Scenario& /*s*/,
+                                             const ClusterState&) const {
+    return std::nullopt;
   }
-  // Explains why the remaining nodes are not required to recover. Returns "" if
-  // they must recover.
-  virtual std::string WhyExcused(const Scenario& s,
-                                 const ClusterState& state) const = 0;
-  // Explains why the remaining nodes cannot answer reads at the model's default
-  // level, even if they answer writes. Returns "" if they can.
-  virtual std::string WhyNoReads(const Scenario& /*s*/,
-                                 const ClusterState&) const {
-    return "";
+  // Why the remaining nodes need not recover. Nullopt if they must.
+  virtual std::optional<Waived> WhyNoRecovery(
+      const Scenario& s, const ClusterState& state) const = 0;
+  // Why the remaining nodes cannot answer reads at the model's default level,
+  // even if they answer writes. Nullopt if they can.
+  virtual std::optional<Waived> WhyNoReads(const Scenario& /*s*/,
+                                           const ClusterState&) const {
+    return std::nullopt;
   }
 
   // ---- the swarm --------------------------------------------------------

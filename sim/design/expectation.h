@@ -39,7 +39,7 @@ inline constexpr std::uint8_t kLose = kLin | kDur | kSessions;
 //   looks like a write that a crash interrupted.
 // - A whole group is restored from old disks. If this group runs the config
 //   service, the service may appoint a primary that lacks acknowledged writes.
-inline constexpr std::uint8_t kSilentLoss = kLose | kConv;
+inline constexpr std::uint8_t kAnyHazard = kLose | kConv;
 
 struct Expectation {
   const char* design;                              // "raft, lease reads"

@@ -286,11 +286,12 @@ Design::Expectations SyncRows(const Scenario& s) {
 
 // ---- when the cluster must recover ------------------------------------------
 
-// Explains why the config service cannot appoint a primary, or returns "" if it
-// can. If `forgetful` is true, a member also counts as lost if it runs but may
-// not vote because it lost data. WhyNoService passes false, because the current
-// primary can serve without the votes of such members.
-std::string WhyNobodyAppoints(const ClusterState& state, bool forgetful) {
+// Explains why the config service cannot appoint a primary, or returns nullopt
+// if it can. If `forgetful` is true, a member also counts as lost if it runs
+// but may not vote because it lost data. WhyNoService passes false, because the
+// current primary can serve without the votes of such members.
+std::optional<Waived> WhyNobodyAppoints(const ClusterState& state,
+                                        bool forgetful) {
   const std::vector<NodeId> members = state.ConfigGroup();
   std::vector<NodeId> lost = members;
   std::erase_if(lost, [&](NodeId node) {
@@ -298,15 +299,17 @@ std::string WhyNobodyAppoints(const ClusterState& state, bool forgetful) {
            !(forgetful && state.ConfigMemberForgot(node));
   });
   if (members.empty() || members.size() - lost.size() > members.size() / 2) {
-    return "";
+    return std::nullopt;
   }
-  return absl::StrCat("the config service has no majority: ", NodeNames(lost),
-                      state.HowLost());
+  return Waive(Waiver::kNoMajority,
+               "the config service has no majority: ", NodeNames(lost),
+               state.HowLost());
 }
 
-// Explains why no replica can become primary, or returns "" if one can. A new
-// primary must be in sync and have all acknowledged writes.
-std::string WhyNobodyInSync(const Scenario& s, const ClusterState& state) {
+// Explains why no replica can become primary, or returns nullopt if one can. A
+// new primary must be in sync and have all acknowledged writes.
+std::optional<Waived> WhyNobodyInSync(const Scenario& s,
+                                      const ClusterState& state) {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   // The config service notices that a replica's log has become shorter, even if
   // the replica does not. If the design syncs its copies, the service does not
@@ -326,69 +329,70 @@ std::string WhyNobodyInSync(const Scenario& s, const ClusterState& state) {
       best = std::max(best, state.DurableLog(node));
     }
   }
-  if (lost.empty()) return "";
+  if (lost.empty()) return std::nullopt;
   const std::size_t left = view.in_sync.size() - lost.size();
   const bool counts = pb.ack == AckRule::kSemiSync && pb.k > 0;
   const std::size_t needed =
       counts && view.in_sync.size() > pb.k + 1 ? view.in_sync.size() - pb.k : 1;
   if (left < needed) {
-    return absl::StrCat(NodeNames(lost), state.HowLost(),
-                        ", so the in-sync replicas (", NodeNames(view.in_sync),
-                        ") may lack acknowledged writes");
+    return Waive(Waiver::kNoCopy, NodeNames(lost), state.HowLost(),
+                 ", so the in-sync replicas (", NodeNames(view.in_sync),
+                 ") may lack acknowledged writes");
   }
   if (counts && best < view.floor) {
-    return absl::StrCat(NodeNames(lost), state.HowLost(),
-                        ", and no other in-sync replica has all that the last "
-                        "primary began with");
+    return Waive(Waiver::kNoCopy, NodeNames(lost), state.HowLost(),
+                 ", and no other in-sync replica has all that the last "
+                 "primary began with");
   }
-  return "";
+  return std::nullopt;
 }
 
 // Explains why writes may wait forever for backups although there is a primary.
-std::string WhyWritesWait(const PrimaryBackupOptions& pb,
-                          const ClusterState& state) {
+std::optional<Waived> WhyWritesWait(const PrimaryBackupOptions& pb,
+                                    const ClusterState& state) {
   const replication::ClusterView* view = state.ConfigView();
-  if (view == nullptr || pb.degrade != DegradeRule::kBlock) return "";
+  if (view == nullptr || pb.degrade != DegradeRule::kBlock) return std::nullopt;
   const std::size_t left = Remaining(state.Replicas(), state).size();
   if (pb.ack == AckRule::kSemiSync && left <= pb.k &&
       left < state.Replicas().size()) {
-    return absl::StrCat("writes wait for ", pb.k, " backups, and only ", left,
-                        " nodes are left");
+    return Waive(Waiver::kNeedsNodes, "writes wait for ", pb.k,
+                 " backups, and only ", left, " nodes are left");
   }
   std::vector<NodeId> lost = view->in_sync;
   std::erase_if(lost, [&](NodeId node) { return !state.IsLost(node); });
   const std::size_t copies = view->in_sync.size() - lost.size();
   const bool enough = pb.ack == AckRule::kAsync ||
                       (pb.ack == AckRule::kSemiSync && copies > pb.k);
-  if (lost.empty() || enough) return "";
-  return absl::StrCat(NodeNames(lost), state.HowLost(),
-                      ", and writes wait for all in sync: degrade = \"block\"");
+  if (lost.empty() || enough) return std::nullopt;
+  return Waive(Waiver::kNeedsNodes, NodeNames(lost), state.HowLost(),
+               ", and writes wait for all in sync: degrade = \"block\"");
 }
 
 // A replica that knows that it has lost data never makes itself primary.
-std::string WhyNoneTakesOver(const ClusterState& state) {
+std::optional<Waived> WhyNoneTakesOver(const ClusterState& state) {
   for (const NodeId node : Remaining(state.Replicas(), state)) {
     const replication::Status* status = state.StatusOf(node);
-    if (status == nullptr || !status->forgot) return "";
+    if (status == nullptr || !status->forgot) return std::nullopt;
   }
-  return absl::StrCat(NodeNames(state.Replicas()), state.HowLost(),
-                      ", so no replica makes itself primary");
+  return Waive(Waiver::kNoCopy, NodeNames(state.Replicas()), state.HowLost(),
+               ", so no replica makes itself primary");
 }
 
-// Explains why there is no primary and none will come, or returns "". With
+// Explains why there is no primary and none will come, or returns nullopt. With
 // failover "scripted" or "none", only an operator replaces the primary.
 // REQUIRES: the failover is not fenced.
-std::string WhyNobodyLeads(const PrimaryBackupOptions& pb,
-                           const ClusterState& state) {
+std::optional<Waived> WhyNobodyLeads(const PrimaryBackupOptions& pb,
+                                     const ClusterState& state) {
   if (pb.failover == FailoverRule::kUnfenced) return WhyNoneTakesOver(state);
   for (const NodeId node : Remaining(state.Replicas(), state)) {
     const replication::Status* status = state.StatusOf(node);
     if (status == nullptr || status->role == replication::Role::kLeader) {
-      return "";
+      return std::nullopt;
     }
   }
-  return absl::StrCat("no node leads, and failover = \"", NameOf(pb.failover),
-                      "\" waits for an operator to appoint a primary");
+  return Waive(Waiver::kNeedsOperator, "no node leads, and failover = \"",
+               NameOf(pb.failover),
+               "\" waits for an operator to appoint a primary");
 }
 
 class PrimaryBackup final : public Design {
@@ -542,36 +546,36 @@ class PrimaryBackup final : public Design {
   // The design does not guarantee progress with one-way links.
   bool WithstandsOneWayLinks(const Scenario&) const override { return false; }
 
-  std::string WhyNoService(const Scenario& s,
-                           const ClusterState& state) const override {
-    if (!IsFenced(s)) return "";
-    std::string why = WhyNobodyAppoints(state, /*forgetful=*/false);
-    if (!why.empty() || state.ConfigView() == nullptr) return why;
+  std::optional<Waived> WhyNoService(const Scenario& s,
+                                     const ClusterState& state) const override {
+    if (!IsFenced(s)) return std::nullopt;
+    auto why = WhyNobodyAppoints(state, /*forgetful=*/false);
+    if (why || state.ConfigView() == nullptr) return why;
     return WhyNobodyInSync(s, state);
   }
 
-  std::string WhyExcused(const Scenario& s,
-                         const ClusterState& state) const override {
+  std::optional<Waived> WhyNoRecovery(
+      const Scenario& s, const ClusterState& state) const override {
     if (IsFenced(s)) {
-      std::string why = WhyNobodyAppoints(state, /*forgetful=*/true);
-      if (why.empty()) why = WhyNoService(s, state);
-      return why.empty() ? WhyWritesWait(OptionsOf(s), state) : why;
+      auto why = WhyNobodyAppoints(state, /*forgetful=*/true);
+      if (!why) why = WhyNoService(s, state);
+      return why ? why : WhyWritesWait(OptionsOf(s), state);
     }
-    std::string refused = RefusedText(state);
-    return refused.empty() ? WhyNobodyLeads(OptionsOf(s), state) : refused;
+    const auto why = WhyNobodyLeads(OptionsOf(s), state);
+    return why ? why : WhoRefuses(state);
   }
 
-  std::string WhyNoReads(const Scenario& s,
-                         const ClusterState& state) const override {
+  std::optional<Waived> WhyNoReads(const Scenario& s,
+                                   const ClusterState& state) const override {
     const replication::ClusterView* view = state.ConfigView();
     if (view == nullptr || OptionsOf(s).degrade == DegradeRule::kShrink)
-      return "";
+      return std::nullopt;
     std::vector<NodeId> lost = view->in_sync;
     std::erase_if(lost, [&](NodeId node) { return !state.IsLost(node); });
-    if (lost.empty()) return "";
-    return absl::StrCat(NodeNames(lost), state.HowLost(),
-                        ", and strong reads ask every backup that is in sync; "
-                        "degrade = \"shrink\" goes on without them");
+    if (lost.empty()) return std::nullopt;
+    return Waive(Waiver::kNeedsNodes, NodeNames(lost), state.HowLost(),
+                 ", and strong reads ask every backup that is in sync; "
+                 "degrade = \"shrink\" goes on without them");
   }
 
   // ---- the swarm ----

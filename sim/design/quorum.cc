@@ -367,6 +367,11 @@ class Quorum final : public Design {
     return std::max(hints, rounds * q.anti_entropy);
   }
 
+  // Nodes serve as soon as they notice that the others answer again.
+  Nanos FailoverTime(const Scenario& s) const override {
+    return 4 * kSecond + 2 * s.replication.quorum.request_timeout;
+  }
+
   // Assumes the worst case: all lost nodes are owners of the same key. The
   // other owners must still be enough for a read and for a write. Also, a write
   // must have more copies than there are lost nodes, so that one copy remains.
@@ -392,32 +397,34 @@ class Quorum final : public Design {
 
   // A node that has lost its data does not help others to rebuild theirs. So
   // several such nodes may wait for each other forever.
-  std::string WhyNoService(const Scenario&,
-                           const ClusterState& state) const override {
+  std::optional<Waived> WhyNoService(const Scenario&,
+                                     const ClusterState& state) const override {
     std::vector<NodeId> waiting = Remaining(state.Replicas(), state);
     std::erase_if(waiting, [&](NodeId node) {
       return state.StatusOf(node) == nullptr || !state.StatusOf(node)->forgot;
     });
-    if (waiting.size() < 2) return "";
-    return absl::StrCat(NodeNames(waiting),
-                        " lost stored data, and each waits for the data of the "
-                        "others");
+    if (waiting.size() < 2) return std::nullopt;
+    return Waive(Waiver::kNoCopy, NodeNames(waiting),
+                 " lost stored data, and each waits for the data of the "
+                 "others");
   }
 
   // Only anti-entropy reaches every key: hints can be lost, and a read repairs
   // only the key that it reads.
-  std::string WhyExcused(const Scenario& s,
-                         const ClusterState& state) const override {
-    std::string refused = RefusedText(state);
-    if (refused.empty()) refused = WhyNoService(s, state);
-    const bool must_agree = s.replication.quorum.anti_entropy > 0 ||
-                            s.expect.consistency == Consistency::kEventual;
-    if (!refused.empty() || must_agree) return refused;
-    for (const NodeId node : Remaining(state.Replicas(), state)) {
-      if (state.StatusOf(node) == nullptr) return "";
+  std::optional<Waived> WhyNoRecovery(
+      const Scenario& s, const ClusterState& state) const override {
+    if (auto waived = WhyNoService(s, state)) return waived;
+    if (auto waived = WhoRefuses(state)) return waived;
+    if (s.replication.quorum.anti_entropy > 0 ||
+        s.expect.consistency == Consistency::kEventual) {
+      return std::nullopt;
     }
-    return "nothing repairs replicas that missed a write: "
-           "replication.quorum.anti_entropy is 0s";
+    for (const NodeId node : Remaining(state.Replicas(), state)) {
+      if (state.StatusOf(node) == nullptr) return std::nullopt;
+    }
+    return Waive(Waiver::kNoRepair,
+                 "nothing repairs replicas that missed a write: "
+                 "replication.quorum.anti_entropy is 0s");
   }
 
   // ---- the swarm ----

@@ -51,9 +51,9 @@ class RaftElection {
   RaftElection(const ClusterState& state, NodeId witness)
       : state_(state), witness_(witness) {}
 
-  // Returns "" if a node can be elected. Otherwise explains why the best
+  // Returns nullopt if a node can be elected. Otherwise explains why the best
   // candidate, the one with the longest log, cannot win.
-  std::string WhyNoLeader() const {
+  std::optional<Waived> WhyNoLeader() const {
     std::optional<NodeId> longest;
     std::vector<NodeId> forgetful;
     for (const NodeId node : state_.Replicas()) {
@@ -65,15 +65,15 @@ class RaftElection {
         continue;
       }
       if (node == witness_) continue;  // a witness votes, but never leads
-      if (WhyNotElected(node).empty()) return "";
+      if (!WhyNotElected(node)) return std::nullopt;
       if (!longest || state_.StatusOf(*longest)->last < status->last) {
         longest = node;
       }
     }
     if (longest) return WhyNotElected(*longest);
-    if (forgetful.empty()) return RefusedText(state_);
-    return absl::StrCat(NodeNames(forgetful), state_.HowLost(),
-                        ": no voter is left that remembers its votes");
+    if (forgetful.empty()) return WhoRefuses(state_);
+    return Waive(Waiver::kNoMajority, NodeNames(forgetful), state_.HowLost(),
+                 ": no voter is left that remembers its votes");
   }
 
  private:
@@ -93,7 +93,7 @@ class RaftElection {
   // refuses if its log is ahead of the candidate's (Raft, section 5.4.1);
   // entries that the voter lost to disk damage count too. Each node uses the
   // latest list of voters in its own log.
-  std::string WhyNotElected(NodeId candidate) const {
+  std::optional<Waived> WhyNotElected(NodeId candidate) const {
     const replication::Status& own = *state_.StatusOf(candidate);
     for (const auto* voters : {&own.voters, &own.voters_next}) {
       std::vector<NodeId> never;
@@ -104,12 +104,12 @@ class RaftElection {
         if (vote == Vote::kLogIsLonger) ++ahead;
       }
       if (voters->size() - never.size() - ahead < MajorityOf(*voters)) {
-        return absl::StrCat(NodeNames(never), state_.HowLost(),
-                            ", so the voters (", NodeNames(*voters),
-                            ") cannot form a majority");
+        return Waive(Waiver::kNoMajority, NodeNames(never), state_.HowLost(),
+                     ", so the voters (", NodeNames(*voters),
+                     ") cannot form a majority");
       }
     }
-    return "";
+    return std::nullopt;
   }
 
   const ClusterState& state_;
@@ -295,7 +295,7 @@ class Raft final : public Design {
     }
     // The witness may know of entries that only the lost nodes have. It then
     // votes for none of the remaining nodes.
-    return !s.replication.raft.witness || WhyNoService(s, state).empty();
+    return !s.replication.raft.witness || !WhyNoService(s, state);
   }
 
   // A leader that receives nothing must step down (check_quorum). A voter that
@@ -325,12 +325,12 @@ class Raft final : public Design {
     return has(newest->voters) || has(newest->voters_next);
   }
 
-  std::string WhyNoService(const Scenario& s,
-                           const ClusterState& state) const override {
+  std::optional<Waived> WhyNoService(const Scenario& s,
+                                     const ClusterState& state) const override {
     return RaftElection(state, WitnessOf(s)).WhyNoLeader();
   }
-  std::string WhyExcused(const Scenario& s,
-                         const ClusterState& state) const override {
+  std::optional<Waived> WhyNoRecovery(
+      const Scenario& s, const ClusterState& state) const override {
     return WhyNoService(s, state);
   }
 

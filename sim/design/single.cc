@@ -102,9 +102,9 @@ class Single final : public Design {
     return false;
   }
   bool WithstandsOneWayLinks(const Scenario&) const override { return false; }
-  std::string WhyExcused(const Scenario&,
-                         const ClusterState& state) const override {
-    return RefusedText(state);
+  std::optional<Waived> WhyNoRecovery(
+      const Scenario&, const ClusterState& state) const override {
+    return WhoRefuses(state);
   }
 
   void Fit(Scenario* s) const override {

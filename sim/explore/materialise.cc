@@ -5,8 +5,6 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
-#include "sim/design/design.h"
-#include "sim/explore/swarm/draws.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/workload/op_source.h"
 
@@ -144,19 +142,6 @@ Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed) {
   listed.faults.timeline = PlanFaults(scenario, seed);
   listed.faults.random.reset();
   return listed;
-}
-
-Scenario WithLongerLoad(const Scenario& scenario, const RunResult& result) {
-  Scenario longer = WithPlannedFaults(scenario, result.seed);
-  std::erase_if(longer.faults.timeline, [&](const FaultSpec& fault) {
-    return !result.ledger.Find(fault.id)->fired &&
-           !WaitsForFault(fault.trigger);
-  });
-  swarm::DropDependents(&longer.faults.timeline);
-  const Nanos repair =
-      DesignOf(scenario).RepairTime(scenario) + scenario.workload.timeout;
-  longer.run.length += std::clamp(repair, 4 * kSecond, 10 * kSecond);
-  return longer;
 }
 
 Scenario Materialise(const Scenario& scenario, const RunResult& result) {

@@ -24,11 +24,6 @@ Scenario Materialise(const Scenario& scenario, const RunResult& result);
 // planned targets. Operations are still drawn. The digest does not change.
 Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed);
 
-// Returns a scenario that repeats `result` with 4 to 10 s more load, so that
-// the cluster has time for a failover. The added time brings no new fault,
-// except those that wait for an earlier fault, such as a repair.
-Scenario WithLongerLoad(const Scenario& scenario, const RunResult& result);
-
 // The operations of the run's clients, ordered by time, without preloading and
 // final reads. Includes each client's next operation at the end of the
 // workload. That operation is never called, but its timer is part of the run.

@@ -160,9 +160,10 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Field("simulated_ns", r.simulated_ns).Key("faults");
   WriteFaults(r, &json);
   if (!r.untested.empty()) json.Field("untested", r.untested);
-  if (!r.not_judged.empty()) json.Field("not_judged", r.not_judged);
   json.Key("checks");
   WriteCounts(r.checks, &json);
+  json.Key("waivers");
+  WriteCounts(r.waivers, &json);
   if (!r.unfired.empty()) json.Field("unfired", r.unfired);
   json.Key("marks");
   WriteCounts(r.marks, &json);
@@ -215,8 +216,8 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   r.simulated_ns = in.Number("simulated_ns");
   ReadFaults(json->Find("faults"), &r);
   if (json->Find("untested") != nullptr) r.untested = in.Text("untested");
-  if (json->Find("not_judged") != nullptr) r.not_judged = in.Text("not_judged");
   r.checks = ReadCounts(json->Find("checks"));
+  r.waivers = ReadCounts(json->Find("waivers"));
   if (const Json* unfired = json->Find("unfired")) {
     for (const Json& id : unfired->items) r.unfired.push_back(id.text);
   }

@@ -74,11 +74,10 @@ struct RunRecord {
   // planned faults fired". Other runs of the campaign may still test the
   // scenario.
   std::string untested;
-  // An outage that got only a warning; see kNotJudged in sim/verdict/serving.h.
-  std::string not_judged;
-  // The checks that the run had to pass, by name. The count is 1 if the run
-  // gave the check something to test, and 0 otherwise.
+  // The rules that applied to the run, by id (sim/rules). The count is 1 if the
+  // run really tested the rule, and 0 otherwise.
   NamedCounts checks;
+  NamedCounts waivers;  // those that the verdict used, each with the count 1
 
   std::string model;  // replication model: "raft"
   // How many answers the clients got, and how many of them were checked. Both

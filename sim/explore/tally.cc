@@ -83,12 +83,9 @@ bool Tally::Add(const RunRecord& record) {
     ++checks[check].runs;
     checks[check].tested += tested;
   }
+  for (const auto& [waiver, count] : record.waivers) ++waivers[waiver];
   switch (record.verdict) {
     case RunVerdict::kPassed:
-      if (record.untested.empty() && !record.not_judged.empty()) {
-        const UndecidedRun run{record.scenario, record.seed, record.not_judged};
-        if (++not_judged == 1 || run < first_not_judged) first_not_judged = run;
-      }
       if (record.untested.empty()) return false;
       ++untested;
       if (++scenario.untested == 1 ||

@@ -65,7 +65,7 @@ struct ScenarioTally {
   std::map<std::string, std::uint64_t> mutants;
 };
 
-// How many runs had to pass a check, and how many gave it something to test.
+// To how many runs a rule applied, and how many really tested it.
 struct CheckTally {
   std::uint64_t runs = 0;
   std::uint64_t tested = 0;
@@ -90,9 +90,6 @@ class Tally {
   std::uint64_t failed = 0;
   std::uint64_t inconclusive = 0;
   std::uint64_t untested = 0;  // runs that did not fail but tested nothing
-  // Passed runs with RunRecord::not_judged; the first one by scenario and seed.
-  std::uint64_t not_judged = 0;
-  UndecidedRun first_not_judged;
   std::uint64_t events = 0;
   std::uint64_t operations = 0;
   std::int64_t simulated_ns = 0;
@@ -107,7 +104,9 @@ class Tally {
   std::map<std::string, std::uint64_t> mutants;
   std::map<std::string, ScenarioTally> scenarios;
   std::map<std::string, JudgedTally> judged;  // by replication model
-  std::map<std::string, CheckTally> checks;   // by name
+  std::map<std::string, CheckTally> checks;   // by the id of the rule
+  // Number of runs whose verdict used the waiver.
+  std::map<std::string, std::uint64_t> waivers;
 
   std::uint64_t passed() const {
     return runs - failed - inconclusive - untested;

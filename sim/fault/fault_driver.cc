@@ -95,6 +95,36 @@ void FaultDriver::HealAllBut(const std::set<NodeId>& lost) {
   }
 }
 
+bool FaultDriver::HealAllButPermanent(Nanos load) {
+  const auto permanent = [load](const Fault& fault) {
+    return fault.state == State::kInForce &&
+           (!fault.spec.duration || fault.spec.duration->low >= load);
+  };
+  const auto repairs = [](const Fault& fault) {
+    const FaultClass breaks = InfoOf(fault.spec.kind).breaks;
+    return fault.state == State::kScheduled &&
+           WaitsForFault(fault.spec.trigger) &&
+           (breaks == FaultClass::kNone || breaks == FaultClass::kConfig);
+  };
+  if (std::none_of(faults_.begin(), faults_.end(), permanent)) return false;
+  healed_ = true;
+  for (std::size_t i = 0; i < faults_.size(); ++i) {
+    if (permanent(faults_[i]) || repairs(faults_[i])) continue;
+    world_->Cancel(faults_[i].event);
+    End(i);
+    faults_[i].state = State::kOver;
+  }
+  return true;
+}
+
+std::vector<const ResolvedFault*> FaultDriver::InForce() const {
+  std::vector<const ResolvedFault*> all;
+  for (const Fault& fault : faults_) {
+    if (fault.state == State::kInForce) all.push_back(&fault.resolved);
+  }
+  return all;
+}
+
 void FaultDriver::Strike(FaultSpec fault) {
   fault.trigger = {};
   Add(std::move(fault));
@@ -232,6 +262,7 @@ void FaultDriver::Fire(std::size_t index) {
   entry.nodes = fault.resolved.nodes;
   entry.target = fault.resolved.target;
   entry.fired = true;
+  ++changes_;
   entry.fired_at = world_->scenario_now();
   fault.state = State::kInForce;
   TraceFault("fault.fire", entry);
@@ -267,6 +298,7 @@ void FaultDriver::End(std::size_t index) {
   fault.state = State::kOver;
   world_->Cancel(fault.event);
   entry.ended_at = world_->scenario_now();
+  ++changes_;
   if (fault.injector != nullptr) fault.injector->End();
   TraceFault("fault.end", entry);
   TriggerDependents(FaultTrigger::Kind::kEnd, fault);

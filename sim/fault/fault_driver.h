@@ -53,6 +53,11 @@ class FaultDriver {
   // Like HealAll, but faults that hit only processes, clocks and disks of the
   // `lost` nodes stay in force.
   void HealAllBut(const std::set<NodeId>& lost);
+  // A fault is permanent if it has no duration, or one of at least `load`. If
+  // none is in force, returns false and does nothing. Otherwise acts like
+  // HealAll, but the permanent faults stay, and repairs that they have already
+  // triggered still happen.
+  bool HealAllButPermanent(Nanos load);
   // Fires a fault that is not in the plan, at once; its trigger is ignored.
   void Strike(FaultSpec fault);
   // True if a crash or pause that HealAllBut left in force keeps the node from
@@ -61,6 +66,11 @@ class FaultDriver {
   // True if a fault has frozen the node's clock, so that none of its timers
   // fires.
   bool ClockStands(NodeId node) const;
+
+  // Valid until the next fault fires or ends.
+  std::vector<const ResolvedFault*> InForce() const;
+  // Grows whenever a fault fires or ends.
+  std::uint64_t changes() const { return changes_; }
 
   // ---- triggers: sim/cluster reports them; cheap if no fault uses them ----
   bool WaitsFor(FaultEvent event) const {
@@ -117,6 +127,7 @@ class FaultDriver {
   bool waits_for_mark_ = false;
   bool waits_for_fault_ = false;  // some fault waits for another one
   bool healed_ = false;
+  std::uint64_t changes_ = 0;
   // The last node that a fault targeted while it was the leader.
   NodeId leader_hit_;
 };

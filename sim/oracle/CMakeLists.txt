@@ -12,5 +12,5 @@ wringer_library(
           leaderless/store_mirror.cc leaderless/version_oracle.cc
   HEADERS by_node.h damage_oracle.h position_text.h promises.h unsynced_losses.h witness.h
   DEPS engine_base engine_log_store engine_replica engine_replication
-       engine_replication_raft engine_shard engine_txn engine_wire sim_core absl::flat_hash_map absl::inlined_vector
+       engine_replication_raft engine_shard engine_txn engine_wire sim_core sim_rules absl::flat_hash_map absl::inlined_vector
   PRIVATE_DEPS absl::strings)

@@ -42,6 +42,7 @@ void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
                            " that differs from the one installed before"));
     return;
   }
+  log_->Checked(Rule::kView);
   const bool sealed = view.primary == kNoNode;
   if ((!sealed && !absl::c_binary_search(view.in_sync, view.primary)) ||
       !absl::c_includes(view.members, view.in_sync)) {

@@ -52,6 +52,8 @@ class DamageOracle final : public Oracle {
     const bool erased = death.disk_wiped && !aside_.contains(death.node);
     if (erased) damaged_.erase(death.node);
     aside_.erase(death.node);
+    // The node will read its disk again, and must find no damage.
+    if (!damaged_.contains(death.node)) log_->Checked(Rule::kDamage);
     scrubbed_.erase(death.node);
     write_failed_.erase(death.node);
     if (death.power_lost && !safe_) NoteDamage(death.node);
@@ -77,7 +79,13 @@ class DamageOracle final : public Oracle {
                            "replica snapshot: ",
                            why.message()));
   }
-  void OnDamageScrubbed(NodeId node) override { scrubbed_[node].now = true; }
+  void OnInstalled(const replica::SnapshotInstalledAt&) override {
+    if (!ever_damaged_) log_->Checked(Rule::kSnapshot);
+  }
+  void OnDamageScrubbed(NodeId node) override {
+    log_->Checked(Rule::kScrub);
+    scrubbed_[node].now = true;
+  }
   void OnScrubbed(NodeId node) override {
     const auto scrub = scrubbed_.find(node);
     if (scrub == scrubbed_.end() || !scrub->second.now) return;

@@ -26,7 +26,9 @@ void FenceOracle::OnRole(const replica::RoleChanged& role) {
   acting = role.term;
   if (role.role != replication::Role::kLeader || !promises_.one_leader) return;
   const auto it = granted_.find(role.term);
-  if (it == granted_.end() || it->second == role.node) return;
+  if (it == granted_.end()) return;
+  log_->Checked(Rule::kGrant);
+  if (it->second == role.node) return;
   log_->Add(role.node, "grant",
             absl::StrCat("leads in epoch ", role.term.value(),
                          ", which was granted to ", NodeName(it->second)));

@@ -11,6 +11,7 @@ void LeaderOracle::OnRole(const replica::RoleChanged& role) {
   replica.leads = role.role == replication::Role::kLeader;
   if (!replica.leads) return;
   if (promises_.one_leader) {
+    log_->Checked(Rule::kOneLeader);
     const auto [it, first] = leaders_.emplace(role.term, role.node);
     if (!first && it->second != role.node) {
       log_->Add(role.node, "one-leader",

@@ -28,6 +28,7 @@ void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
 void LeaseOracle::OnClockDrift(std::int64_t ppm) {
   if (std::abs(ppm) <= drift_bound_) return;
   clocks_hold_ = false;
+  log_->TurnOff({Rule::kLease}, Waiver::kBeyondDesign);
   holders_.clear();
 }
 
@@ -38,6 +39,7 @@ void LeaseOracle::AfterEvent(const EventRecord& event) {
     return;
   }
   ++checked_;
+  log_->Checked(Rule::kLease);
   holders_.insert(event.node);
   if (holders_.size() < 2 || shared_) return;
   for (auto it = holders_.begin(); it != holders_.end();) {

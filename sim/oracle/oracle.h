@@ -6,8 +6,10 @@
 #ifndef WR_SIM_ORACLE_ORACLE_H_
 #define WR_SIM_ORACLE_ORACLE_H_
 
+#include <array>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <utility>
@@ -18,6 +20,7 @@
 #include "engine/shard/table.h"
 #include "sim/core/world.h"
 #include "sim/oracle/promises.h"
+#include "sim/rules/rules.h"
 
 namespace wringer::sim {
 
@@ -30,6 +33,13 @@ struct Finding {
   LogIndex entry;    // the log entry that the finding is about; 0: none
   GroupId group = kFirstDataGroup;  // whose log has that entry
 };
+
+// What the oracles of a run did with one rule.
+struct OracleUse {
+  bool checked = false;         // they had something to check
+  std::optional<Waiver> off{};  // why they stopped checking
+};
+using OracleUses = std::array<OracleUse, kRuleCount>;  // by Rule
 
 class FindingLog {
  public:
@@ -44,6 +54,16 @@ class FindingLog {
   // Like Add, for a violation that happened at the earlier time `at`.
   [[gnu::cold]] void AddAt(Nanos at, NodeId node, Slice rule, std::string text,
                            LogIndex entry = {});
+  // Call it where a violation of the rule would have been found.
+  void Checked(Rule rule) { uses_[std::size_t(rule)].checked = true; }
+  // Call it when an oracle stops checking these rules for the rest of the run.
+  void TurnOff(std::initializer_list<Rule> rules, Waiver why) {
+    for (const Rule rule : rules) {
+      std::optional<Waiver>& off = uses_[std::size_t(rule)].off;
+      off = off.value_or(why);
+    }
+  }
+  const OracleUses& uses() const { return uses_; }
   const std::vector<Finding>& findings() const { return findings_; }
   std::uint64_t total() const { return total_; }
 
@@ -52,6 +72,7 @@ class FindingLog {
   const World* world_;
   std::vector<Finding> findings_;
   std::uint64_t total_ = 0;
+  OracleUses uses_;
 };
 
 // A group answered a client: it read or wrote `keys`, at index `at` of its log.

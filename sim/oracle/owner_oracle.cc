@@ -44,6 +44,7 @@ void OwnerOracle::OnOwnership(const replica::OwnershipChanged& change) {
   group.at = change.position.index;
   group.owned = *change.owned;
   ++checked_;
+  log_->Checked(Rule::kOneOwner);
   const shard::Change::Kind kind = change.change->kind;
   if (kind == shard::Change::Kind::kFreeze) {
     frozen_[change.change->epoch] = change.held;
@@ -58,7 +59,9 @@ void OwnerOracle::OnOwnership(const replica::OwnershipChanged& change) {
 
 void OwnerOracle::CheckContents(const replica::OwnershipChanged& change) {
   const auto frozen = frozen_.find(change.change->epoch);
-  if (frozen == frozen_.end() || frozen->second == change.held) return;
+  if (frozen == frozen_.end()) return;
+  log_->Checked(Rule::kShardMove);
+  if (frozen->second == change.held) return;
   const std::uint64_t count = frozen->second.count;
   log_->Add(change.node, "shard-move",
             absl::StrCat(
@@ -72,6 +75,7 @@ void OwnerOracle::CheckContents(const replica::OwnershipChanged& change) {
 void OwnerOracle::OnServed(const KeysServed& served) {
   if (!holds_ || served.group < kFirstDataGroup) return;
   // A group that starts without a shard has no entry before its first grant.
+  log_->Checked(Rule::kServed);
   const auto& history = groups_[served.group].history;
   const auto after = history.upper_bound(served.at);
   if (after != history.begin() &&

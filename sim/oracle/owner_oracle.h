@@ -37,13 +37,20 @@ class OwnerOracle final : public Oracle {
   void OnServed(const KeysServed& served) override;
   // A group that has lost entries may own a range again that it had given away.
   // So the oracle stops checking, unless no range has been frozen yet.
-  void OnEntriesLost(Term) override { holds_ &= frozen_.empty(); }
+  void OnEntriesLost(Term) override {
+    if (!frozen_.empty()) TurnOff(Waiver::kSilentLoss);
+  }
   // The replicas of a group may now disagree about what it owns.
-  void OnTermReused(Term) override { holds_ = false; }
+  void OnTermReused(Term) override { TurnOff(Waiver::kSilentLoss); }
   // Whether the groups and the directory may disagree for one of these reasons.
   bool may_disagree() const { return !holds_; }
 
  private:
+  void TurnOff(Waiver why) {
+    holds_ = false;
+    log_->TurnOff({Rule::kOneOwner, Rule::kServed, Rule::kShardMove}, why);
+  }
+
   struct Group {
     LogIndex at;  // index of the newest change
     shard::Ownership owned;

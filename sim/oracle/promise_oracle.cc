@@ -50,6 +50,7 @@ void PromiseOracle::OnPromise(const replica::PromisingMessageSent& sent) {
   ledger.log = std::max(ledger.log, promise.log);
   ledger.meta = std::max(ledger.meta, promise.meta);
   checked_ += sent.receivers;
+  log_->Checked(Rule::kPromise);
   ledger.promises += sent.receivers;
   if (ledger.fresh) return;
   ledger.fresh = true;
@@ -152,6 +153,7 @@ void PromiseOracle::CheckShadow(const replica::ReplicaView& view,
                                 Ledger* ledger) {
   if (!promises_.synced || ledger->damaged) return;
   ++shadows_;
+  log_->Checked(Rule::kRecovery);
   const LogIndex promised = ledger->log.index;
   const bool in_state =
       promised <= view.log_base.index && promised > view.durable.log.index;

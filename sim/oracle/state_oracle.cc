@@ -20,6 +20,8 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
   const bool known = slot.term != Term();
   const bool same = known && slot.term == applied.position.term &&
                     slot.payload_hash == applied.payload_hash;
+  if (known) log_->Checked(Rule::kLog);
+  if (same) log_->Checked(Rule::kState);
   if (known && !same &&
       (final_ ||
        (slot.term == applied.position.term && !reused_.contains(slot.term)))) {
@@ -48,6 +50,7 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
 void StateOracle::CheckCursor(const replica::EntryApplied& applied) {
   const auto cursor = std::exchange(cursors_[applied.node], applied.position);
   if (!cursor.has_value()) return;
+  log_->Checked(Rule::kFence);
   const LogPosition before = *cursor;
   if (applied.position.index != before.index.next()) {
     log_->Add(applied.node, "fence",

@@ -15,6 +15,7 @@
 
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "sim/oracle/by_node.h"
@@ -37,13 +38,8 @@ class StateOracle final : public Oracle {
   void OnDiskDamaged(NodeId) override { final_ &= !promises_.only_copy; }
   // The node may have been needed for the majority that committed an entry. A
   // later leader may then lack that entry and replace it.
-  void OnSilentLoss(NodeId) override {
-    final_ = false;
-    // A single replica may also have lost its term, and then writes other
-    // entries in the same term.
-    if (promises_.only_copy) slots_.clear();
-  }
-  void OnUnsyncedLoss() override { OnSilentLoss(kNoNode); }
+  void OnSilentLoss(NodeId) override { OnLoss(Waiver::kSilentLoss); }
+  void OnUnsyncedLoss() override { OnLoss(Waiver::kUnsyncedLoss); }
   void OnEntriesLost(Term term) override {
     for (Slot& slot : slots_) {
       if (slot.term == term) slot = {};
@@ -51,11 +47,21 @@ class StateOracle final : public Oracle {
   }
   // Replicas cannot tell the old entries of the term from the new ones. So they
   // may differ from now on, even after entries of later terms.
-  void OnTermReused(Term term) override { reused_.insert(term); }
+  void OnTermReused(Term term) override {
+    reused_.insert(term);
+    log_->TurnOff({Rule::kState}, Waiver::kSilentLoss);
+  }
 
   bool term_reused() const { return !reused_.empty(); }
 
  private:
+  void OnLoss(Waiver why) {
+    if (std::exchange(final_, false)) log_->TurnOff({Rule::kLog}, why);
+    // A single replica may also have lost its term, and then writes other
+    // entries in the same term.
+    if (promises_.only_copy) slots_.clear();
+  }
+
   struct Slot {
     Term term;  // 0: not executed yet
     std::uint64_t payload_hash = 0;

@@ -5,6 +5,7 @@
 
 #include "reports/history/json_writer.h"
 #include "reports/render/html_data.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::playground {
@@ -126,8 +127,10 @@ void WriteVerdict(const cli::PrintedRun& run, JsonWriter* json) {
     }
   }
   json->End().Key("violations").Array();
-  for (const reports::Violation& violation : run.verdict.violations) {
-    json->Array().String(violation.id).String(violation.summary);
+  for (const sim::Violation& violation : run.verdict.violations) {
+    json->Array()
+        .String(violation.id)
+        .String(SummaryOf(run.judged(), violation));
     json->Bool(violation.excused).End();
   }
   json->End().Key("checks").Array();

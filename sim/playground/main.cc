@@ -111,7 +111,7 @@ sim::Verdict JudgeForPage(const sim::RunResult& result,
   scenario->expect = {};
   if (seen.violations.empty()) return promised;
   scenario->expect.violation = seen.id();
-  for (const reports::Violation& violation : seen.violations) {
+  for (const sim::Violation& violation : seen.violations) {
     scenario->expect.also.push_back(violation.id);
   }
   return sim::Judge(*scenario, result);

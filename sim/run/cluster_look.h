@@ -5,6 +5,7 @@
 #define WR_SIM_RUN_CLUSTER_LOOK_H_
 
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "engine/base/types.h"
@@ -59,6 +60,21 @@ class ClusterLook : public ClusterState {
 
   const Cluster* const cluster_;
   const client::GroupNodes* const group_;
+};
+
+// The state of a group as if the nodes in `lost` had failed permanently.
+class ClusterWithout final : public ClusterLook {
+ public:
+  ClusterWithout(const Cluster* cluster, const client::GroupNodes* group,
+                 const std::set<NodeId>* lost)
+      : ClusterLook(cluster, group), lost_(*lost) {}
+
+  bool IsLost(NodeId node) const override { return lost_.contains(node); }
+  bool Refuses(NodeId) const override { return false; }
+  const char* HowLost() const override { return " failed for good"; }
+
+ private:
+  const std::set<NodeId>& lost_;
 };
 
 }  // namespace wringer::sim

@@ -16,29 +16,21 @@ void FinalLook::StartReads() {
           source.MakeAudit(ScriptOpId(kFinalReadIds, source.key_count()))) {
     gets.push_back(*std::move(audit));
   }
-  Start(std::move(gets));
+  constexpr std::size_t kAtATime = 16;
+  cluster_->NewScriptClient().StartScript(
+      std::move(gets), kAtATime,
+      [state = state_] { state->reads_done = true; });
 }
 
-std::optional<std::uint64_t> FinalLook::UnreadKey() const {
+std::vector<std::uint64_t> FinalLook::UnreadKeys() const {
   const std::uint64_t first = ScriptOpId(kFinalReadIds, 0).value();
   const std::uint64_t keys = cluster_->source().key_count();
+  std::vector<std::uint64_t> unread;
   for (const reports::Operation& op : history_->ops()) {
     if (op.op_id < first || op.op_id >= first + keys) continue;
-    if (op.outcome != reports::Outcome::kOk) return op.op_id - first;
+    if (op.outcome != reports::Outcome::kOk) unread.push_back(op.op_id - first);
   }
-  return std::nullopt;
-}
-
-void FinalLook::StartRepeatedRead(std::uint64_t key) {
-  Start({cluster_->source().MakeGet(key, ScriptOpId(kRepeatedReadIds, key))});
-}
-
-void FinalLook::Start(std::vector<PlannedOp> reads) {
-  constexpr std::size_t kAtATime = 16;
-  state_->reads_done = false;
-  cluster_->NewScriptClient().StartScript(
-      std::move(reads), kAtATime,
-      [state = state_] { state->reads_done = true; });
+  return unread;
 }
 
 void FinalLook::StartDumps() {

@@ -24,9 +24,8 @@ namespace wringer::sim {
 // resulting ids are higher than all ids of workload clients.
 inline constexpr std::uint64_t kPreloadIds = 1;
 inline constexpr std::uint64_t kFinalReadIds = 2;
-inline constexpr std::uint64_t kCoreWriteIds = 3;
+inline constexpr std::uint64_t kProbeIds = 3;
 inline constexpr std::uint64_t kQueryIds = 4;
-inline constexpr std::uint64_t kRepeatedReadIds = 5;
 inline OpId ScriptOpId(std::uint64_t series, std::uint64_t number) {
   return OpId((series << 40) + number + 1);
 }
@@ -42,9 +41,8 @@ class FinalLook {
         state_(std::make_shared<State>()) {}
 
   void StartReads();
-  // The number of the first key whose final read has not succeeded.
-  std::optional<std::uint64_t> UnreadKey() const;
-  void StartRepeatedRead(std::uint64_t key);
+  // The numbers of the keys whose final read has not succeeded.
+  std::vector<std::uint64_t> UnreadKeys() const;
   bool reads_done() const { return state_->reads_done; }
   // Reads all data of the serving replicas in the core. May be called again
   // once the dumps are done; the new dumps replace the old ones.
@@ -67,7 +65,6 @@ class FinalLook {
       std::set<reports::KeyId>* expired) const;
 
  private:
-  void Start(std::vector<PlannedOp> reads);
   void StartDump(SimNode* node, GroupId group, std::size_t place);
   // Returns the nodes that must hold each key now. The membership may change
   // before Write is called.

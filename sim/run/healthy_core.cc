@@ -13,30 +13,12 @@ namespace {
 
 using Nodes = std::vector<NodeId>;
 
-// The state of a group as if the nodes in `lost` had failed permanently.
-class ClusterWithout final : public ClusterLook {
- public:
-  ClusterWithout(const Cluster* cluster, const client::GroupNodes* group,
-                 const std::set<NodeId>* lost)
-      : ClusterLook(cluster, group), lost_(*lost) {}
-
-  bool IsLost(NodeId node) const override { return lost_.contains(node); }
-  bool Refuses(NodeId) const override { return false; }
-  const char* HowLost() const override { return " failed for good"; }
-
- private:
-  const std::set<NodeId>& lost_;
-};
-
 // True if the cluster can serve without the nodes in `lost`.
 bool CanSpare(const Scenario& scenario, const Cluster& cluster,
               const std::set<NodeId>& lost) {
-  const Nodes& configs = cluster.ConfigNodes();
-  const auto& groups = cluster.all_groups();
-  return absl::c_all_of(groups, [&](const client::GroupNodes& group) {
-    const ClusterWithout state(&cluster, &group, &lost);
-    return Remaining(configs, state).size() >= MajorityOf(configs) &&
-           DesignOf(scenario).CanSpareLost(scenario, state);
+  return absl::c_all_of(cluster.all_groups(), [&](const auto& group) {
+    return CanServeWithoutLost(scenario, cluster,
+                               ClusterWithout(&cluster, &group, &lost));
   });
 }
 
@@ -100,6 +82,27 @@ FaultSpec Failure(Fate fate, NodeId node, const Cluster& cluster) {
 }
 
 }  // namespace
+
+bool CanServeWithoutLost(const Scenario& scenario, const Cluster& cluster,
+                         const ClusterState& group) {
+  const Design& design = DesignOf(scenario);
+  const Nodes& configs = cluster.ConfigNodes();
+  return Remaining(configs, group).size() >= MajorityOf(configs) &&
+         design.CanSpareLost(scenario, group);
+}
+
+std::optional<Waived> WhyGroupCannotAnswer(const Scenario& scenario,
+                                           const ClusterState& group,
+                                           bool reads) {
+  const Design& design = DesignOf(scenario);
+  auto why = design.WhyNoRecovery(scenario, group);
+  // These two keep the replicas from agreeing, but not from serving.
+  if (why && why->waiver != Waiver::kNoRepair &&
+      why->waiver != Waiver::kDamagedDisk) {
+    return why;
+  }
+  return reads ? design.WhyNoReads(scenario, group) : std::nullopt;
+}
 
 std::set<NodeId> DrawLost(const Scenario& scenario, const Cluster& cluster,
                           const std::set<NodeId>& damaged, std::uint64_t seed) {

@@ -9,15 +9,27 @@
 #define WR_SIM_RUN_HEALTHY_CORE_H_
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <vector>
 
 #include "engine/base/types.h"
 #include "sim/cluster/cluster.h"
+#include "sim/design/cluster_state.h"
 #include "sim/fault/fault_driver.h"
+#include "sim/rules/rules.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
+
+// True if the design guarantees that the group serves without its lost nodes.
+bool CanServeWithoutLost(const Scenario& scenario, const Cluster& cluster,
+                         const ClusterState& group);
+// Why the remaining nodes of the group cannot answer reads (if `reads`) or
+// writes, although the design could do without the lost ones at another time.
+std::optional<Waived> WhyGroupCannotAnswer(const Scenario& scenario,
+                                           const ClusterState& group,
+                                           bool reads);
 
 // Draws a random set of replicas and raft config nodes that the cluster can
 // lose all at once. It adds nodes as long as the design allows it. It assumes

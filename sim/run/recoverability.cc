@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "sim/design/common.h"
+#include "sim/run/healthy_core.h"
 #include "sim/scenario/synced_store.h"
 
 namespace wringer::sim {
@@ -102,7 +103,7 @@ bool Recoverability::CoreAgrees() const {
   if (cluster_->stores() != nullptr) {
     const Group& group = *groups_.front();
     return (cluster_->Converged() || StoresAgree(Core())) &&
-           DesignOf(*scenario_).WhyNoService(*scenario_, group).empty();
+           !DesignOf(*scenario_).WhyNoService(*scenario_, group);
   }
   if (cluster_->Converged()) return true;
   return absl::c_all_of(
@@ -115,7 +116,7 @@ bool Recoverability::GroupAgrees(const Group& group) const {
     members.push_back(cluster_->FindNode(node));
   }
   return !members.empty() && cluster_->Agree(members, group.group()) &&
-         DesignOf(*scenario_).WhyNoService(*scenario_, group).empty();
+         !DesignOf(*scenario_).WhyNoService(*scenario_, group);
 }
 
 // For models without a log: true if, for each key, its owners in the core
@@ -130,23 +131,6 @@ bool Recoverability::StoresAgree(
     members.insert(node->id());
   }
   return cluster_->stores()->AgreeAmong(members);
-}
-
-bool Recoverability::HasLocks() const {
-  const auto locks = [](const auto& record) {
-    return record.second.state == txn::TxnRecord::State::kPrepared;
-  };
-  for (const auto& node : cluster_->nodes()) {
-    if (!node->up()) continue;
-    for (const auto& replica : node->replicas()) {
-      const auto* const records = replica->transactions();
-      if (records != nullptr && absl::c_any_of(*records, locks) &&
-          IsMember(node->id(), replica->group())) {
-        return true;
-      }
-    }
-  }
-  return false;
 }
 
 std::uint64_t Recoverability::Progress() const {
@@ -183,29 +167,27 @@ std::uint64_t Recoverability::SnapshotProgress() const {
   return bytes;
 }
 
-std::string Recoverability::WhyNot() const {
+std::optional<Waived> Recoverability::WhyNoRecovery() const {
   for (const auto& group : groups_) {
-    std::string why = WhyNot(group->group());
-    if (!why.empty()) return why;
+    auto why = DesignOf(*scenario_).WhyNoRecovery(*scenario_, *group);
+    if (why) return why;
   }
-  return "";
+  return std::nullopt;
 }
 
-std::string Recoverability::WhyNoReads() const {
-  if (cluster_->nodes().size() == 1 && !damaged_.empty()) {
-    return "a fault has damaged the disk with the only copy";
-  }
-  for (const auto& group : groups_) {
-    std::string why = DesignOf(*scenario_).WhyNoReads(*scenario_, *group);
-    if (!why.empty()) return why;
-  }
-  return WhyNot();
-}
-
-std::string Recoverability::WhyNot(GroupId id) const {
-  const auto group = absl::c_find_if(
+std::optional<Waived> Recoverability::WhyNoAnswer(GroupId id,
+                                                  bool reads) const {
+  const Group& group = **absl::c_find_if(
       groups_, [id](const auto& one) { return one->group() == id; });
-  return DesignOf(*scenario_).WhyExcused(*scenario_, **group);
+  const Design& design = DesignOf(*scenario_);
+  const bool refusing = WhoRefuses(group).has_value();
+  if (refusing && !CanServeWithoutLost(*scenario_, *cluster_, group)) {
+    return design.WhyNoRecovery(*scenario_, group).value_or(*WhoRefuses(group));
+  }
+  if (auto why = WhyGroupCannotAnswer(*scenario_, group, reads)) return why;
+  if (!OnlyCopyIsDamaged()) return std::nullopt;
+  return Waive(Waiver::kDamagedDisk,
+               "a fault has damaged the disk with the only copy");
 }
 
 }  // namespace wringer::sim

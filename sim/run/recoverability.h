@@ -7,14 +7,14 @@
 // acknowledged. Such nodes are excused, and so are nodes that failed
 // permanently (healthy_core.h). The other nodes are the core. They must agree
 // and serve, unless the core is too weak for the replication model. Each file
-// of sim/design defines when that is the case (WhyNoService, WhyExcused).
+// of sim/design defines when that is the case (WhyNoService, WhyNoRecovery).
 #ifndef WR_SIM_RUN_RECOVERABILITY_H_
 #define WR_SIM_RUN_RECOVERABILITY_H_
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -58,9 +58,6 @@ class Recoverability {
   // The leader may be a node outside the core that still works in part.
   bool HasLeader() const;
   bool CoreConverged() const { return CoreAgrees() && HasLeader(); }
-  // True if transactions hold locks in the core. Ignores the old locks of a
-  // node that has left a group: it gets no requests, so they block no client.
-  bool HasLocks() const;
   // Log entries that the core has executed, all nodes added up. Grows while the
   // core makes progress.
   std::uint64_t Progress() const;
@@ -70,12 +67,19 @@ class Recoverability {
   // Bytes of replica snapshots that the core has received, all nodes added up.
   // A transfer that restarts again and again does not keep raising this number.
   std::uint64_t SnapshotProgress() const;
-  // Why the core need not recover; empty if it must.
-  std::string WhyNot() const;
-  // Like WhyNot(), for one group.
-  std::string WhyNot(GroupId group) const;
-  // Why the core need not answer reads; empty if it must.
-  std::string WhyNoReads() const;
+  // Why the core need not recover; nullopt if it must.
+  std::optional<Waived> WhyNoRecovery() const;
+  // Why the core of `group` need not answer reads (if `reads`) or writes.
+  std::optional<Waived> WhyNoAnswer(GroupId group, bool reads) const;
+  // True if a fault has damaged the disk of a cluster of one node.
+  bool OnlyCopyIsDamaged() const {
+    return cluster_->nodes().size() == 1 && !damaged_.empty();
+  }
+  // True if the node has neither failed permanently nor halted on a damaged
+  // disk. It need not be a member of the group.
+  bool IsHealed(NodeId node, GroupId group) const {
+    return !lost_.contains(node) && !Refuses(node, group);
+  }
 
  private:
   // One group, as the ClusterState that is passed to the Design.

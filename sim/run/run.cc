@@ -14,11 +14,14 @@
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/translate.h"
 #include "sim/fault/fault_plan.h"
+#include "sim/run/background_work.h"
 #include "sim/run/curve_recorder.h"
 #include "sim/run/detector_agreement.h"
 #include "sim/run/final_look.h"
 #include "sim/run/healthy_core.h"
+#include "sim/run/liveness.h"
 #include "sim/run/recoverability.h"
+#include "sim/run/run_loop.h"
 #include "sim/run/run_oracles.h"
 #include "sim/run/settling.h"
 #include "sim/scenario/names.h"
@@ -27,20 +30,9 @@
 namespace wringer::sim {
 namespace {
 
-// How often a phase checks whether it is over. Such a check is called a look.
-// It is not an event, so it does not change the digest.
-constexpr Nanos kLookEvery = 10 * kMillisecond;
 constexpr Nanos kBootLookEvery = 1 * kMillisecond;
-// How often the run reads the real clock. One read costs as much as many
-// events. There are two limits, because a busy phase runs many events between
-// two looks, and a quiet phase almost none.
-constexpr std::uint64_t kEventsBetweenTimeChecks = 4096;
-constexpr int kLooksBetweenTimeChecks = 16;
 constexpr Nanos kBootLimit = 1 * kSecond;
 constexpr Nanos kPreloadLimit = 60 * kSecond;
-// Settle waits in periods of run.settle or longer. While the cluster makes
-// progress, it waits for at most this many periods.
-constexpr int kSettlesMost = 10;
 // How long disk calls may still fail after the faults ended.
 constexpr Nanos kLastFailures = 2 * kSecond;
 constexpr Nanos kLastLookLimit = 30 * kSecond;
@@ -100,7 +92,9 @@ class Runner {
       : scenario_(scenario),
         options_(options),
         world_(WorldOptionsOf(scenario, options, &stacks_)),
-        trace_(&world_) {
+        trace_(&world_),
+        loop_(&world_, &options),
+        patient_(&scenario, &world_, &loop_) {
     result_.history.Reserve(kRoomForOperations);
   }
 
@@ -108,8 +102,11 @@ class Runner {
     WR_RETURN_IF_ERROR(SetUp());
     Boot();
     if (!over()) Load();
+    if (!over()) TestLiveness();
     if (!over()) Settle();
     if (!over()) options_.query ? AskQuery() : LastLook();
+    CollectCopies();
+    if (!over() && !options_.query) Probe();
     Collect();
     return std::move(result_);
   }
@@ -120,7 +117,9 @@ class Runner {
   void Boot();
   void Preload();
   void Load();
+  void TestLiveness();
   void Settle();
+  bool AwaitAgreement();
   void HealCore();
   void AwaitDetectors();
   void FindWhyStuck();
@@ -131,48 +130,32 @@ class Runner {
              oracles->configs().before_regrant().has_value();
     });
   }
-  void ReadKeys(FinalLook* look);
   void ReadReplicas(FinalLook* look);
   void CountLost(const std::vector<const SimNode*>& core);
   absl::flat_hash_map<OpId, bool> KeptByLogs(
       const std::vector<const SimNode*>& core);
-  void StartCore();
+  bool StartCore();
   std::vector<NodeId> HealedNodes() const;
   Nanos LastFailures() const;
   Nanos LinksFreeAt() const;
-  // Returns the groups that have a shard which accepts no write. If `all` is
-  // false, returns only the first such group.
-  std::set<GroupId> GroupsWithoutWrites(bool all);
-  bool CoreWrites(std::uint64_t key);
-  std::optional<std::uint64_t> KeyOf(const shard::KeyRange& keys) const;
   NodeId ReferenceReplica(const std::vector<const SimNode*>& core) const;
   void AskQuery();
   void LastLook();
+  void Probe();
+  void CollectCopies();
+  void CollectOracles();
   void Collect();
   LoadWork WorkSoFar() const;
   void MeasureLoad(const LoadWork& before);
   void CollectFaults();
   void CollectMetrics();
 
-  bool over() const {
-    return result_.end == RunEnd::kEventLimit ||
-           result_.end == RunEnd::kWallLimit || result_.end == RunEnd::kStopped;
-  }
-  // `moment`, or the time of RunOptions::until if that is earlier.
-  Nanos NotBeyondUntil(Nanos moment) const {
-    return options_.until
-               ? std::min(moment, result_.load_began + *options_.until)
-               : moment;
-  }
-  // Runs until `done` returns true or until `deadline`. Returns true if done.
-  // Ends early if no event is left, or at the limit of events or of real time.
-  template <typename Done>
-  bool RunUntil(Nanos deadline, Done done, Nanos look_every = kLookEvery);
-  bool OutOfTime();
+  bool over() const { return loop_.over(); }
   // Waits until the cluster is ready, because a client's request to a booting
   // node would time out.
   void AwaitReady(Nanos deadline) {
-    RunUntil(deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
+    loop_.RunUntil(
+        deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
   }
   // Runs the world until `done` returns true, while a client reads or writes
   // all keys. Gives up after a `period` in which only few operations succeeded.
@@ -181,13 +164,10 @@ class Runner {
     constexpr std::uint64_t kMany = 500;
     for (;;) {
       const std::uint64_t before = cluster_->recorder().counts().ok;
-      if (RunUntil(world_.now() + period, done)) return true;
+      if (loop_.RunUntil(world_.now() + period, done)) return true;
       if (over() || cluster_->recorder().counts().ok < before + kMany)
         return false;
     }
-  }
-  void RunTo(Nanos deadline) {
-    RunUntil(deadline, [] { return false; });
   }
   std::optional<replica::ReplicaView> Look(NodeId id) const {
     const SimNode* node = cluster_->FindProcess(id);
@@ -201,6 +181,8 @@ class Runner {
   RunResult result_;
   World world_;
   TraceHub trace_;
+  RunLoop loop_;
+  PatientClient patient_;
   // One for each group; empty if oracles are off. Declared before the cluster,
   // because the destructors of nodes still report to the oracles.
   std::vector<std::unique_ptr<RunOracles>> oracles_;
@@ -209,10 +191,9 @@ class Runner {
   std::unique_ptr<FaultDriver> driver_;
   std::unique_ptr<Recoverability> core_;
   std::optional<CurveRecorder> curves_;
-  std::uint32_t probes_ = 0;  // clients that sent test writes after the load
-  // The real time is checked at this event number, or after this many looks.
-  std::uint64_t next_time_check_ = 0;
-  int looks_to_time_check_ = 0;
+  std::optional<Liveness> liveness_;  // from the start of the load on
+  Nanos last_failures_ = 0;  // until then, healed faults may halt a node
+  std::vector<std::uint64_t> unread_;  // keys whose final read failed
 };
 
 absl::Status Runner::SetUp() {
@@ -254,6 +235,10 @@ absl::Status Runner::SetUp() {
   cluster_->set_driver(driver_.get());
   core_ = std::make_unique<Recoverability>(&scenario_, cluster_.get());
   curves_.emplace(cluster_.get(), scenario_.expect.lag.max);
+  loop_.set_on_look([this] {
+    curves_->Look(world_.now());
+    if (liveness_) liveness_->Look();
+  });
   return absl::OkStatus();
 }
 
@@ -272,40 +257,6 @@ void Runner::AddWitness(RunWitness* witness) {
   }
   world_.AddObserver(witness);
   cluster_->network().AddWatcher(witness);
-}
-
-bool Runner::OutOfTime() {
-  const std::uint64_t events = world_.events_run();
-  if (events < next_time_check_ && --looks_to_time_check_ > 0) return false;
-  next_time_check_ = events + kEventsBetweenTimeChecks;
-  looks_to_time_check_ = kLooksBetweenTimeChecks;
-  return options_.out_of_time && options_.out_of_time();
-}
-
-template <typename Done>
-bool Runner::RunUntil(Nanos deadline, Done done, Nanos look_every) {
-  while (!done()) {
-    if (world_.now() >= deadline) return false;
-    const Nanos next = std::min(deadline, world_.now() + look_every);
-    do {
-      if (OutOfTime()) {
-        result_.end = RunEnd::kWallLimit;
-        return false;
-      }
-      if (options_.on_progress) options_.on_progress(world_.scenario_now());
-      result_.stop = world_.RunUntil(next, kEventsBetweenTimeChecks);
-    } while (result_.stop == StopReason::kPaused);
-    curves_->Look(world_.now());
-    if (result_.stop == StopReason::kEventLimit) {
-      result_.end = RunEnd::kEventLimit;
-      return false;
-    }
-    if (result_.stop == StopReason::kQuiet ||
-        result_.stop == StopReason::kDeadlock) {
-      return done();  // no event is left
-    }
-  }
-  return true;
 }
 
 void Runner::Boot() {
@@ -329,7 +280,7 @@ void Runner::Preload() {
   if (!RunScript(kPreloadLimit, [&done] { return *done; })) client.Stop();
   if (over()) return;
   const Nanos second = (world_.now() + kSecond - 1) / kSecond * kSecond;
-  RunTo(second);
+  loop_.RunTo(second);
 }
 
 LoadWork Runner::WorkSoFar() const {
@@ -376,19 +327,30 @@ void Runner::Load() {
   const LoadWork before = WorkSoFar();
   const Nanos end = world_.now() + scenario_.run.length;
   driver_->Start();
-  AwaitReady(NotBeyondUntil(world_.now() + kBootLimit));
-  const Nanos stop = NotBeyondUntil(end);
-  if (world_.now() < stop) {
+  loop_.StartLoad();
+  liveness_.emplace(
+      Liveness::Parts{&scenario_, cluster_.get(), driver_.get(), core_.get(),
+                      &loop_, &patient_, &result_.history},
+      &result_.liveness);
+  liveness_->Look();
+  AwaitReady(world_.now() + kBootLimit);
+  if (world_.now() < end && !over()) {
     cluster_->StartClients(world_.now() - result_.load_began);
-    RunTo(stop);
+    loop_.RunTo(end);
   }
   MeasureLoad(before);
   result_.load_ended = world_.scenario_now();
-  if (stop < end && !over()) {
-    result_.end = RunEnd::kStopped;
-    return;
-  }
-  cluster_->StopClients();
+  result_.liveness.healed = result_.load_ended;
+  result_.liveness.clients_stopped = result_.load_ended;
+}
+
+void Runner::TestLiveness() {
+  liveness_->RunUnderPermanentFaults();
+  if (over()) return;
+  cluster_->StopSupervisor();
+  HealCore();
+  last_failures_ = std::max(LastFailures(), LinksFreeAt());
+  liveness_->RunHealed([this] { return StartCore(); }, last_failures_);
 }
 
 void Runner::HealCore() {
@@ -438,73 +400,70 @@ Nanos Runner::LinksFreeAt() const {
 // Starts all nodes except those that failed permanently. Nodes that halted
 // after a disk error are started too: the disk works again, and an operator
 // would restart them. A node whose data is damaged halts again.
-void Runner::StartCore() {
+// Returns true if it started a node.
+bool Runner::StartCore() {
+  bool started = false;
   for (const NodeId node : HealedNodes()) {
     if (cluster_->Paused(node)) cluster_->Resume(node);
     const SimNode* process = cluster_->FindProcess(node);
     if (process != nullptr && process->halted()) {
       cluster_->Kill(node, Death::kProcess, {});
     }
-    if (!cluster_->Up(node)) cluster_->Restart(node);
+    if (cluster_->Up(node)) continue;
+    cluster_->Restart(node);
+    started = true;
   }
+  return started;
+}
+
+// Sets `converged_after`, or else the facts about a stuck cluster. A cluster
+// that makes progress is not stuck: a slow disk needs a long time to sync
+// thousands of log entries one by one.
+bool Runner::AwaitAgreement() {
+  const Nanos began = world_.now();
+  AgreementTimer timer(scenario_.expect.converges);
+  const auto settled = [&] {
+    const bool agree = cluster_->ShardsRest() && !HasLocks(*cluster_, *core_) &&
+                       core_->CoreConverged();
+    timer.Look(world_.now() - began, agree);
+    return agree && cluster_->ClientsIdle();
+  };
+  loop_.RunUntil(last_failures_, settled);
+  if (!over()) StartCore();
+  Backlog backlog;
+  for (int i = 0; i < kMostSettles && !over(); ++i) {
+    const Backlog before = std::exchange(backlog, BacklogOf(*core_, *cluster_));
+    if (i > 0 && !MadeProgress(before, backlog)) break;
+    if (!loop_.RunFor(PatienceOf(scenario_), settled)) continue;
+    result_.converged_after = timer.took();
+    return true;
+  }
+  const Backlog now = BacklogOf(*core_, *cluster_);
+  result_.waited = world_.now() - began;
+  result_.stuck_on = WhatIsMissing(*core_, *cluster_);
+  result_.still_busy = IsBusy(backlog, now);
+  result_.only_work_left = core_->CoreConverged();
+  if (loop_.stop() == StopReason::kDeadlock) {
+    result_.stuck_on += ", and no event is left: a deadlock";
+  }
+  if (DisksWereBusy(backlog, now)) {
+    result_.stuck_on += "; the disks are busy all the time";
+  }
+  return false;
 }
 
 void Runner::Settle() {
-  cluster_->StopSupervisor();
-  HealCore();
-  StartCore();
-  AgreementTimer timer(scenario_.expect.converges);
-  const auto settled = [this, &timer] {
-    const bool agree =
-        cluster_->ShardsRest() && !core_->HasLocks() && core_->CoreConverged();
-    timer.Look(world_.scenario_now() - result_.load_ended, agree);
-    return agree && cluster_->ClientsIdle();
-  };
-  RunUntil(NotBeyondUntil(std::max(LastFailures(), LinksFreeAt())), settled);
-  StartCore();
-  // A cluster that makes progress is not stuck: a slow disk needs a long time
-  // to sync thousands of log entries one by one.
-  const Nanos patience =
-      std::max(scenario_.run.settle, RepairTimeOf(scenario_));
-  Backlog backlog;
-  Nanos deadline = 0;
-  bool agreed = false;
-  for (int i = 0; i < kSettlesMost && !agreed && !over(); ++i) {
-    const Backlog before = std::exchange(backlog, BacklogOf(*core_, *cluster_));
-    if (i > 0 && !MadeProgress(before, backlog)) break;
-    deadline = world_.now() + patience;
-    agreed = RunUntil(NotBeyondUntil(deadline), settled);
-  }
-  const Nanos took = timer.took();
-  result_.settled_at = world_.scenario_now();
-  // The checks that follow send messages, so wait until no delayed message
-  // blocks a link.
-  if (agreed) RunTo(NotBeyondUntil(LinksFreeAt()));
-  if (agreed && !result_.lost.empty()) {
-    agreed = GroupsWithoutWrites(/*all=*/false).empty();
-    if (!agreed) result_.stuck_on = "no write is answered";
-    agreed =
-        agreed &&
-        RunUntil(NotBeyondUntil(world_.now() + scenario_.run.settle), settled);
-  }
-  if (!agreed && result_.stuck_on.empty()) {
-    result_.stuck_on = WhatIsMissing(*core_, *cluster_);
-    result_.still_busy = IsBusy(backlog, BacklogOf(*core_, *cluster_));
-    if (result_.stop == StopReason::kDeadlock) {
-      result_.stuck_on += ", and no event is left: a deadlock";
-    }
-  }
-  if (!agreed && DisksWereBusy(backlog, BacklogOf(*core_, *cluster_))) {
-    result_.stuck_on += "; the disks are busy all the time";
-  }
-  if (agreed) {
-    result_.converged_after = took;
+  if (AwaitAgreement()) {
+    // The checks that follow send messages, so wait until no delayed message
+    // blocks a link.
+    loop_.RunTo(LinksFreeAt());
+    liveness_->AwaitBackgroundWork();
     AwaitDetectors();
   } else if (!over()) {
-    result_.end =
-        NotBeyondUntil(deadline) < deadline ? RunEnd::kStopped : RunEnd::kStuck;
-    if (result_.end == RunEnd::kStuck) FindWhyStuck();
+    result_.end = RunEnd::kStuck;
+    FindWhyStuck();
   }
+  if (!over()) liveness_->NoteUnfinishedWork();
 }
 
 // True if a group may have forgotten a move, and a step of the current move is
@@ -513,96 +472,33 @@ bool Runner::LossBlocksMove() {
   if (oracles_.empty() || !oracles_.front()->OwnersMayDisagree()) return false;
   const auto& refusals =
       world_.mark_counts[std::size_t(Mark::kShardMoveBegunAnew)];
-  return RunUntil(NotBeyondUntil(world_.now() + scenario_.run.settle),
-                  [&refusals, before = refusals] { return refusals > before; });
+  return loop_.RunFor(scenario_.run.settle, [&refusals, before = refusals] {
+    return refusals > before;
+  });
 }
 
 void Runner::FindWhyStuck() {
-  result_.waited = world_.scenario_now() - result_.load_ended;
-  result_.stuck_because = core_->WhyNot();
-  if (result_.stuck_because.empty() && TermWasReused()) {
-    result_.stuck_because =
-        "a term began twice after a disk had lost data unnoticed, so replicas "
-        "cannot tell its old entries from the new ones";
+  std::optional<Waived>& waived = result_.stuck_waived;
+  waived = core_->WhyNoRecovery();
+  if (!waived && TermWasReused()) {
+    waived = {Waiver::kSilentLoss,
+              "a term began twice after a disk had lost data unnoticed, so "
+              "replicas cannot tell its old entries from the new ones"};
   }
-  if (result_.stuck_because.empty() && LossBlocksMove()) {
-    result_.stuck_because =
-        "disks lost data unnoticed, so a group and the directory disagree "
-        "about who owns a shard, and the group refuses to move it";
-  }
-  if (result_.stuck_because.empty()) return;
-  if (!SyncsItsStore(scenario_.storage)) {
-    result_.stuck_because += " (storage.sqlite.synchronous is \"off\")";
-  }
-  for (const GroupId group : GroupsWithoutWrites(/*all=*/true)) {
-    result_.dead.push_back({group, core_->WhyNot(group)});
-  }
-  // GroupsWithoutWrites has sent test writes. Without a log, the data of the
-  // replicas is compared later, so wait until these writes can have reached all
-  // replicas.
-  if (!cluster_->capabilities().has_log) {
-    RunTo(NotBeyondUntil(world_.now() + RepairTimeOf(scenario_)));
+  if (!waived && LossBlocksMove()) {
+    waived = {Waiver::kSilentLoss,
+              "disks lost data unnoticed, so a group and the directory "
+              "disagree about who owns a shard, and the group refuses to move "
+              "it"};
   }
 }
 
 void Runner::AwaitDetectors() {
   DetectorAgreement agreement(scenario_, core_->Core());
-  const Nanos deadline = world_.now() + agreement.patience();
+  result_.detectors_checked = RunsDetector(scenario_);
   const auto agree = [&agreement] { return agreement.Reached(); };
-  if (RunUntil(NotBeyondUntil(deadline), agree) || over()) return;
-  if (NotBeyondUntil(deadline) < deadline) {
-    result_.end = RunEnd::kStopped;
-  } else {
-    result_.false_suspicion = agreement.Accusation();
-  }
-}
-
-// Replicas that agree may still refuse requests, so this sends a test write to
-// each shard that has a key of the workload. It uses several clients in turn,
-// because each client gives up after its retries.
-std::set<GroupId> Runner::GroupsWithoutWrites(bool all) {
-  std::set<GroupId> groups;
-  const shard::Table table = cluster_->table();  // a copy; it may change
-  for (const shard::Row& row : table.rows()) {
-    if (groups.contains(row.group)) continue;
-    const std::optional<std::uint64_t> key = KeyOf(row.keys);
-    if (!key.has_value() || CoreWrites(*key)) continue;
-    groups.insert(row.group);
-    if (!all) break;
-  }
-  return groups;
-}
-
-// The first key of the workload in the range.
-std::optional<std::uint64_t> Runner::KeyOf(const shard::KeyRange& keys) const {
-  const shard::Placement placement = cluster_->table().placement();
-  for (std::uint64_t i = 0; i < cluster_->source().key_count(); ++i) {
-    if (keys.Contains(shard::RoutingKey(placement, OpSource::KeyName(i)))) {
-      return i;
-    }
-  }
-  return std::nullopt;
-}
-
-bool Runner::CoreWrites(std::uint64_t key) {
-  const auto rounds = 2 * static_cast<Nanos>(cluster_->nodes().size() + 1);
-  // A leader outside the core may be unable to execute entries. This is
-  // detected only when a write arrives, so the first write may have to wait for
-  // a new leader.
-  const Nanos deadline = NotBeyondUntil(
-      world_.now() + std::max(scenario_.run.settle, rounds * kProbeAttempt) +
-      RepairTimeOf(scenario_));
-  while (world_.now() < deadline && !over()) {
-    const std::uint32_t number = probes_++;
-    const std::uint64_t before = cluster_->recorder().counts().ok;
-    const auto returned = std::make_shared<bool>(false);  // see Preload
-    cluster_->NewProbeClient(number).StartScript(
-        {cluster_->source().MakePut(key, ScriptOpId(kCoreWriteIds, number))}, 1,
-        [returned] { *returned = true; });
-    RunUntil(deadline, [&returned] { return *returned; });
-    if (cluster_->recorder().counts().ok > before) return true;
-  }
-  return false;
+  if (loop_.RunFor(agreement.patience(), agree) || over()) return;
+  result_.false_suspicion = agreement.Accusation();
 }
 
 // The replica whose data counts as the data of the cluster: the leader, or a
@@ -624,7 +520,7 @@ void Runner::AskQuery() {
                result_.answer = std::move(answer);
              });
   const Nanos limit = std::max(kLastLookLimit, options_.query->within);
-  RunUntil(
+  loop_.RunUntil(
       began + limit, [this] { return result_.answer.has_value(); },
       kBootLookEvery);
   result_.answer_took = world_.now() - began;
@@ -632,9 +528,7 @@ void Runner::AskQuery() {
 
 void Runner::LastLook() {
   if (scenario_.workload.ttl > 0 && result_.converged_after) {
-    const Nanos end = world_.now() + ExpiryTimeOf(scenario_, world_.now());
-    RunTo(NotBeyondUntil(end));
-    if (!over() && NotBeyondUntil(end) < end) result_.end = RunEnd::kStopped;
+    loop_.RunTo(world_.now() + ExpiryTimeOf(scenario_, world_.now()));
     if (over()) return;
   }
   result_.refusing = core_->Refusing();
@@ -644,49 +538,38 @@ void Runner::LastLook() {
   const bool serving = result_.end != RunEnd::kStuck ||
                        (result_.lost.empty() && cluster_->AllServing());
   FinalLook look(cluster_.get(), core_.get(), &result_.history);
-  if (scenario_.workload.final_reads && serving) ReadKeys(&look);
-  ReadReplicas(&look);
+  if (scenario_.workload.final_reads && serving) {
+    look.StartReads();
+    RunScript(kLastLookLimit, [&look] { return look.reads_done(); });
+    unread_ = look.UnreadKeys();
+  }
+  if (!over()) ReadReplicas(&look);
+  if (over()) return;
   if (!oracles_.empty()) look.Audit(oracles_.front().get());
-  look.Write(result_.load_ended, result_.converged_after,
+  look.Write(result_.liveness.clients_stopped, result_.converged_after,
              scenario_.expect.converges, ReferenceReplica(core));
   const bool log = cluster_->capabilities().has_log;
   // Leaderless stores may agree even in a stuck run, in which some nodes wait
   // forever for the rebuild of their data.
   const bool agree = result_.converged_after ||
-                     (!log && !result_.dead.empty() && cluster_->Converged());
+                     (!log && result_.stuck_waived && cluster_->Converged());
   if (agree && !oracles_.empty()) CountLost(core);
   if (result_.converged_after) {
     result_.txn_versions = look.TxnVersions(&result_.txn_expired);
   }
-  // In a stuck run, replicas with different data do not prove a loss:
-  // - With a log, StateOracle has already compared them entry by entry.
-  // - A test write may have reached only some of them.
-  if ((log || probes_ > 0) && result_.end == RunEnd::kStuck) {
+  // In a stuck run, replicas with different data do not prove a loss. With a
+  // log, StateOracle has already compared them entry by entry.
+  if ((log || result_.stuck_waived) && result_.end == RunEnd::kStuck) {
     result_.history.final_state().at_rest = false;
   }
 }
 
-// The final reads. They run in parallel, which can overload a slow cluster. So
-// one failed read is repeated later and alone, before it counts as a violation.
-void Runner::ReadKeys(FinalLook* look) {
-  const auto done = [look] { return look->reads_done(); };
-  look->StartReads();
-  RunScript(kLastLookLimit, done);
-  const std::optional<std::uint64_t> key = look->UnreadKey();
-  if (!key || !result_.converged_after) return;
-  result_.unread_because = core_->WhyNoReads();
-  if (!result_.unread_because.empty()) return;
-  RunTo(world_.now() + RepairTimeOf(scenario_));
-  look->StartRepeatedRead(*key);
-  const std::uint64_t before = cluster_->recorder().counts().ok;
-  // The client may wait for its timeout at each node before it finds the
-  // leader.
-  const auto attempts = 2 * static_cast<Nanos>(cluster_->nodes().size());
-  RunScript(kLastLookLimit + attempts * scenario_.workload.timeout, done);
-  // The read itself may have found damage that stops a node.
-  result_.unread_because = core_->WhyNoReads();
-  result_.stays_unread = !over() && result_.unread_because.empty() &&
-                         cluster_->recorder().counts().ok == before;
+void Runner::Probe() {
+  // A cluster that is still busy with the load cannot show that it is alive.
+  if (result_.still_busy && !result_.stuck_waived) return;
+  const bool owners_differ =
+      !oracles_.empty() && oracles_.front()->OwnersMayDisagree();
+  liveness_->Probe(unread_, TermWasReused() || owners_differ);
 }
 
 // Reads all data of each replica (a "dump"). An unanswered write may be
@@ -703,13 +586,14 @@ void Runner::ReadReplicas(FinalLook* look) {
     return has_log ? core_->Progress() != before : !core_->CoreAgrees();
   };
   do {
-    if (at_rest) RunUntil(deadline, [this] { return core_->CoreAgrees(); });
+    if (at_rest)
+      loop_.RunUntil(deadline, [this] { return core_->CoreAgrees(); });
     before = core_->Progress();
     look->StartDumps();
-    const bool read = RunUntil(world_.now() + kLastLookLimit,
-                               [look] { return look->dumps_done(); });
+    const bool read = loop_.RunUntil(world_.now() + kLastLookLimit,
+                                     [look] { return look->dumps_done(); });
     if (!read) return;
-  } while (at_rest && moved() && world_.now() < deadline);
+  } while (at_rest && moved() && !over() && world_.now() < deadline);
 }
 
 void Runner::CountLost(const std::vector<const SimNode*>& core) {
@@ -800,30 +684,47 @@ void Runner::CollectMetrics() {
   }
 }
 
+// Comes before the patient client's writes, which the history lacks.
+void Runner::CollectCopies() {
+  if (oracles_.empty()) return;
+  oracles_.front()->CheckShards();
+  result_.copies = oracles_.front()->CheckCopies(result_.history);
+  result_.conflicts = oracles_.front()->CountConflicts(result_.history);
+}
+
+void Runner::CollectOracles() {
+  result_.term_reused = TermWasReused();
+  for (const auto& oracles : oracles_) {
+    std::vector<Finding> found = oracles->findings().findings();
+    // No oracle can judge what follows an epoch that was granted twice.
+    const auto regrant = oracles->configs().before_regrant();
+    found.resize(regrant.value_or(found.size()));
+    for (Finding& finding : found) finding.group = oracles->group();
+    result_.findings.insert(result_.findings.end(), found.begin(), found.end());
+    const std::vector<NodeId> losers = oracles->SilentLosers();
+    result_.silent_losers.insert(result_.silent_losers.end(), losers.begin(),
+                                 losers.end());
+    for (std::size_t i = 0; i < kRuleCount; ++i) {
+      const OracleUse& use = oracles->findings().uses()[i];
+      OracleUse& all = result_.oracle_uses[i];
+      all.checked |= use.checked;
+      if (!all.off) all.off = use.off;
+      if (regrant && use.checked) all.off = Waiver::kSilentLoss;
+    }
+  }
+}
+
 void Runner::Collect() {
+  result_.end = loop_.cut_short().value_or(result_.end);
   CollectFaults();
   CollectMetrics();
+  CollectOracles();
   result_.schedule = cluster_->source().schedule();
   result_.digest = world_.digest();
   result_.digest_marks = world_.digest_marks();
   result_.events = world_.events_run();
   result_.ended = world_.now();
   result_.curves = curves_->Curves();
-  result_.term_reused = TermWasReused();
-  if (!oracles_.empty()) {
-    oracles_.front()->CheckShards();
-    result_.copies = oracles_.front()->CheckCopies(result_.history);
-    result_.conflicts = oracles_.front()->CountConflicts(result_.history);
-  }
-  for (const auto& oracles : oracles_) {
-    std::vector<Finding> found = oracles->findings().findings();
-    found.resize(oracles->configs().before_regrant().value_or(found.size()));
-    for (Finding& finding : found) finding.group = oracles->group();
-    result_.findings.insert(result_.findings.end(), found.begin(), found.end());
-    const std::vector<NodeId> losers = oracles->SilentLosers();
-    result_.silent_losers.insert(result_.silent_losers.end(), losers.begin(),
-                                 losers.end());
-  }
   for (std::size_t i = 0; i < kMarkCount; ++i) {
     if (world_.mark_counts[i] > 0) {
       result_.marks.push_back({Mark(i), world_.mark_counts[i]});
@@ -835,7 +736,6 @@ void Runner::Collect() {
     }
   }
   result_.halts = cluster_->halts();
-  result_.halted = cluster_->halted();
   result_.shards = cluster_->Tables();
   if (cluster_->sharded()) result_.members = cluster_->MembersOverTime();
   cluster_->set_driver(nullptr);
@@ -872,7 +772,12 @@ std::vector<FaultSpec> PlanFaults(const Scenario& scenario,
 
 absl::StatusOr<RunResult> Run(const Scenario& scenario,
                               const RunOptions& options) {
-  return Runner(scenario, options).Run();
+  absl::StatusOr<RunResult> result = Runner(scenario, options).Run();
+  if (result.ok() && NeedsControlRun(*result)) {
+    result->liveness.served_without_faults =
+        IsServedWithoutFaults(scenario, options, *result);
+  }
+  return result;
 }
 
 }  // namespace wringer::sim

@@ -3,13 +3,16 @@
 //   boot      every replica and config node starts; keys are preloaded if asked
 //   load      lasts run.length; faults are active, and clients start when the
 //             cluster is ready; times in scenarios and results count from here
-//   settle    faults are healed, dead and halted nodes restart, and clients
-//             finish. With run.core = "smallest", only nodes of the core
-//             restart. The phase ends when all replicas of the core agree. It
-//             also ends at a time limit, or if they make no progress for at
-//             least run.settle (settling.h).
+//   liveness  the clients go on, first under the permanent faults, then with a
+//             healed core, until they are served (liveness.h). With run.core =
+//             "smallest", only the nodes of the core are healed
+//   settle    the clients finish, the replicas of the core come to agree, and
+//             background work ends. The phase also ends at a time limit, or
+//             without progress for at least run.settle (settling.h)
 //   last look every key is read once more (workload.final_reads), and the data
 //             of every replica in the core is dumped
+//   probe     a patient client sends each kind of request that has not been
+//             answered since the core was healed
 //
 // Deterministic: equal (build, scenario, seed) give equal digests. Trace
 // filter, observers and oracles do not change it. A run has no verdict:
@@ -32,6 +35,7 @@
 #include "engine/query/run.h"
 #include "reports/history/history.h"
 #include "sim/cluster/dated_table.h"
+#include "sim/cluster/halt.h"
 #include "sim/core/trace.h"
 #include "sim/core/world.h"
 #include "sim/fault/ledger.h"
@@ -39,6 +43,7 @@
 #include "sim/oracle/leaderless/conflict_oracle.h"
 #include "sim/oracle/oracle.h"
 #include "sim/oracle/witness.h"
+#include "sim/run/liveness_facts.h"
 #include "sim/run/node_curves.h"
 #include "sim/scenario/scenario.h"
 #include "sim/workload/recorder.h"
@@ -158,18 +163,16 @@ struct RunResult {
   std::vector<DigestMark> digest_marks;
   std::uint64_t events = 0;
   RunEnd end = RunEnd::kCompleted;
-  StopReason stop = StopReason::kDeadline;  // why the last phase stopped
   // Duration of boot and preload. `load_ended` and the times in the scenario,
   // the history, the ledger and the findings count from the end of the preload.
   Nanos load_began = 0;
   Nanos load_ended = 0;
   Nanos ended = 0;  // simulated time since the boot
-  // How long the replicas needed to become equal after load_ended, or after a
-  // late write. Unset: they were never equal while the clients were idle.
+  // How long the replicas needed to become equal after the clients stopped, or
+  // after a late write. Unset: they were never equal while the clients were
+  // idle.
   std::optional<Nanos> converged_after;
-  // When the replicas were equal and the clients were idle. Valid only if
-  // `converged_after` is set.
-  Nanos settled_at = 0;
+  LivenessFacts liveness;
   // Nodes that failed permanently when the load ended; empty if all were
   // healed.
   std::vector<NodeId> lost;
@@ -183,24 +186,14 @@ struct RunResult {
   Nanos waited = 0;
   // Set for kStuck: the cluster was still making progress on the load's work.
   bool still_busy = false;
-  // The groups that no longer answer writes, ascending. The run tests this only
-  // if `stuck_because` is set.
-  struct DeadGroup {
-    GroupId group;
-    std::string why{};
-  };
-  std::vector<DeadGroup> dead;
-  // Set if a final read failed in a settled cluster: why the design need not
-  // answer it. Empty if it must.
-  std::string unread_because;
-  // Such a read had no excuse, and failed again when it was repeated alone.
-  bool stays_unread = false;
+  // Set for kStuck: the replicas agree, and only locks or a move are left.
+  bool only_work_left = false;
   // "n1 considers n3 dead": a failure detector kept suspecting a healthy node.
   // Empty if this did not happen, or if no detector runs.
   std::string false_suspicion;
-  // Set for kStuck: why the design need not recover from these faults. Empty if
-  // it must recover.
-  std::string stuck_because;
+  bool detectors_checked = false;
+  // Set for kStuck if the design need not recover from these faults.
+  std::optional<Waived> stuck_waived;
   // A group has used a term again after a silent loss (Oracle::OnTermReused).
   bool term_reused = false;
 
@@ -235,6 +228,7 @@ struct RunResult {
   reports::History history;
   Ledger ledger;
   std::vector<Finding> findings;
+  OracleUses oracle_uses;
   RunMetrics metrics;
   NodeCurves curves;
   // Marks reached, with counts. Mutants that were on, and how often their line
@@ -242,12 +236,12 @@ struct RunResult {
   std::vector<std::pair<Mark, std::uint64_t>> marks;
   std::vector<std::pair<Mutant, std::uint64_t>> mutants;
   std::vector<std::string> defects;  // calls by code of a node that was down
-  std::vector<std::string> halts;    // nodes that halted, and why
-  std::vector<std::pair<Nanos, Nanos>> halted;  // see Cluster::halted
+  std::vector<Halt> halts;
 };
 
 // Returns kInvalidArgument if the scenario needs a model or engine that this
-// build lacks. REQUIRES: the scenario passed the parser's checks.
+// build lacks. If the run ends in an overload, this also makes the control run
+// (liveness.h). REQUIRES: the scenario passed the parser's checks.
 absl::StatusOr<RunResult> Run(const Scenario& scenario,
                               const RunOptions& options);
 

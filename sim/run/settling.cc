@@ -7,6 +7,7 @@
 #include "engine/base/counted.h"
 #include "sim/design/common.h"
 #include "sim/design/design.h"
+#include "sim/run/background_work.h"
 
 namespace wringer::sim {
 namespace {
@@ -94,6 +95,14 @@ Nanos RepairTimeOf(const Scenario& scenario) {
                   DesignOf(scenario).RepairTime(scenario));
 }
 
+Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent) {
+  constexpr Nanos kLeast = 2 * kSecond;  // to reconnect and open sessions
+  const WorkloadSpec& workload = scenario.workload;
+  return std::max(kLeast, DesignOf(scenario).FailoverTime(scenario)) +
+         static_cast<Nanos>(silent + 1) *
+             (workload.timeout + workload.backoff.high);
+}
+
 Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed) {
   const ClockSpec& clocks = scenario.clocks;
   // Include a drift of 0, because checks compare the clocks with the true time.
@@ -160,7 +169,7 @@ std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster) {
   const auto add = [&text](const std::string& part) {
     absl::StrAppend(&text, text.empty() ? "" : "; ", part);
   };
-  if (core.HasLocks()) add("a transaction holds locks");
+  if (HasLocks(cluster, core)) add("a transaction holds locks");
   if (!cluster.ShardsRest()) {
     add("a shard still moves");
     return text;

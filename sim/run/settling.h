@@ -3,6 +3,8 @@
 #ifndef WR_SIM_RUN_SETTLING_H_
 #define WR_SIM_RUN_SETTLING_H_
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -17,6 +19,18 @@ namespace wringer::sim {
 // for its own timers: elections, failovers, hints, anti-entropy, and the last
 // attempt of a client.
 Nanos RepairTimeOf(const Scenario& scenario);
+
+// The runner waits for a healed cluster in periods of this length. While the
+// cluster makes progress, it waits for at most kMostSettles of them.
+inline Nanos PatienceOf(const Scenario& scenario) {
+  return std::max(scenario.run.settle, RepairTimeOf(scenario));
+}
+inline constexpr int kMostSettles = 10;
+
+// How long operations may fail although the design has the nodes that it needs:
+// its failover time, and the client's timeout for one attempt at each of the
+// `silent` nodes and one more.
+Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent);
 
 // Returns the maximum difference between two wall clocks without faults, when
 // the simulation has run for the time `elapsed`.

@@ -37,7 +37,8 @@ wringer_library(
   DEPS
     engine_base
     engine_deployment_spec
-    engine_settings)
+    engine_settings
+    sim_rules)
 if(NOT WASI)
   set(from_disk file/read_file.cc file/scenario_folder.cc)
 endif()

@@ -7,6 +7,7 @@
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
 #include "engine/settings/enum_names.h"
+#include "sim/rules/rules.h"
 
 namespace wringer::settings {
 
@@ -187,62 +188,11 @@ constexpr Slice kOfHistories[] = {
     "safety/divergence",          // replicas differ at the end
     "safety/late-convergence",    // replicas converged later than allowed
 };
-// Oracles find these while the run goes on.
-constexpr Slice kOfOracles[] = {
-    "safety/promise",       // a node promised data that is not durable
-    "safety/state",         // same log, but different data
-    "safety/decision",      // one group committed what another aborted
-    "safety/log",           // committed entries differ
-    "safety/log-matching",  // one index and term, two entries
-    "safety/one-leader",    // two leaders of one term or epoch
-    "safety/election",      // a leader without a majority of valid votes
-    "safety/commit",        // committed, but an election could lose it
-    "safety/majority",      // committed, but never held by a majority
-    "safety/amnesia",       // a vote by a node that lost acknowledged data
-    "safety/version",       // a version below one the coordinator knew
-    "safety/fence",         // a deposed leader still acknowledges
-    "safety/grant",         // a leader in an epoch of another node
-    "safety/lease",         // two leases at the same time
-    "safety/view",          // an invalid change from one epoch to the next
-    "safety/quorum",        // two majorities without a common node
-    "safety/hint",          // acknowledged with fewer copies than reported
-    "safety/claim",         // like safety/hint, for models with a log
-    "safety/damage",        // a replica damaged its own data
-    "safety/snapshot",      // a replica sent a snapshot that is damaged
-    "safety/scrub",         // a scrub did not report damage that it read
-    "safety/overlap",       // a read missed a copy in its quorum
-    "safety/store",         // a store lost a version or went back
-    "safety/one-owner",     // two groups own a key, or wrong directory
-    "safety/shard-move",    // a range's data changed during its move
-    "safety/served",        // a group answered for a key that it did not own
-    "safety/rebuild",       // answered before its lost disk was rebuilt
-    "safety/voters",        // uses voters that its log does not name
-    "safety/departure",     // a member of a group deleted its replica
-    "safety/change",        // a leader changed the members too early
-    "safety/locks",         // a write of a key that a transaction has locked
-    "safety/once",          // one request changed the data twice
-    "safety/admission",     // joined the in-sync set, lacking a write
-    "safety/recovery",      // a truncated log cannot be read back
-};
-// These concern the run as a whole.
-constexpr Slice kOfRuns[] = {
-    "engine/defect",        // a call by a dead node, or a lowered read level
-    "engine/crash",         // a failed assertion, or another crash
-    "engine/hang",          // a run that does not end
-    "engine/memory",        // a run that grows without bounds
-    "liveness/no-answer",   // no operation was ever answered
-    "liveness/stuck",       // replicas never converged
-    "liveness/dead",        // no longer serves: faults exceeded the design
-    "liveness/metastable",  // an overload continued after its fault ended
-    "liveness/unserved",    // nothing was answered long after the last fault
-    "liveness/slow-convergence",  // replicas converged later than allowed
-    "liveness/detector",          // healthy nodes stay suspected
-    "expectation/availability",
-    "expectation/latency",
-    "expectation/throughput",
-    "expectation/lag",
-    "expectation/space",
-    "expectation/marks",
+// These end a run before it has a verdict.
+constexpr Slice kOfDeaths[] = {
+    "engine/crash",   // a failed assertion, or another crash
+    "engine/hang",    // a run that does not end
+    "engine/memory",  // a run that grows without bounds
 };
 // The anomalies of reports/transactions.
 constexpr Slice kOfTransactions[] = {
@@ -270,16 +220,18 @@ const std::vector<Slice>& KnownViolations() {
   static const std::vector<Slice> kAll = [] {
     std::vector<Slice> all;
     for (const auto part : std::initializer_list<absl::Span<const Slice>>{
-             kOfHistories, kOfOracles, kOfRuns, kOfTransactions}) {
+             kOfHistories, kOfDeaths, kOfTransactions}) {
       all.insert(all.end(), part.begin(), part.end());
+    }
+    for (std::size_t i = 0; i < kRuleCount; ++i) {
+      const RuleInfo& rule = Info(Rule(i));
+      if (rule.kind != RuleKind::kChecker && rule.kind != RuleKind::kValidity) {
+        all.push_back(rule.id);
+      }
     }
     return all;
   }();
   return kAll;
-}
-
-bool IsFoundByOracle(Slice violation) {
-  return absl::c_linear_search(kOfOracles, violation);
 }
 
 std::optional<Target> ParseTarget(Slice text) {

@@ -15,9 +15,6 @@ namespace wringer::sim {
 
 // The names of all violations, such as "safety/lost-ack".
 const std::vector<Slice>& KnownViolations();
-// True if an oracle finds this violation. Oracles watch the nodes, so they can
-// find it even if no client gets an answer.
-bool IsFoundByOracle(Slice violation);
 
 // "n3", "zone:east", "leader": as scenario files write a target.
 std::string TargetName(const Target& target);

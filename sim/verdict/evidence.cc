@@ -10,6 +10,7 @@
 #include "sim/design/common.h"
 #include "sim/design/design.h"
 #include "sim/design/expectation.h"
+#include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
 
 namespace wringer::sim {
@@ -162,7 +163,7 @@ std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
       TakesData(entry) && absl::c_any_of(losers, [&entry](NodeId node) {
         return absl::c_linear_search(entry.nodes, node);
       });
-  if (silent || entry.effect.silent_losses > 0) may |= kSilentLoss;
+  if (silent || entry.effect.silent_losses > 0) may |= kAnyHazard;
   return may;
 }
 
@@ -304,7 +305,8 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
       check.summary = std::move(why);
     }
     // The data of a group that no longer answers cannot be read.
-    if (check.id == "lost-acks" && !result.dead.empty()) {
+    if (check.id == "lost-acks" &&
+        absl::c_any_of(result.liveness.unanswered, ShowsDeath)) {
       SetUntested("the cluster did not recover, so its data is not known",
                   &check);
     }
@@ -323,50 +325,6 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
       check.notes.insert(check.notes.begin(), check.summary);
     }
   }
-}
-
-bool OnlyLacksRepair(const Scenario& scenario, const RunResult& result) {
-  return !DesignOf(scenario).facts().has_log &&
-         scenario.replication.quorum.anti_entropy == 0 &&
-         !result.stuck_because.empty() && result.refusing.empty() &&
-         result.dead.empty();
-}
-
-bool GroupsServe(const RunResult& result) {
-  if (result.shards.empty()) return false;
-  const std::vector<shard::Row>& rows = result.shards.back().table.rows();
-  return absl::c_any_of(rows, [&](const shard::Row& row) {
-    return absl::c_none_of(
-        result.dead, [&](const auto& dead) { return dead.group == row.group; });
-  });
-}
-
-std::string DeadText(const RunResult& result) {
-  if (!GroupsServe(result)) {
-    return absl::StrCat("no write is answered any more: ",
-                        result.stuck_because);
-  }
-  const shard::Table& table = result.shards.back().table;
-  std::string text;
-  std::size_t keys = 0;
-  for (const auto& [group, why] : result.dead) {
-    std::string ranges;
-    for (const shard::Row& row : table.rows()) {
-      if (row.group != group) continue;
-      absl::StrAppend(&ranges, ranges.empty() ? "" : ", ",
-                      shard::RangeText(row.keys, table.placement()));
-    }
-    for (std::size_t i = 0; i < result.history.key_count(); ++i) {
-      const Slice key = result.history.key_name(reports::KeyId(i));
-      keys += table.FindUserKey(key).group == group;
-    }
-    absl::StrAppend(&text, text.empty() ? "" : "; ", "group ", group.value(),
-                    " answers no write any more (", ranges, ")",
-                    why.empty() ? "" : ": ", why);
-  }
-  return absl::StrCat(text, ". These are ", keys, " of ",
-                      result.history.key_count(),
-                      " keys; the other groups still answer");
 }
 
 }  // namespace wringer::sim

@@ -68,17 +68,6 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
 void MarkUntested(const ExpectSpec& expect, const RunResult& result,
                   std::vector<reports::CheckResult>* checks);
 
-// True if the replicas still differ only because the scenario turned off
-// anti-entropy. This is no excuse for not answering clients.
-bool OnlyLacksRepair(const Scenario& scenario, const RunResult& result);
-
-// True if at least one group that owns a shard still answers writes.
-bool GroupsServe(const RunResult& result);
-// Says which groups no longer answer, and why: "no write is answered any more:
-// ...", or "group 2 answers no write any more (<its key ranges>): ...".
-// REQUIRES: !result.dead.empty().
-std::string DeadText(const RunResult& result);
-
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_VERDICT_EVIDENCE_H_

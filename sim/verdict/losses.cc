@@ -327,4 +327,13 @@ void CorrectByConflicts(const WriteConflicts& conflicts,
   }
 }
 
+void CountLostWrites(const Scenario& scenario, const RunResult& result,
+                     std::vector<reports::CheckResult>* checks) {
+  if (result.lost_by_logs) {
+    AddLostByLogs(result.history, *result.lost_by_logs, checks);
+  }
+  AddLostTransactions(scenario, result, checks);
+  if (result.conflicts) CorrectByConflicts(*result.conflicts, checks);
+}
+
 }  // namespace wringer::sim

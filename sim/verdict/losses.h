@@ -30,6 +30,12 @@ std::uint64_t CountNoticed(const reports::History& history,
 void ExplainByLogs(const RunResult& result,
                    std::vector<reports::CheckResult>* checks);
 
+// Completes the check "lost-acks", which sees only the answers to single
+// writes, with all that the replicas show: AddLostByLogs (evidence.h) and the
+// two functions below.
+void CountLostWrites(const Scenario& scenario, const RunResult& result,
+                     std::vector<reports::CheckResult>* checks);
+
 // The check "lost-acks" covers only single writes. This function adds the
 // transactions that write. A transaction is lost if the final version of a key
 // does not descend from its write. If that cannot be decided, and the faults

@@ -1,97 +1,36 @@
 #include "sim/verdict/service_level.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <cstdlib>
-#include <map>
-#include <optional>
-#include <string>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "engine/base/counted.h"
-#include "engine/base/marks.h"
-#include "reports/report/figures.h"
-#include "reports/stats/throughput.h"
-#include "sim/design/design.h"
 #include "sim/verdict/evidence.h"
-#include "sim/verdict/why_unserved.h"
+#include "sim/verdict/streams.h"
+#include "sim/verdict/verdict.h"
 
 namespace wringer::sim {
 namespace {
 
-using reports::LineSign;
+using Behind = ServiceLevel::Behind;
+using LeftOut = ServiceLevel::LeftOut;
 
-std::string Percent(std::uint32_t per_million) {
-  return absl::StrFormat("%d.%02d %%", per_million / 10'000,
-                         per_million % 10'000 / 100);
+void Add(Rule rule, bool held, Verdict* verdict) {
+  verdict->rules.push_back(
+      {rule, held ? RuleStatus::kHeld : RuleStatus::kViolated});
 }
 
-void AddLine(std::string name, std::string text, bool held, Verdict* verdict) {
-  if (!held) {
-    verdict->violations.push_back(
-        {absl::StrCat("expectation/", name), absl::StrCat(name, ": ", text)});
-  }
-  verdict->lines.push_back({held ? LineSign::kHolds : LineSign::kViolated,
-                            std::move(name), std::move(text),
-                            held ? std::string() : "EXPECTATION"});
+// If there was nothing to measure, the limit is neither met nor violated.
+void AddUnmeasured(Rule rule, Unmeasured why, Verdict* verdict) {
+  verdict->rules.push_back({rule, RuleStatus::kUndecided});
+  verdict->service_level.unmeasured[rule] = why;
 }
 
-// If there was nothing to measure, the expectation is neither met nor violated.
-void AddInconclusive(std::string name, Slice why, Verdict* verdict) {
-  verdict->inconclusive = true;
-  verdict->lines.push_back({LineSign::kWarning, std::move(name),
-                            absl::StrCat("not measured: ", why),
-                            "INCONCLUSIVE"});
-}
-
-void AddUnmeasured(std::string name, bool outside_faults,
-                   const RunResult& result, Nanos window, Verdict* verdict) {
-  std::string why =
-      outside_faults ? "nothing was asked outside faults" : "nothing was asked";
+Unmeasured WhyNoWindow(bool outside_faults, const RunResult& result) {
   const reports::LoadSpan load{.from = 0, .to = result.load_ended};
-  if (outside_faults && window > 0 &&
-      reports::MeasureLatency(result.history, outside_faults, load).count() >
-          0) {
-    why = absl::StrCat("no window of ", reports::ShortDuration(window),
-                       " with calls lies outside faults; choose a shorter "
-                       "window, or set outside_faults = false");
-  }
-  AddInconclusive(std::move(name), why, verdict);
-}
-
-// The parts of the load that no fault touches, ascending. `faults` must be
-// sorted.
-std::vector<reports::Interval> TimesWithout(
-    const std::vector<reports::Interval>& faults, Nanos load_ended) {
-  std::vector<reports::Interval> times;
-  Nanos from = 0;
-  for (const reports::Interval& fault : faults) {
-    const Nanos to = std::min(fault.from_ns, load_ended);
-    if (from < to) times.push_back({from, to});
-    from = std::max(from, fault.to_ns);
-  }
-  if (from < load_ended) times.push_back({from, load_ended});
-  return times;
-}
-
-// Returns " outside faults (2 s of 8 s judged)"; empty if nothing is left out.
-// Times between faults that are shorter than `window` are not judged.
-std::string JudgedText(bool outside_faults, const RunResult& result,
-                       Nanos window = 0) {
-  if (!outside_faults) return "";
-  Nanos judged = 0;
-  for (const reports::Interval& time :
-       TimesWithout(reports::FaultTimes(result.history), result.load_ended)) {
-    if (time.length() >= std::min(window, result.load_ended))
-      judged += time.length();
-  }
-  if (judged == result.load_ended) return "";
-  return absl::StrCat(" outside faults (", reports::ShortDuration(judged),
-                      " of ", reports::ShortDuration(result.load_ended),
-                      " judged)");
+  const bool asked =
+      outside_faults &&
+      reports::MeasureLatency(result.history, outside_faults, load).count() > 0;
+  return asked ? Unmeasured::kNoWindow : Unmeasured::kNothingAsked;
 }
 
 struct Worst {
@@ -118,80 +57,18 @@ Worst WorstOf(const Streams& streams, const AvailabilitySpec& spec,
   return worst;
 }
 
-// The longest outage that touches the window; the whole window if there is
-// none.
-reports::Interval LongestOutage(const reports::Service& service,
-                                const reports::Interval& window) {
-  reports::Interval longest;
-  for (const reports::Interval& outage : service.outages()) {
-    const bool touches =
-        outage.from_ns < window.to_ns && window.from_ns < outage.to_ns;
-    if (touches && outage.length() > longest.length()) longest = outage;
-  }
-  return longest.length() > 0 ? longest : window;
-}
-
-void JudgeAvailability(const Scenario& scenario, const RunResult& result,
+void JudgeAvailability(const AvailabilitySpec& spec, const RunResult& result,
                        const Streams& streams, Verdict* verdict) {
-  const AvailabilitySpec& spec = scenario.expect.availability;
-  if (!spec.min) return;
   const Worst worst = WorstOf(streams, spec, result);
   if (worst.stream == nullptr) {
-    return AddUnmeasured("availability", spec.outside_faults, result,
-                         spec.window, verdict);
+    return AddUnmeasured(Rule::kExpectAvailability,
+                         WhyNoWindow(spec.outside_faults, result), verdict);
   }
-  const auto floor = static_cast<std::uint32_t>(*spec.min);
-  const std::uint32_t available = worst.window.available;
-  std::string text =
-      absl::StrCat(Percent(available), " of ", streams.NameOf(*worst.stream),
-                   " in the worst ", reports::ShortDuration(spec.window));
-  absl::StrAppend(&text, JudgedText(spec.outside_faults, result, spec.window),
-                  "   (floor ", Percent(floor), ")");
-  const bool held = available >= floor;
-  if (!held) {
-    const Nanos from = worst.window.from_ns;
-    const Reason why = WhyUnserved(
-        scenario, result, streams, *worst.stream,
-        LongestOutage(worst.stream->service, {from, from + spec.window}));
-    absl::StrAppend(&text, "; worst at ", reports::ShortDuration(from), ": ",
-                    why.text);
-  }
-  AddLine("availability", std::move(text), held, verdict);
-}
-
-constexpr char kUnexplained[] = "no fault, election or long queue explains it";
-
-// Like WhyUnserved, but for clients that may have been served as usual.
-std::string WhySlow(const Scenario& scenario, const RunResult& result,
-                    const Streams& streams, const reports::ServedStream& stream,
-                    const reports::Interval& time) {
-  const Reason why = WhyUnserved(scenario, result, streams, stream, time);
-  return why.text == kNoReason ? kUnexplained : why.text;
-}
-
-// Explains the judged call whose latency is closest to `measured`. The slowest
-// call may have another cause than the many that decide a median.
-std::string WhyLatency(const Scenario& scenario, const RunResult& result,
-                       const Streams& streams, Nanos measured) {
-  const auto without = scenario.expect.latency.outside_faults
-                           ? reports::FaultTimes(result.history)
-                           : std::vector<reports::Interval>{};
-  const reports::ServedStream* its_stream = nullptr;
-  reports::Interval time;
-  for (const reports::ServedStream& stream : streams.all()) {
-    for (const StreamCall& call : CallsOf(result, streams, stream)) {
-      const bool closer =
-          its_stream == nullptr || std::abs(call.time.length() - measured) <
-                                       std::abs(time.length() - measured);
-      if (!closer || reports::Touches(without, call.time)) continue;
-      its_stream = &stream;
-      time = call.time;
-    }
-  }
-  if (its_stream == nullptr) return "";
-  return absl::StrCat("; one of these ", streams.NameOf(*its_stream),
-                      " began at ", reports::ShortDuration(time.from_ns), ": ",
-                      WhySlow(scenario, result, streams, *its_stream, time));
+  verdict->service_level.window = worst.window;
+  verdict->service_level.stream =
+      std::size_t(worst.stream - streams.all().data());
+  Add(Rule::kExpectAvailability,
+      worst.window.available >= static_cast<std::uint32_t>(*spec.min), verdict);
 }
 
 // The times of the calls of the load, by client. They end with the load at the
@@ -237,16 +114,6 @@ Nanos TimeIn(const std::vector<reports::Interval>& parts,
   return sum;
 }
 
-// The calls that are not judged because they touch a fault, although they
-// waited longer than a limit while no fault was active.
-struct LeftOut {
-  std::uint64_t calls = 0;
-  Nanos longest = 0;
-  // Clients waited for these calls for more than half of the time without
-  // faults.
-  bool most_of_the_time = false;
-};
-
 LeftOut SlowCallsAtFaults(Nanos limit, const RunResult& result) {
   const auto faults = reports::FaultTimes(result.history);
   const auto judged = TimesWithout(faults, result.load_ended);
@@ -287,94 +154,40 @@ bool FaultsHideCallsOf(Nanos limit, const RunResult& result) {
                  .max() > limit;
 }
 
-// The calls that touch no fault were fast enough, as `text` says. Adds that
-// line, unless the other calls make it meaningless.
-void AddLatencyOutsideFaults(std::string text, const LatencySpec& spec,
-                             const RunResult& result, Verdict* verdict) {
-  constexpr char kRemedy[] = "; set outside_faults = false";
-  const Nanos limit = *std::max({spec.p50, spec.p99, spec.max});
-  if (FaultsHideCallsOf(limit, result)) {
-    return AddInconclusive("latency",
-                           absl::StrCat("every call that takes more than ",
-                                        reports::ShortDuration(limit),
-                                        " touches a fault", kRemedy),
-                           verdict);
-  }
-  const Nanos lowest =
-      std::min({spec.p50.value_or(limit), spec.p99.value_or(limit),
-                spec.max.value_or(limit)});
-  const LeftOut left_out = SlowCallsAtFaults(lowest, result);
-  const std::string calls = absl::StrCat(
-      Counted(left_out.calls, "call"), " that touched a fault and took up to ",
-      reports::ShortDuration(left_out.longest));
-  if (left_out.most_of_the_time) {
-    return AddInconclusive(
-        "latency",
-        absl::StrCat("for most of the time, clients waited for ", calls,
-                     kRemedy),
-        verdict);
-  }
-  if (left_out.calls > 0) absl::StrAppend(&text, "; not counted: ", calls);
-  AddLine("latency", std::move(text), true, verdict);
-}
-
-// The limits apply to all calls together, so many fast reads can hide slow
-// writes. Returns "; writes alone: p99 12 ms" for the first stream that exceeds
-// a limit; else "".
-std::string SlowStreamText(const LatencySpec& spec, const RunResult& result,
-                           const Streams& streams) {
-  const auto without = spec.outside_faults ? reports::FaultTimes(result.history)
-                                           : std::vector<reports::Interval>{};
-  for (const reports::ServedStream& stream : streams.all()) {
-    std::vector<Nanos> times;
-    for (const StreamCall& call : CallsOf(result, streams, stream)) {
-      if (!reports::Touches(without, call.time))
-        times.push_back(call.time.length());
-    }
-    if (times.empty()) continue;
-    absl::c_sort(times);
-    for (const auto& [percent, limit] :
-         {std::pair(50u, spec.p50), std::pair(99u, spec.p99)}) {
-      const Nanos time = times[(times.size() * percent - 1) / 100];
-      if (!limit || time <= *limit) continue;
-      return absl::StrCat("; ", streams.NameOf(stream), " alone: p", percent,
-                          " ", reports::ShortDuration(time));
-    }
-  }
-  return "";
-}
-
-void JudgeLatency(const Scenario& scenario, const RunResult& result,
-                  const Streams& streams, Verdict* verdict) {
-  const LatencySpec& spec = scenario.expect.latency;
-  if (!spec.p50 && !spec.p99 && !spec.max) return;
+void JudgeLatency(const LatencySpec& spec, const RunResult& result,
+                  Verdict* verdict) {
+  constexpr Rule kRule = Rule::kExpectLatency;
   const reports::Latency latency =
       reports::MeasureLatency(result.history, spec.outside_faults,
                               {.from = 0, .to = result.load_ended});
   if (latency.count() == 0) {
-    return AddUnmeasured("latency", spec.outside_faults, result, /*window=*/0,
-                         verdict);
+    return AddUnmeasured(kRule, Unmeasured::kNothingAsked, verdict);
   }
-  std::optional<Nanos> missed;  // the first figure that is above its limit
-  std::string text;
-  const auto judge = [&](const char* name, std::int64_t measured,
-                         const std::optional<Nanos>& limit) {
-    if (!limit) return;
-    if (!missed && measured > *limit) missed = measured;
-    absl::StrAppend(&text, text.empty() ? "" : ", ", name, " ",
-                    reports::ShortDuration(measured), " of ",
-                    reports::ShortDuration(*limit));
-  };
-  judge("p50", latency.Quantile(500'000), spec.p50);
-  judge("p99", latency.Quantile(990'000), spec.p99);
-  judge("max", latency.max(), spec.max);
-  absl::StrAppend(&text, " allowed", JudgedText(spec.outside_faults, result));
-  if (!missed) text += SlowStreamText(spec, result, streams);
-  if (!missed && spec.outside_faults) {
-    return AddLatencyOutsideFaults(std::move(text), spec, result, verdict);
+  ServiceLevel& level = verdict->service_level;
+  level.p50 = latency.Quantile(500'000);
+  level.p99 = latency.Quantile(990'000);
+  level.max = latency.max();
+  for (const auto& [measured, limit] :
+       {std::pair(level.p50, spec.p50), std::pair(level.p99, spec.p99),
+        std::pair(level.max, spec.max)}) {
+    if (!level.missed && limit && measured > *limit) level.missed = measured;
   }
-  if (missed) text += WhyLatency(scenario, result, streams, *missed);
-  AddLine("latency", std::move(text), !missed, verdict);
+  if (level.missed || !spec.outside_faults)
+    return Add(kRule, !level.missed, verdict);
+  // The calls that touch no fault were fast enough. The others may make that
+  // meaningless.
+  const Nanos limit = *std::max({spec.p50, spec.p99, spec.max});
+  if (FaultsHideCallsOf(limit, result)) {
+    return AddUnmeasured(kRule, Unmeasured::kFaultsHideSlow, verdict);
+  }
+  level.left_out = SlowCallsAtFaults(
+      std::min({spec.p50.value_or(limit), spec.p99.value_or(limit),
+                spec.max.value_or(limit)}),
+      result);
+  if (level.left_out.most_of_the_time) {
+    return AddUnmeasured(kRule, Unmeasured::kMostlyWaiting, verdict);
+  }
+  Add(kRule, true, verdict);
 }
 
 // The load ends early if all planned operations have returned.
@@ -429,63 +242,19 @@ void JudgeEarlyFaults(const ExpectSpec& expect, const RunResult& result,
       ((latency.p50 || latency.p99 || latency.max) && !latency.outside_faults);
   if (!matters) return;
   const Nanos start = TimeOfCalls(result).from_ns;
-  for (const LedgerEntry& entry : result.ledger.entries()) {
+  const std::vector<LedgerEntry>& faults = result.ledger.entries();
+  const auto early = absl::c_find_if(faults, [start](const LedgerEntry& entry) {
     // A fault that is short compared with `start` did not delay the clients.
-    const bool is_long = 4 * (entry.ended_at - entry.fired_at) > start;
-    if (entry.verdict() != FaultVerdict::kEffective || !is_long ||
-        entry.ended_at > start) {
-      continue;
-    }
-    return AddInconclusive(
-        "faults",
-        absl::StrCat(entry.fault.id, " ended before the first call, at ",
-                     reports::ShortDuration(start), "; let it begin later"),
-        verdict);
-  }
-}
-
-// Returns "n3 was paused for 450 ms" if pauses together cover between a tenth
-// and half of `window`; else "". WhyUnserved names only long absences.
-std::string ShortPausesText(const RunResult& result,
-                            const reports::Interval& window) {
-  std::map<NodeId, Nanos> paused;
-  for (const LedgerEntry& entry : result.ledger.entries()) {
-    const Nanos time = std::min(entry.ended_at, window.to_ns) -
-                       std::max(entry.fired_at, window.from_ns);
-    if (entry.fault.kind != FaultKind::kPause || !entry.fired || time <= 0)
-      continue;
-    for (const NodeId node : entry.nodes) paused[node] += time;
-  }
-  for (const auto& [node, time] : paused) {
-    if (10 * time < window.length() || 2 * time > window.length()) continue;
-    return absl::StrCat(NodeName(node), " was paused for ",
-                        reports::ShortDuration(time));
-  }
-  return "";
-}
-
-// REQUIRES: `streams` is not empty.
-std::string WhyFewAnswers(const Scenario& scenario, const RunResult& result,
-                          const Streams& streams,
-                          const reports::Throughput& worst) {
-  const reports::Interval& window = worst.window;
-  // With a closed pace, few calls are only a result of slow answers.
-  if (scenario.workload.pace.kind == PaceSpec::Kind::kOpen &&
-      worst.calls_per_second < *scenario.expect.throughput.min &&
-      10 * worst.per_second >= 9 * worst.calls_per_second) {
-    return absl::StrCat("the workload made only ",
-                        reports::CountText(worst.calls_per_second),
-                        " calls a second");
-  }
-  const reports::ServedStream& stream =
-      *absl::c_min_element(streams.all(), [&](const auto& a, const auto& b) {
-        return a.service.TimeServed(window) < b.service.TimeServed(window);
-      });
-  const std::string why = WhySlow(scenario, result, streams, stream,
-                                  LongestOutage(stream.service, window));
-  const std::string pauses = ShortPausesText(result, window);
-  if (pauses.empty()) return why;
-  return why == kUnexplained ? pauses : absl::StrCat(pauses, "; ", why);
+    return entry.verdict() == FaultVerdict::kEffective &&
+           entry.ended_at <= start &&
+           4 * (entry.ended_at - entry.fired_at) > start;
+  });
+  if (early == faults.end()) return;
+  verdict->service_level.first_call = start;
+  verdict->rules.push_back({Rule::kFaultsAreSeen,
+                            RuleStatus::kUndecided,
+                            {},
+                            std::size_t(early - faults.begin())});
 }
 
 void JudgeThroughput(const Scenario& scenario, const RunResult& result,
@@ -493,7 +262,6 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
                      const std::vector<reports::Interval>& faults,
                      Verdict* verdict) {
   const ThroughputSpec& spec = scenario.expect.throughput;
-  if (!spec.min) return;
   const Nanos end = EndOfCalls(scenario.workload, result);
   const Nanos full = EndOfFullLoad(scenario.workload, result, streams, end);
   const auto worst = reports::WorstThroughput(
@@ -501,22 +269,12 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
       spec.outside_faults ? faults : std::vector<reports::Interval>{},
       PlannedLoadOf(scenario.workload, result.load_ended).pauses);
   if (!worst) {
-    return AddUnmeasured("throughput", spec.outside_faults, result, spec.window,
-                         verdict);
+    return AddUnmeasured(Rule::kExpectThroughput,
+                         WhyNoWindow(spec.outside_faults, result), verdict);
   }
-  const bool held = worst->per_second >= *spec.min;
-  std::string text =
-      absl::StrCat(reports::CountText(worst->per_second), "/s in the worst ",
-                   reports::ShortDuration(spec.window),
-                   JudgedText(spec.outside_faults, result, spec.window),
-                   full < end ? " until the first client finished" : "",
-                   "   (floor ", reports::CountText(*spec.min), "/s)");
-  if (!held && !streams.all().empty()) {
-    absl::StrAppend(&text, "; worst at ",
-                    reports::ShortDuration(worst->window.from_ns), ": ",
-                    WhyFewAnswers(scenario, result, streams, *worst));
-  }
-  AddLine("throughput", std::move(text), held, verdict);
+  verdict->service_level.throughput = *worst;
+  verdict->service_level.until_first_client = full < end;
+  Add(Rule::kExpectThroughput, worst->per_second >= *spec.min, verdict);
 }
 
 // A spell is a period in which a replica's lag exceeds the limit. The replica
@@ -543,14 +301,6 @@ std::vector<LagSpell> Joined(const std::vector<LagSpell>& spells) {
   return joined;
 }
 
-// The longest time for which one replica was too far behind.
-struct Behind {
-  NodeId node;
-  reports::Interval time;
-  std::uint64_t greatest = 0;  // the greatest lag in that time
-  bool breaks = false;         // the lag dipped below the limit in that time
-};
-
 Behind LongestBehind(const RunResult& result,
                      const std::vector<reports::Interval>& judged) {
   Behind longest;
@@ -572,103 +322,46 @@ Behind LongestBehind(const RunResult& result,
   return longest;
 }
 
-// Describes a spell whose `judged` parts together are longer than `catch_up`;
-// empty if there is none.
-std::string InterruptedSpell(const RunResult& result,
-                             const std::vector<reports::Interval>& judged,
-                             Nanos catch_up) {
+// Finds a spell whose `judged` parts together are longer than `catch_up`. The
+// returned time has the length of these parts.
+std::optional<Behind> InterruptedSpell(
+    const RunResult& result, const std::vector<reports::Interval>& judged,
+    Nanos catch_up) {
   for (const NodeCurve& curve : result.curves.nodes) {
     for (const LagSpell& spell : Joined(curve.lag_spells)) {
       const Nanos sum = TimeIn(judged, {spell.first, spell.last + 1});
-      if (sum <= catch_up) continue;
-      return absl::StrCat(NodeName(curve.node), " stayed behind for ",
-                          reports::ShortDuration(sum),
-                          " outside faults, but faults divide this time");
+      if (sum > catch_up)
+        return Behind{curve.node, {spell.first, spell.first + sum}};
     }
   }
-  return "";
+  return std::nullopt;
 }
 
-void JudgeLag(const Scenario& scenario, const RunResult& result,
+void JudgeLag(const LagSpec& spec, const RunResult& result,
               const std::vector<reports::Interval>& faults, Verdict* verdict) {
-  const LagSpec& spec = scenario.expect.lag;
-  if (!spec.max) return;
+  constexpr Rule kRule = Rule::kExpectLag;
   const std::vector<reports::Interval> judged = TimesWithout(
       spec.outside_faults ? faults : std::vector<reports::Interval>{},
       result.load_ended);
   const bool can_fail = std::any_of(
       judged.begin(), judged.end(),
       [&](const reports::Interval& t) { return t.length() > spec.catch_up; });
-  if (!can_fail) {
-    return AddInconclusive(
-        "lag",
-        spec.outside_faults ? "no time outside faults is longer than catch_up"
-                            : "the load is not longer than catch_up",
-        verdict);
+  if (!can_fail) return AddUnmeasured(kRule, Unmeasured::kNoLongTime, verdict);
+  Behind& behind = verdict->service_level.behind;
+  behind = LongestBehind(result, judged);
+  if (behind.time.length() > spec.catch_up) return Add(kRule, false, verdict);
+  if (behind.time.length() == 0 && CountLoad(result).writes.ok == 0) {
+    return AddUnmeasured(kRule, Unmeasured::kNothingWritten, verdict);
   }
-  const char* unit =
-      DesignOf(scenario).facts().has_log ? " log entries" : " keys";
-  const std::string limit =
-      absl::StrCat(reports::CountText(*spec.max), unit, " behind");
-  const Behind behind = LongestBehind(result, judged);
-  if (behind.time.length() == 0) {
-    if (CountLoad(result).writes.ok == 0) {
-      return AddInconclusive("lag", "nothing was written", verdict);
-    }
-    return AddLine("lag",
-                   absl::StrCat("never more than ", limit,
-                                JudgedText(spec.outside_faults, result)),
-                   true, verdict);
+  if (const auto spell = InterruptedSpell(result, judged, spec.catch_up)) {
+    behind = *spell;
+    return AddUnmeasured(kRule, Unmeasured::kInterrupted, verdict);
   }
-  if (behind.time.length() <= spec.catch_up) {
-    const std::string doubt = InterruptedSpell(result, judged, spec.catch_up);
-    if (!doubt.empty()) return AddInconclusive("lag", doubt, verdict);
-  }
-  const std::string length = behind.time.length() == 1
-                                 ? "a moment"
-                                 : reports::ShortDuration(behind.time.length());
-  AddLine("lag",
-          absl::StrCat(NodeName(behind.node), " was more than ", limit, " for ",
-                       length, " from ",
-                       reports::ShortDuration(behind.time.from_ns), " on",
-                       behind.breaks ? " with short breaks" : "", ", up to ",
-                       reports::CountText(behind.greatest),
-                       JudgedText(spec.outside_faults, result), "   (limit ",
-                       reports::ShortDuration(spec.catch_up), ")"),
-          behind.time.length() <= spec.catch_up, verdict);
-}
-
-// Adds a remark if a node received snapshots for much of the load, and the
-// faults do not explain their number. Clients often do not notice that.
-void TellSnapshotLoop(const RunResult& result, Verdict* verdict) {
-  std::uint64_t count = 0;
-  for (const auto& [mark, times] : result.marks) {
-    if (mark == Mark::kRaftSnapshotInstalled ||
-        mark == Mark::kPrimaryBackupSnapshot) {
-      count += times;
-    }
-  }
-  if (count < 5 + result.ledger.entries().size()) return;
-  for (const NodeCurve& curve : result.curves.nodes) {
-    const Nanos busy = result.curves.bucket *
-                       absl::c_count_if(curve.work, [](const NodeWork& work) {
-                         return work.received > 0;
-                       });
-    if (4 * busy < result.load_ended) continue;
-    return verdict->lines.push_back(
-        {LineSign::kNeutral, kSnapshotLoop,
-         absl::StrCat("replicas needed ", count, " snapshots, and ",
-                      NodeName(curve.node), " spent ",
-                      reports::ShortDuration(busy),
-                      " receiving them: the leader may delete its log faster "
-                      "than a snapshot arrives; see replication.keep_log"),
-         ""});
-  }
+  Add(kRule, true, verdict);
 }
 
 void JudgeDisks(const Scenario& scenario, const RunResult& result,
                 Verdict* verdict) {
-  if (!scenario.expect.disk_free) return;
   const std::uint64_t floor = *scenario.expect.disk_free;
   const std::uint64_t capacity = scenario.disk.capacity;
   std::uint64_t used = 0;
@@ -682,27 +375,44 @@ void JudgeDisks(const Scenario& scenario, const RunResult& result,
   }
   const std::uint64_t free = capacity - std::min(capacity, used);
   const auto share = static_cast<std::uint32_t>(free * 1'000'000 / capacity);
-  AddLine("space",
-          absl::StrCat(Percent(share), " of the disk of ",
-                       fullest == kNoNode ? "each node" : NodeName(fullest),
-                       " stayed free   (floor ",
-                       Percent(static_cast<std::uint32_t>(floor)), ")"),
-          share >= floor, verdict);
+  verdict->service_level.fullest = fullest;
+  verdict->service_level.free_share = share;
+  Add(Rule::kExpectSpace, share >= floor, verdict);
 }
 
 }  // namespace
 
+std::vector<reports::Interval> TimesWithout(
+    const std::vector<reports::Interval>& faults, Nanos load_ended) {
+  std::vector<reports::Interval> times;
+  Nanos from = 0;
+  for (const reports::Interval& fault : faults) {
+    const Nanos to = std::min(fault.from_ns, load_ended);
+    if (from < to) times.push_back({from, to});
+    from = std::max(from, fault.to_ns);
+  }
+  if (from < load_ended) times.push_back({from, load_ended});
+  return times;
+}
+
 void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
-                       const Streams& streams, Verdict* verdict) {
-  JudgeEarlyFaults(scenario.expect, result, verdict);
-  JudgeAvailability(scenario, result, streams, verdict);
+                       Verdict* verdict) {
+  const ExpectSpec& expect = scenario.expect;
   const std::vector<reports::Interval> faults =
       reports::FaultTimes(result.history);
-  JudgeThroughput(scenario, result, streams, faults, verdict);
-  JudgeLag(scenario, result, faults, verdict);
-  TellSnapshotLoop(result, verdict);
-  JudgeDisks(scenario, result, verdict);
-  JudgeLatency(scenario, result, streams, verdict);
+  JudgeEarlyFaults(expect, result, verdict);
+  if (expect.availability.min || expect.throughput.min) {
+    const Streams streams(result);
+    if (expect.availability.min)
+      JudgeAvailability(expect.availability, result, streams, verdict);
+    if (expect.throughput.min)
+      JudgeThroughput(scenario, result, streams, faults, verdict);
+  }
+  if (expect.lag.max) JudgeLag(expect.lag, result, faults, verdict);
+  if (expect.disk_free) JudgeDisks(scenario, result, verdict);
+  const LatencySpec& latency = expect.latency;
+  if (latency.p50 || latency.p99 || latency.max)
+    JudgeLatency(latency, result, verdict);
 }
 
 }  // namespace wringer::sim

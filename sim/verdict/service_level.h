@@ -3,19 +3,77 @@
 #ifndef WR_SIM_VERDICT_SERVICE_LEVEL_H_
 #define WR_SIM_VERDICT_SERVICE_LEVEL_H_
 
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "reports/stats/availability.h"
+#include "reports/stats/throughput.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
-#include "sim/verdict/judge.h"
-#include "sim/verdict/streams.h"
 
 namespace wringer::sim {
 
-// Name of the verdict's line about replicas that need many snapshots.
-inline constexpr char kSnapshotLoop[] = "snapshots";
+struct Verdict;
 
-// Checks the limits that the scenario sets in [expect]. For each expectation
-// below that the scenario sets, adds a line of text to `*verdict`. If it is not
-// met, also adds the violation "expectation/NAME".
+// Why a limit could not be judged.
+enum class Unmeasured : std::uint8_t {
+  kNothingAsked,
+  kNoWindow,        // calls lie outside faults, but no whole window does
+  kFaultsHideSlow,  // every call above the latency limit touches a fault
+  kMostlyWaiting,   // clients mostly waited for such calls
+  kNoLongTime,      // no judged time is longer than lag.catch_up
+  kNothingWritten,
+  kInterrupted,  // a replica catches up in time only because faults divide it
+};
+
+// What was measured for the limits that the scenario sets. Shares are in parts
+// per million.
+struct ServiceLevel {
+  std::map<Rule, Unmeasured> unmeasured;
+  Nanos first_call = 0;  // for Rule::kFaultsAreSeen
+
+  // The worst window, and its stream as an index into Streams::all().
+  reports::Service::Window window;
+  std::size_t stream = 0;
+
+  reports::Throughput throughput;
+  bool until_first_client = false;  // judged until a client had finished
+
+  Nanos p50 = 0;
+  Nanos p99 = 0;
+  Nanos max = 0;
+  std::optional<Nanos> missed;  // the first of them that is above its limit
+  // The calls that are not judged because they touch a fault, although they
+  // waited longer than a limit while no fault was active.
+  struct LeftOut {
+    std::uint64_t calls = 0;
+    Nanos longest = 0;
+    // Clients waited for them for more than half of the time without faults.
+    bool most_of_the_time = false;
+  } left_out;
+
+  // The longest time for which one replica was too far behind.
+  struct Behind {
+    NodeId node;
+    reports::Interval time;
+    std::uint64_t greatest = 0;  // the greatest lag in that time
+    bool breaks = false;         // the lag dipped below the limit in that time
+  } behind;
+
+  NodeId fullest;  // the node with the least free disk space
+  std::uint32_t free_share = 0;
+};
+
+// The parts of the load that no fault touches, ascending. `faults` must be
+// sorted.
+std::vector<reports::Interval> TimesWithout(
+    const std::vector<reports::Interval>& faults, Nanos load_ended);
+
+// Adds a result for each of these limits that the scenario sets in [expect],
+// and fills in Verdict::service_level.
 //
 // A "window" is any time interval of the length `window` during the load.
 //
@@ -37,7 +95,7 @@ inline constexpr char kSnapshotLoop[] = "snapshots";
 // that overlap an effective fault. If nothing is left to measure, the run is
 // inconclusive: it does not pass, but this is no violation.
 void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
-                       const Streams& streams, Verdict* verdict);
+                       Verdict* verdict);
 
 }  // namespace wringer::sim
 

@@ -4,7 +4,7 @@
 #define WR_SIM_VERDICT_SIGNATURE_H_
 
 #include "sim/run/run.h"
-#include "sim/verdict/judge.h"
+#include "sim/verdict/verdict.h"
 
 namespace wringer::sim {
 

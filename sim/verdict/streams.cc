@@ -10,8 +10,8 @@
 
 namespace wringer::sim {
 
-Streams::Streams(const RunResult& result) {
-  const reports::LoadSpan load{.from = 0, .to = result.load_ended};
+Streams::Streams(const RunResult& result, Nanos end) : end_(end) {
+  const reports::LoadSpan load{.from = 0, .to = end};
   if (result.members.empty()) {  // there is only one group
     all_ = reports::MeasureService(result.history, load);
     return;
@@ -136,6 +136,32 @@ std::set<std::uint32_t> Streams::GroupsOf(
     groups.insert(table.begin(), table.end());
   }
   return groups;
+}
+
+std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
+                                const reports::ServedStream& stream) {
+  std::vector<StreamCall> calls;
+  const auto add = [&](const auto& call, reports::NameId error,
+                       std::uint32_t attempts) {
+    if (call.call_ns < 0 || call.call_ns >= streams.end()) return;
+    const Nanos end =
+        std::clamp(call.return_ns, call.call_ns + 1, streams.end());
+    calls.push_back({{call.call_ns, end},
+                     call.outcome == reports::Outcome::kOk,
+                     error,
+                     attempts});
+  };
+  for (const reports::Operation& op : result.history.ops()) {
+    if (streams.IsOf(op, stream)) add(op, op.error, op.attempts);
+  }
+  for (const reports::Transaction& txn : result.history.transactions()) {
+    if (!streams.IsOf(result.history, txn, stream)) continue;
+    add(txn, txn.error, txn.attempts);
+  }
+  for (const reports::Scan& scan : result.history.scans()) {
+    if (streams.IsOf(scan, stream)) add(scan, /*error=*/0, /*attempts=*/1);
+  }
+  return calls;
 }
 
 PlannedLoad PlannedLoadOf(const WorkloadSpec& workload, Nanos end) {

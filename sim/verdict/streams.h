@@ -22,8 +22,12 @@ namespace wringer::sim {
 
 class Streams {
  public:
-  explicit Streams(const RunResult& result);
+  // Measures the calls before `end`, by default the end of the load.
+  Streams(const RunResult& result, Nanos end);
+  explicit Streams(const RunResult& result)
+      : Streams(result, result.load_ended) {}
 
+  Nanos end() const { return end_; }
   const std::vector<reports::ServedStream>& all() const { return all_; }
   // Returns the group that owned `key` at time `ns`; 0 if the cluster had only
   // one group.
@@ -49,10 +53,21 @@ class Streams {
   // The index of the shard table that was valid at `ns`.
   std::size_t TableAt(Nanos ns) const;
 
+  Nanos end_;
   std::vector<DatedTable> tables_;  // empty if there is one group
   std::vector<std::vector<std::uint32_t>> groups_;  // by table, then by key
   std::vector<reports::ServedStream> all_;
 };
+
+// An operation, a scan or a transaction of the load.
+struct StreamCall {
+  reports::Interval time;  // never empty; ends with the load at the latest
+  bool ok = false;
+  reports::NameId error = 0;
+  std::uint32_t attempts = 1;
+};
+std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
+                                const reports::ServedStream& stream);
 
 // The times before `end` in which the workload plans more than its usual load,
 // and those in which it plans no load. Each list is sorted, and no intervals

@@ -31,7 +31,24 @@ bool IsActive(const LoadChange& change, Nanos elapsed) {
   return begin >= 0 && (!change.duration || elapsed < begin + *change.duration);
 }
 
+bool IsBurst(const LoadChange& change) {
+  return change.duration && change.load > kUsualLoad;
+}
+
 }  // namespace
+
+Nanos EndOfBursts(const LoadChange& change) {
+  if (!IsBurst(change) || (change.every && !change.times)) {
+    return LoadCurve::kForever;
+  }
+  return BeginOf(change, LoadCurve::kForever) + *change.duration;
+}
+
+bool LoadCurve::InBurst(Nanos elapsed) const {
+  return std::ranges::any_of(spec_.changes, [&](const LoadChange& change) {
+    return IsBurst(change) && IsActive(change, elapsed);
+  });
+}
 
 std::uint64_t LoadCurve::At(Nanos elapsed) const {
   std::uint64_t factor = kUsualLoad;

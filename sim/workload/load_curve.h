@@ -29,6 +29,8 @@ class LoadCurve {
 
   // The factor at a time since the load began.
   std::uint64_t At(Nanos elapsed) const;
+  // True if a change with a duration raises the load at that time.
+  bool InBurst(Nanos elapsed) const;
   // The actual length of a pause that begins at `from` and would last `pause`
   // at the normal load. If the pause does not end before the horizon, the
   // result may be the horizon instead. Without that limit, repeating changes at
@@ -41,6 +43,10 @@ class LoadCurve {
   const WorkloadSpec& spec_;
   const Nanos horizon_;
 };
+
+// When the change ends for the last time, if it is a burst: it raises the load
+// for a duration. Otherwise LoadCurve::kForever.
+Nanos EndOfBursts(const LoadChange& change);
 
 }  // namespace wringer::sim
 

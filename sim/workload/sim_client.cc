@@ -102,10 +102,12 @@ void SimClient::ArmNext() {
   due_ = elapsed + pause;
   source_->Scheduled(options_.number, due_);
   timer_ = env_->fibers->ArmTimer(pause, this, kNextCall);
+  armed_ = true;
 }
 
 void SimClient::OnTimer(std::uint64_t cookie) {
   if (cookie == kCreateIndex) return CreateIndex();
+  armed_ = false;
   CallNext();
   if (options_.open_loop) ArmNext();
 }

@@ -76,6 +76,8 @@ class SimClient final : private client::CompletionSink,
   // Starts no new calls; calls under way return as usual.
   void Stop();
 
+  // True if no call is under way, and no further one will be made.
+  bool finished() const { return in_flight_ == 0 && (stopped_ || !armed_); }
   // True if every call has returned, no index is being created, and all groups
   // know the outcomes of this client's transactions.
   bool idle() const {
@@ -118,8 +120,9 @@ class SimClient final : private client::CompletionSink,
   std::unique_ptr<RespClient> resp_;  // for ClientPath::kResp
 
   bool stopped_ = false;
-  Nanos origin_ = 0;  // start of the scenario, on this client's clock
-  Nanos due_ = 0;     // due time of the last scheduled operation, from origin_
+  bool armed_ = false;  // `timer_` will make the next call
+  Nanos origin_ = 0;    // start of the scenario, on this client's clock
+  Nanos due_ = 0;  // due time of the last scheduled operation, from origin_
   std::uint64_t next_ordinal_ = 0;
   std::uint64_t in_flight_ = 0;
   env::TimerId timer_;

@@ -77,10 +77,10 @@ endfunction()
 
 wringer_layer_test(protocols "^engine_(base|txn|wire|replication|config_service|failure_detector)")
 wringer_layer_test(engine "^engine_")
-wringer_layer_test(world "^(engine_(base|env|fiber|settings|deployment_spec)|sim_(core|net|disk|fault|design|scenario(_format)?))$")
-# All of sim except sim_verdict and sim_cli, which may call the checkers.
-wringer_layer_test(sim
-                   "^(engine_|reports_(history|scene)$|sim_([^cv]|c[^l]|cl[^i]))")
+wringer_layer_test(world "^(engine_(base|env|fiber|settings|deployment_spec)|sim_(core|net|disk|fault|design|rules|scenario(_format)?))$")
+# All of sim that calls no checker.
+wringer_layer_test(
+  sim "^(engine_|reports_(history|scene|stats)$|sim_([^cev]|c[^l]|cl[^i]|explore))")
 wringer_layer_test(reports "^reports_")
 
 # The same link refuses an engine that calls up into sim.

@@ -115,10 +115,6 @@ function Runs({ doc, place: { design, measure, broken: rule } }: { doc: Comparis
       </div>
       <p class="note">{design.defects[doc.seeds[chosen]] ?? design.dead[doc.seeds[chosen]] ?? (faults.length ? `Violated: ${faults.join(', ')}.` : 'No guarantee was violated.')}</p>
       <Command label="See this run" command={command} />
-      {design.repeated.includes(doc.seeds[chosen]) && <>
-        <p class="note">Its load ended in an outage, so it was repeated with a longer load. The outages are those of the longer run, and its losses count too.</p>
-        <Command label="See the longer run" command={`${command} --longer-load`} />
-      </>}
     </section>
   );
 }

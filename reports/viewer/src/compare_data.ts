@@ -18,7 +18,6 @@ export interface Design {
   defects: Record<string, string>;  // by seed
   dead: Record<string, string>;  // why the cluster did not recover, by seed
   faults: number[];  // for each seed, how many faults had an effect
-  repeated: string[];  // seeds whose run was repeated with a longer load
   risk: string;   // "may lose acknowledged writes after a power loss"
   loses: number;  // bit mask of fault classes that may lose writes
   risk_ranks: number[];  // for each kind of weakness, the number of better designs

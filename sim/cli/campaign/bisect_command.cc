@@ -26,7 +26,7 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
-#include "sim/verdict/failure.h"
+#include "sim/explain/failure.h"
 
 namespace wringer::cli {
 namespace {

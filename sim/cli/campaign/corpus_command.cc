@@ -12,8 +12,8 @@
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/run_and_judge.h"
 #include "sim/explore/fingerprint.h"
-#include "sim/verdict/run_and_judge.h"
 
 namespace wringer::cli {
 namespace {

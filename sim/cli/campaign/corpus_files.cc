@@ -12,10 +12,10 @@
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/run_and_judge.h"
 #include "sim/explore/campaign.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
-#include "sim/verdict/run_and_judge.h"
 
 namespace wringer::cli {
 namespace {

@@ -19,11 +19,11 @@
 #include "sim/cli/load.h"
 #include "sim/cli/print_run.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/run_and_judge.h"
 #include "sim/explore/self_test.h"
 #include "sim/explore/worker_pool.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/run_and_judge.h"
 
 namespace wringer::cli {
 namespace {

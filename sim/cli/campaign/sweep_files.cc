@@ -169,10 +169,6 @@ absl::Status KeepFindings(const SweepOptions& options,
     outcome->undecided_replays.push_back(
         ReplayBySeed(options, run.scenario, run.seed));
   }
-  if (outcome->tally->not_judged > 0) {
-    const sim::UndecidedRun& run = outcome->tally->first_not_judged;
-    outcome->not_judged_replay = ReplayBySeed(options, run.scenario, run.seed);
-  }
   std::size_t capsules = 0;
   for (const ComparedKind& listed : outcome->kinds) {
     if (listed.status == KindStatus::kGone) continue;

@@ -71,6 +71,8 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
     json->Key(check).Object().Field("runs", count.runs);
     json->Field("tested", count.tested).End();
   }
+  json->End().Key("waivers").Object();
+  for (const auto& [waiver, runs] : o.tally->waivers) json->Field(waiver, runs);
   json->End();
   json->Field("untested_scenarios", o.untested);
   json->Field("unreached_mutants", o.unreached);
@@ -188,7 +190,7 @@ std::string SweepJson(const SweepOutcome& o) {
   json.Field("exit_code", std::int64_t{o.exit_code()});
   json.Field("runs", t.runs).Field("resumed", o.resumed);
   json.Field("failed", t.failed).Field("inconclusive", t.inconclusive);
-  json.Field("untested", t.untested).Field("not_judged", t.not_judged);
+  json.Field("untested", t.untested);
   json.Field("events", t.events).Field("operations", t.operations);
   json.Field("simulated_ns", t.simulated_ns);
   WriteKinds(o, &json);

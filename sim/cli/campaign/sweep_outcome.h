@@ -44,7 +44,7 @@ struct SweepOutcome {
   std::map<std::string, std::string> replays;
   // Replay commands for Tally::undecided, in the same order.
   std::vector<std::string> undecided_replays;
-  std::string not_judged_replay;  // for Tally::first_not_judged
+
   // Paths of the HTML pages about failures, by ComparedKind::Id().
   std::map<std::string, std::string> pages;
   // Kinds of failure whose repeated run had another digest or fingerprint.

@@ -1,6 +1,7 @@
 #include "sim/cli/campaign/sweep_report.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -93,16 +94,39 @@ std::string MarksLine(const SweepOutcome& o) {
   return line + "\n";
 }
 
-std::string ChecksLine(const SweepOutcome& o) {
-  const std::size_t all = o.tally->checks.size();
-  const std::vector<std::string> never = o.tally->NeverChecked();
-  if (all == 0) return "";
-  std::string line = absl::StrCat(" checks   ", all - never.size(), " of ", all,
-                                  " had something to check");
-  if (!never.empty()) {
-    absl::StrAppend(&line, "   in no run: ", absl::StrJoin(never, ", "));
+// "a 12, b 7 +3": the first entries of `counts`, in their order.
+std::string CountsText(const sim::NamedCounts& counts) {
+  std::vector<std::string> texts;
+  for (const auto& [name, count] : counts) {
+    texts.push_back(absl::StrCat(name, " ", CountText(count)));
   }
-  return line + "\n";
+  return SomeOf(texts);
+}
+
+// The rules that the fewest runs tested, and the waivers that the most used.
+// The JSON of a sweep has all of them.
+std::string ChecksLine(const SweepOutcome& o) {
+  if (o.tally->checks.empty()) return "";
+  sim::NamedCounts tested;
+  for (const auto& [rule, count] : o.tally->checks) {
+    if (count.tested > 0) tested.emplace_back(rule, count.tested);
+  }
+  std::ranges::stable_sort(tested, {},
+                           [](const auto& one) { return one.second; });
+  std::string text = absl::StrCat(" rules    ", tested.size(), " of ",
+                                  o.tally->checks.size(), " tested");
+  if (!tested.empty() && tested[0].second < o.tally->runs) {
+    absl::StrAppend(&text, "; in the fewest runs: ", CountsText(tested));
+  }
+  if (const auto never = o.tally->NeverChecked(); !never.empty()) {
+    absl::StrAppend(&text,
+                    "\n          in no run: ", absl::StrJoin(never, ", "));
+  }
+  sim::NamedCounts waivers(o.tally->waivers.begin(), o.tally->waivers.end());
+  if (waivers.empty()) return text + "\n";
+  std::ranges::stable_sort(waivers, std::greater<>(),
+                           [](const auto& one) { return one.second; });
+  return absl::StrCat(text, "\n waivers  in runs: ", CountsText(waivers), "\n");
 }
 
 // Shows the share of answers that would have failed the run if they were wrong.
@@ -199,14 +223,6 @@ std::string UndecidedText(const SweepOutcome& o, const Style& style) {
     absl::StrAppend(&text, "      and ",
                     CountText(o.tally->inconclusive - runs.size()), " more\n");
   }
-  if (o.tally->not_judged == 0) return text;
-  const sim::UndecidedRun& outage = o.tally->first_not_judged;
-  absl::StrAppend(&text, "  ", style.Paint(Color::kWarn, "!"),
-                  " not judged  seed ", SeedText(outage.seed), "   ",
-                  outage.summary, "\n");
-  if (!o.not_judged_replay.empty()) {
-    absl::StrAppend(&text, "      ", o.not_judged_replay, "\n");
-  }
   return text;
 }
 
@@ -268,10 +284,6 @@ std::string SweepCounts(const SweepOutcome& o) {
   absl::StrAppend(&text, ", ", CountText(t.inconclusive), " inconclusive");
   if (t.untested > 0) {
     absl::StrAppend(&text, ", ", CountText(t.untested), " untested");
-  }
-  if (t.not_judged > 0) {
-    absl::StrAppend(&text, "; ", CountText(t.not_judged),
-                    " passed with an outage that was not judged");
   }
   return text;
 }

@@ -4,32 +4,24 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/hash.h"
-#include "reports/check/check_history.h"
 #include "reports/compare/measure_history.h"
-#include "reports/report/figures.h"
-#include "reports/transactions/transactions.h"
 #include "sim/cli/compare/tested.h"
-#include "sim/design/design.h"
-#include "sim/explore/materialise.h"
+#include "sim/explain/liveness_words.h"
+#include "sim/explain/service_level_words.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/scenario/regions.h"
 #include "sim/scenario/synced_store.h"
-#include "sim/verdict/evidence.h"
 #include "sim/verdict/judge.h"
-#include "sim/verdict/losses.h"
-#include "sim/verdict/service_level.h"
-#include "sim/verdict/serving.h"
+#include "sim/verdict/safety_rules.h"
 #include "sim/verdict/streams.h"
-#include "sim/verdict/why_unserved.h"
 
 namespace wringer::cli {
 namespace {
 
-using reports::Check;
 using reports::CheckResult;
 using reports::ComparedRun;
 using reports::GuaranteeState;
@@ -56,33 +48,9 @@ GuaranteeState StateOf(reports::CheckStatus status) {
   return GuaranteeState::kUntested;
 }
 
-void JudgeGuarantees(const sim::Scenario& scenario,
-                     const sim::RunResult& result, ComparedRun* run) {
-  std::vector<sim::FaultKind> kinds;
-  for (const sim::LedgerEntry& entry : result.ledger.entries()) {
-    kinds.push_back(entry.fault.kind);
-  }
-  const std::uint8_t may = MayViolate(scenario, kinds);
-  reports::CheckOptions options;
-  options.checks = {Check::kLinearizable, Check::kLostAcks,   Check::kPhantoms,
-                    Check::kConvergence,  Check::kAtMostOnce, Check::kSessions};
-  if (!result.history.scans().empty()) options.checks.push_back(Check::kScans);
-  options.may_stay_apart = (may & sim::kConv) != 0;
-  options.weak_quorums = sim::DesignOf(scenario).HasWeakQuorums(scenario);
-  options.effects_may_be_undone =
-      (may & sim::kDur) != 0 ||
-      sim::DesignOf(scenario).ShowsUnacknowledgedWrites(scenario);
-  std::vector<CheckResult> checks =
-      reports::CheckHistory(result.history, options);
-  if (result.lost_by_logs) {
-    sim::AddLostByLogs(result.history, *result.lost_by_logs, &checks);
-  }
-  sim::AddLostTransactions(scenario, result, &checks);
-  if (result.conflicts) sim::CorrectByConflicts(*result.conflicts, &checks);
-  reports::AddTransactionChecks(result.history, /*level=*/std::nullopt,
-                                &checks);
-  MarkUntested(sim::ExpectSpec(), result, &checks);
-  for (const CheckResult& check : checks) {
+void FillGuarantees(const sim::Scenario& scenario, const sim::RunResult& result,
+                    ComparedRun* run) {
+  for (const CheckResult& check : MeasureGuarantees(scenario, result)) {
     const auto place = reports::FindGuarantee(check.id);
     if (!place) continue;
     const GuaranteeState state = StateOf(check.status);
@@ -160,204 +128,89 @@ void CountFaults(const sim::RunResult& result, ComparedRun* run) {
   run->faults_hash = Hash64(hits);
 }
 
-// Returns a failure that rules out any design, such as a finding of an oracle
-// or a run that exceeded its event limit. Returns "" if there is none.
-std::string DefectOf(const sim::Scenario& scenario,
-                     const sim::RunResult& result) {
-  if (!result.defects.empty()) return result.defects[0];
-  if (!result.findings.empty()) {
-    return absl::StrCat(result.findings[0].rule, ": ", result.findings[0].text);
+// The scenario as far as it says what its user needs. The other entries of
+// [expect] describe one design.
+sim::Scenario WithNeedsOnly(sim::Scenario scenario) {
+  sim::ExpectSpec& expect = scenario.expect;
+  expect.violation.reset();
+  expect.also.clear();
+  expect.marks.clear();
+  expect.survives = true;
+  return scenario;
+}
+
+std::string TextOf(const sim::JudgedRun& run, const sim::Violation& violation) {
+  return absl::StrCat(violation.id, ": ", SummaryOf(run, violation));
+}
+
+// Returns a failure that rules out any design: a guarantee of the design itself
+// is broken, or the run exceeded its limits. Returns "" if there is none.
+// `run`: judged without [expect].
+std::string DefectOf(const sim::JudgedRun& run) {
+  for (const sim::Violation& broken : run.verdict.violations) {
+    const sim::Rule rule = broken.result.rule;
+    // The first three are in ComparedRun::dead. A lock without fencing tokens
+    // is the guarantee "fencing" of the comparison.
+    const bool no_bug =
+        rule == sim::Rule::kSurvives || rule == sim::Rule::kServes ||
+        rule == sim::Rule::kCarriesLoad ||
+        (rule == sim::Rule::kFencing && !run.scenario.workload.fencing) ||
+        broken.id == "safety/late-convergence";
+    if (!broken.excused && !no_bug) return TextOf(run, broken);
   }
-  if (result.end == sim::RunEnd::kStuck && result.stuck_because.empty()) {
-    return absl::StrCat("stuck after all faults had ended: ", result.stuck_on);
-  }
-  if (result.end == sim::RunEnd::kEventLimit) {
+  if (run.result.end == sim::RunEnd::kEventLimit) {
     return "the run passed its limit of events";
   }
-  if (!result.refusing.empty() && !sim::SyncsItsStore(scenario.storage)) {
-    return absl::StrCat(NodeName(result.refusing[0]),
+  const std::vector<NodeId>& refusing = run.result.refusing;
+  if (!refusing.empty() && !sim::SyncsItsStore(run.scenario.storage)) {
+    return absl::StrCat(NodeName(refusing[0]),
                         " stopped for good: its storage engine never syncs");
   }
   return "";
 }
 
-// Describes a guarantee of the design that the run broke, or returns "". Uses
-// all checks of `wringer run`, not only the checks in reports::Guarantees().
-std::string BrokenPromise(const sim::Scenario& scenario,
-                          const sim::RunResult& result, bool dead) {
-  sim::Scenario judged = scenario;
-  judged.expect = {};
-  const sim::Verdict verdict = Judge(judged, result);
-  for (const reports::Violation& broken : verdict.violations) {
-    // These violations are not bugs, and are reported elsewhere: the first by
-    // UnmetGuarantee, the second as the guarantee "fencing", the third by
-    // DeadOf.
-    const bool no_bug =
-        broken.id == "safety/late-convergence" ||
-        (broken.id == "safety/stale-holder" && !scenario.workload.fencing) ||
-        (dead && absl::StartsWith(broken.id, "liveness/"));
-    if (broken.excused || no_bug) continue;
-    return absl::StrCat(broken.id, ": ", broken.summary);
+// Notes a guarantee or limit of [expect] that the run broke, or else one that
+// it could not decide.
+void NoteUnmet(const sim::JudgedRun& run, ComparedRun* compared) {
+  for (const sim::Violation& broken : run.verdict.violations) {
+    const bool limit =
+        Info(broken.result.rule).kind == sim::RuleKind::kExpectation;
+    const bool told = !compared->defect.empty() || !compared->dead.empty();
+    if (broken.excused || (told && !limit)) continue;
+    compared->unmet = limit ? SummaryOf(run, broken) : TextOf(run, broken);
+    return;
   }
-  return "";
-}
-
-// True for a fault that is active at the end of the load, and that has no
-// duration or a longer one than the whole load.
-bool IsPermanent(const sim::LedgerEntry& entry, const sim::RunResult& result) {
-  return entry.verdict() == sim::FaultVerdict::kEffective &&
-         (!entry.fault.duration ||
-          entry.fault.duration->low >= result.load_ended) &&
-         (entry.ended_at < 0 || entry.ended_at >= result.load_ended);
-}
-
-Nanos RepairTimeOf(const sim::Scenario& scenario) {
-  return sim::DesignOf(scenario).RepairTime(scenario) +
-         scenario.workload.timeout;
-}
-
-// How long an outage at the end of the load must be to rule out a design.
-Nanos LongOutage(const sim::Scenario& scenario, const sim::RunResult& result) {
-  // A shorter outage may be only a failover.
-  constexpr Nanos kFailover = 2 * kSecond;
-  const Nanos end = result.load_ended;
-  Nanos last_change = 0;
-  for (const sim::LedgerEntry& entry : result.ledger.entries()) {
-    if (entry.verdict() != sim::FaultVerdict::kEffective) continue;
-    if (IsPermanent(entry, result)) {
-      last_change = std::max(last_change, entry.fired_at);
-    } else if (entry.ended_at <= end - kFailover) {
-      last_change = std::max(last_change, entry.ended_at);
+  for (const sim::RuleResult& result : run.verdict.rules) {
+    if (result.status != sim::RuleStatus::kUndecided || result.waiver) continue;
+    if (IsOfCheck(result)) {
+      const CheckResult& check = run.verdict.checks[result.evidence];
+      compared->unmet =
+          absl::StrCat(check.name, ": undecided, ", check.summary);
+      return;
+    }
+    if (Info(result.rule).kind == sim::RuleKind::kExpectation ||
+        result.rule == sim::Rule::kFaultsAreSeen) {
+      const reports::VerdictLine line = ServiceLevelLine(run, result);
+      compared->unmet = absl::StrCat(line.name, ": ", line.text);
+      compared->unmeasured =
+          run.verdict.service_level.unmeasured.contains(result.rule);
+      return;
     }
   }
-  // The outage cannot be longer than the time since its fault. Take only 3/4 of
-  // this time, because the first calls after a fault may still succeed.
-  const Nanos since_fault = (end - last_change) * 3 / 4;
-  return std::max(kFailover,
-                  std::min({end / 2, RepairTimeOf(scenario), since_fault}));
 }
 
-// A stream is the reads or the writes of one group. Describes a stream that got
-// no answer in the last part of the load, or returns "". The state at the end
-// of the run would hide this outage, because the simulator ends even permanent
-// faults after the load.
-std::string UnservedAtTheEnd(const sim::Scenario& scenario,
-                             const sim::RunResult& result,
-                             const sim::Streams& streams) {
-  // Fewer failed calls may be only a failover.
-  constexpr std::uint64_t kFewestCalls = 5;
-  const Nanos end = result.load_ended;
-  const Nanos length = LongOutage(scenario, result);
-  if (length > end) return "";
-  const reports::Interval last{end - length, end};
-  // A temporary fault may still be active in the interval `last`. It excuses
-  // the outage, but only if the stream got answers shortly before the fault.
-  Nanos late_fault = end;
-  for (const sim::LedgerEntry& entry : result.ledger.entries()) {
-    const bool late = entry.ended_at < 0 || entry.ended_at > last.from_ns;
-    const bool effective = entry.verdict() == sim::FaultVerdict::kEffective;
-    if (effective && late && entry.fault.duration &&
-        !IsPermanent(entry, result)) {
-      late_fault = std::min(late_fault, entry.fired_at);
-    }
-  }
-  for (const reports::ServedStream& stream : streams.all()) {
-    const reports::Tally calls = stream.service.Open(last);
-    const bool served_before =
-        late_fault < length ||
-        stream.service.Open({late_fault - length, late_fault}).ok > 0;
-    if (calls.ok > 0 || (late_fault < end && served_before)) continue;
-    if (calls.all >= kFewestCalls || stream.service.TimeServed(last) == 0) {
-      return absl::StrCat("no ", streams.NameOf(stream),
-                          " succeeded in the last ",
-                          reports::ShortDuration(length), " of the load");
-    }
-  }
-  return "";
-}
-
-// Describes a stream that is not served at the end of the load because the data
-// has filled the disks, or returns "". Even a short outage counts, because full
-// disks stay full.
-std::string FullAtTheEnd(const sim::Scenario& scenario,
-                         const sim::RunResult& result,
-                         const sim::Streams& streams) {
-  for (const reports::ServedStream& stream : streams.all()) {
-    const auto outage = sim::OutageUntil(stream.service, result.load_ended);
-    if (!outage) continue;
-    const sim::Reason why =
-        WhyUnserved(scenario, result, streams, stream, *outage);
-    if (why.kind != sim::Reason::Kind::kNoSpace || why.names_fault) continue;
-    return absl::StrCat("no ", streams.NameOf(stream), " succeeded from ",
-                        reports::ShortDuration(outage->from_ns),
-                        " on: ", why.text);
-  }
-  return "";
-}
-
-// Returns why the cluster did not recover, even if its design does not
-// guarantee recovery. Returns "" if the cluster recovered.
-std::string DeadOf(const sim::Scenario& scenario, const sim::RunResult& result,
-                   const sim::Streams& streams) {
-  if (result.end == sim::RunEnd::kStuck && !OnlyLacksRepair(scenario, result)) {
-    return result.stuck_because.empty() ? result.stuck_on
-                                        : result.stuck_because;
-  }
-  sim::Scenario judged = scenario;
-  // Ignore [expect], so that all designs are judged by the same rules.
-  judged.expect = {};
-  sim::Verdict verdict;
-  JudgeServing(judged, result, streams, &verdict);
-  for (const reports::VerdictLine& line : verdict.lines) {
-    if (line.word != sim::kNotJudged) return line.text;
-  }
-  const std::string full = FullAtTheEnd(scenario, result, streams);
-  return full.empty() ? UnservedAtTheEnd(scenario, result, streams) : full;
-}
-
-// Describes a target of [expect], such as a latency limit, that the run missed
-// or could not measure. Returns "" if there is none.
-std::string UnmetOf(const sim::Scenario& scenario, const sim::RunResult& result,
-                    const sim::Streams& streams) {
-  sim::Verdict verdict;
-  JudgeServiceLevel(scenario, result, streams, &verdict);
-  for (const auto sign :
-       {reports::LineSign::kViolated, reports::LineSign::kWarning}) {
-    for (const reports::VerdictLine& line : verdict.lines) {
-      if (line.sign == sign) return absl::StrCat(line.name, ": ", line.text);
-    }
-  }
-  return "";
-}
-
-// Describes a guarantee of [expect], such as linearizability, that the run
-// broke or could not decide. Returns "" if there is none.
-std::string UnmetGuarantee(const sim::Scenario& scenario,
-                           const sim::RunResult& result) {
-  sim::Scenario judged = scenario;
-  sim::ExpectSpec& expect = judged.expect;
-  // These entries describe one design, not what the user needs.
-  expect.violation.reset();
-  expect.also.clear();
-  expect.marks.clear();
-  expect.survives = true;
-  // UnmetOf judges these.
-  expect.availability = {};
-  expect.latency = {};
-  expect.throughput = {};
-  expect.lag = {};
-  expect.disk_free.reset();
-  if (expect == sim::ExpectSpec()) return "";
-  const sim::Verdict verdict = Judge(judged, result);
-  if (const reports::Violation* broken = verdict.failing()) {
-    return absl::StrCat(broken->id, ": ", broken->summary);
-  }
-  for (const CheckResult& check : verdict.checks) {
-    if (check.promised && check.status == reports::CheckStatus::kInconclusive) {
-      return absl::StrCat(check.name, ": undecided, ", check.summary);
-    }
-  }
-  return "";
+// Uses the judge of `wringer run`: first without [expect], so that all designs
+// have the same rules, and then with the user's needs.
+void FillVerdicts(const sim::Scenario& scenario, const sim::RunResult& result,
+                  ComparedRun* run) {
+  sim::Scenario plain = scenario;
+  plain.expect = {};
+  const sim::Verdict by_design = Judge(plain, result);
+  run->defect = DefectOf({plain, result, by_design});
+  run->dead = sim::WhyNotRecovered({plain, result, by_design});
+  const sim::Scenario needs = WithNeedsOnly(scenario);
+  if (needs.expect == plain.expect) return;
+  NoteUnmet({needs, result, Judge(needs, result)}, run);
 }
 
 // True if a client's timeout may have set the length of the outage: the outage
@@ -390,7 +243,7 @@ void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
             .value_or(service.TimeServed(service.asked()));
     served = served == kNoValue ? share : std::min(served, share);
     run->ends_in_outage |=
-        !stream.reads && sim::OutageUntil(service, result.load_ended);
+        !stream.reads && sim::OutageUntil(service, streams.end());
     if (service.longest_wait().length() <= outage) continue;
     outage = service.longest_wait().length();
     if (!stream.reads) {
@@ -400,64 +253,22 @@ void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
   }
 }
 
-// Sets `defect` and `unmet`, if they are still empty, to what the run broke.
-// REQUIRES: `run->dead` is set.
-void JudgePromises(const sim::Scenario& scenario, const sim::RunResult& result,
-                   ComparedRun* run) {
-  if (run->defect.empty()) {
-    run->defect = BrokenPromise(scenario, result, !run->dead.empty());
-  }
-  if (run->defect.empty() && run->dead.empty() && run->unmet.empty()) {
-    run->unmet = UnmetGuarantee(scenario, result);
-  }
-}
-
-// If the load ends in a short outage during a permanent fault, the run does not
-// show whether and when a failover would follow. So this repeats the run with a
-// longer load, and takes the outages, losses and violations from there.
-void MeasureLater(const sim::Scenario& scenario, const sim::RunResult& result,
-                  const sim::Streams& streams, const sim::RunOptions& options,
-                  ComparedRun* run) {
-  const auto permanent = [&](const sim::LedgerEntry& entry) {
-    return IsPermanent(entry, result);
-  };
-  const auto waits = [&](const reports::ServedStream& stream) {
-    return sim::OutageUntil(stream.service, result.load_ended).has_value();
-  };
-  if (absl::c_none_of(result.ledger.entries(), permanent) ||
-      absl::c_none_of(streams.all(), waits)) {
-    return;
-  }
-  const sim::Scenario longer = sim::WithLongerLoad(scenario, result);
-  const auto more = sim::Run(longer, options);
-  if (!more.ok() || more->load_ended <= result.load_ended) return;
-  run->repeated = true;
-  const sim::Streams later(*more);
+// A permanent fault may cause an outage that ends after the load. Its whole
+// length counts.
+void MeasureOutages(const sim::Scenario& scenario, const sim::RunResult& result,
+                    ComparedRun* run) {
+  const Nanos timeout = scenario.workload.timeout;
+  MeasureStreams(sim::Streams(result), result, timeout, run);
+  if (result.liveness.healed <= result.load_ended) return;
   ComparedRun whole;
   whole.values.fill(kNoValue);
-  MeasureStreams(later, *more, scenario.workload.timeout, &whole);
+  MeasureStreams(sim::Streams(result, result.liveness.healed), result, timeout,
+                 &whole);
   for (const Measure outage : {Measure::kWriteOutage, Measure::kReadOutage}) {
     run->values[std::size_t(outage)] = whole.values[std::size_t(outage)];
   }
-  // The failover may lose writes.
-  JudgeGuarantees(longer, *more, &whole);
-  for (std::size_t i = 0; i < whole.guarantees.size(); ++i) {
-    if (whole.guarantees[i] != GuaranteeState::kViolated) continue;
-    run->guarantees[i] = GuaranteeState::kViolated;
-  }
-  const auto lost = std::size_t(Measure::kLostAcks);
-  run->values[lost] = std::max(run->values[lost], whole.values[lost]);
   run->client_decides = whole.client_decides;
   run->ends_in_outage = whole.ends_in_outage;
-  run->dead = UnservedAtTheEnd(longer, *more, later);
-  // The limit of events is meant for the shorter run, so it is no defect here.
-  if (more->end != sim::RunEnd::kEventLimit) {
-    if (run->defect.empty()) run->defect = DefectOf(longer, *more);
-    JudgePromises(longer, *more, run);
-  }
-  if (run->dead.empty()) return;
-  absl::StrAppend(&run->dead, ", which was extended to ",
-                  reports::ShortDuration(more->load_ended));
 }
 
 }  // namespace
@@ -475,14 +286,9 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
     return run;
   }
   run.digest = result->digest;
-  run.defect = DefectOf(scenario, *result);
-  JudgeGuarantees(scenario, *result, &run);
-  const sim::Streams streams(*result);
-  run.dead = DeadOf(scenario, *result, streams);
-  MeasureStreams(streams, *result, scenario.workload.timeout, &run);
-  if (run.dead.empty()) MeasureLater(scenario, *result, streams, options, &run);
-  JudgePromises(scenario, *result, &run);
-  if (run.unmet.empty()) run.unmet = UnmetOf(scenario, *result, streams);
+  FillVerdicts(scenario, *result, &run);
+  FillGuarantees(scenario, *result, &run);
+  MeasureOutages(scenario, *result, &run);
   reports::MeasureHistory(
       result->history, /*from_ns=*/0, result->load_ended,
       sim::TopologyOf(scenario) != nullptr ? sim::kRegions : 0, &run.values);
@@ -502,7 +308,7 @@ std::string EncodeComparedRun(const ComparedRun& run) {
       run.seed, " ", run.digest, " ", run.faults_planned, " ",
       run.faults_effective, " ", run.faults_hash, " ",
       run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0, " ",
-      run.repeated ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size(), " ",
+      run.unmeasured ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size(), " ",
       run.kinds_fired, " ", run.hit_leader ? 1 : 0);
   for (const GuaranteeState state : run.guarantees) {
     absl::StrAppend(&text, " ", static_cast<int>(state));
@@ -521,14 +327,14 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   ComparedRun run;
   std::uint64_t client_decides = 0;
   std::uint64_t ends_in_outage = 0;
-  std::uint64_t repeated = 0;
+  std::uint64_t unmeasured = 0;
   std::uint64_t hit_leader = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t unmet_bytes = 0;
   std::uint64_t* const head[] = {&run.seed,           &run.digest,
                                  &run.faults_planned, &run.faults_effective,
                                  &run.faults_hash,    &client_decides,
-                                 &ends_in_outage,     &repeated,
+                                 &ends_in_outage,     &unmeasured,
                                  &dead_bytes,         &unmet_bytes,
                                  &run.kinds_fired,    &hit_leader};
   std::size_t at = 0;
@@ -548,12 +354,12 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   }
   const std::string& texts = words[at];
   if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
-      client_decides > 1 || ends_in_outage > 1 || repeated > 1 ||
+      client_decides > 1 || ends_in_outage > 1 || unmeasured > 1 ||
       hit_leader > 1)
     return damaged;
   run.client_decides = client_decides == 1;
   run.ends_in_outage = ends_in_outage == 1;
-  run.repeated = repeated == 1;
+  run.unmeasured = unmeasured == 1;
   run.hit_leader = hit_leader == 1;
   run.dead = texts.substr(0, dead_bytes);
   run.unmet = texts.substr(dead_bytes, unmet_bytes);

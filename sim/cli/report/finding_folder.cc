@@ -11,10 +11,10 @@
 #include "sim/cli/print_run.h"
 #include "sim/cli/report/run_report_of.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/failure.h"
 #include "sim/explore/capsule.h"
 #include "sim/explore/results_dir.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "sim/verdict/failure.h"
 
 namespace wringer::cli {
 namespace {
@@ -78,12 +78,14 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
                                            const sim::Scenario& scenario,
                                            const sim::RunResult& result,
                                            const sim::Verdict& verdict) {
-  const sim::Failure failure = FailureOf(verdict);
+  const sim::Failure failure =
+      FailureOf(sim::JudgedRun{scenario, result, verdict});
   const fs::path place(folder);
   SavedFinding saved;
   saved.capsule = (place / "capsule.toml").string();
   const sim::Scenario capsule = sim::MakeCapsule(
-      scenario, result, CapsuleVerdictOf(result, verdict), BuildLine());
+      scenario, result, sim::CapsuleVerdictOf({scenario, result, verdict}),
+      BuildLine());
   WR_RETURN_IF_ERROR(WriteFile(saved.capsule, sim::DumpScenario(capsule)));
   WR_RETURN_IF_ERROR(WriteFile((place / "history.jsonl").string(),
                                reports::WriteJsonl(result.history)));

@@ -86,7 +86,7 @@ ReportCheck::Result ResultOf(CheckStatus status) {
 
 // Whether the scenario expects or allows what the check found.
 bool Excused(const sim::Verdict& verdict, const std::string& id) {
-  return absl::c_any_of(verdict.violations, [&](const reports::Violation& v) {
+  return absl::c_any_of(verdict.violations, [&](const sim::Violation& v) {
     return v.excused && v.id == id;
   });
 }
@@ -122,8 +122,8 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
          .summary = absl::StrCat("at ", reports::MomentText(finding.at), " ",
                                  NodeName(finding.node), " ", finding.text)});
   }
-  for (const reports::VerdictLine& line : verdict.lines) {
-    if (absl::StartsWith(line.name, "oracle: ")) continue;
+  for (const reports::VerdictLine& line : report->lines) {
+    if (line.of_oracle) continue;
     ReportCheck& one = report->checks.emplace_back();
     one.name = line.name;
     one.summary = line.text;
@@ -131,11 +131,6 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
                  : line.sign == LineSign::kWarning ? ReportCheck::kUndecided
                  : line.sign == LineSign::kNeutral ? ReportCheck::kNoted
                                                    : ReportCheck::kHolds;
-  }
-  if (report->stuck_excused) {
-    report->checks.push_back({.name = "excused",
-                              .result = ReportCheck::kNoted,
-                              .summary = report->stuck_because});
   }
 }
 
@@ -221,7 +216,7 @@ void FillStories(const PrintedRun& run, RunReport* report) {
 }
 
 // Summarizes the operations of the load, for a run that has no story to show.
-std::string WhatWasDone(const PrintedRun& run, const RunReport& report) {
+std::string WhatWasDone(const RunReport& report) {
   std::uint64_t ok = 0;
   std::uint64_t failed = 0;
   std::uint64_t unknown = 0;
@@ -239,8 +234,8 @@ std::string WhatWasDone(const PrintedRun& run, const RunReport& report) {
           : absl::StrCat(CountText(ok), " were answered, ", CountText(failed),
                          " failed, ", CountText(unknown),
                          " stayed without an answer."));
-  if (run.verdict.failing() != nullptr) {
-    absl::StrAppend(&out, " ", Capital(run.verdict.failing()->summary), ".");
+  if (report.failing() != nullptr) {
+    absl::StrAppend(&out, " ", Capital(report.failing()->summary), ".");
   }
   return out;
 }
@@ -404,7 +399,7 @@ RunReport Reporter::Finish(bool repeated) {
   Explain();
   report_.settings = SettingsOf(run_.scenario);
   report_.head = Headline(run_);
-  if (report_.what.empty()) report_.what = WhatWasDone(run_, report_);
+  if (report_.what.empty()) report_.what = WhatWasDone(report_);
   report_.left_out = LeftOut(report_);
   const bool passed = report_.verdict == reports::ReportVerdict::kPass;
   // Suggest remedies only for violations that the design allows. Any other
@@ -418,7 +413,7 @@ RunReport Reporter::Finish(bool repeated) {
       absl::StrAppend(&report_.what, " ", slow[0].text);
       report_.why = slow[0].detail;
     }
-    if (report_.stuck_excused) {
+    if (!report_.stuck_because.empty()) {
       report_.why = Capital(absl::StrCat(report_.stuck_because, "."));
     }
     report_.evidence = EvidenceFor(run_, report_, std::move(slow), repeated);

@@ -14,8 +14,9 @@
 #include "reports/transactions/levels.h"
 #include "sim/cli/program.h"
 #include "sim/design/design.h"
+#include "sim/explain/slow_spells.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/slow_spells.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {
@@ -29,116 +30,9 @@ using reports::CheckResult;
 using reports::ReportEvidence;
 using sim::FaultKind;
 
-struct RuleWords {
-  const char* rule;
-  const char* guarantee;
-  const char* broken;  // a headline
-  // Describes the node's mistake; it is printed after the node's name. Null if
-  // the violation is a consequence and not a cause.
-  const char* cause;
-};
-
-// The rules of the oracles (sim/oracle), which check the state of the nodes.
-constexpr RuleWords kRules[] = {
-    {"admission", "a backup in sync has every acknowledged write",
-     "A backup counted as in sync without an acknowledged write.",
-     "counted as in sync without an acknowledged write"},
-    {"amnesia", "a node that lost its disk does not vote",
-     "A node that had lost its disk voted.",
-     "lost its disk and voted nevertheless"},
-    {"change", "a leader changes the members only when that is safe",
-     "A leader changed the members too early.",
-     "changed the members too early"},
-    {"claim", "a write is acknowledged with as many copies as claimed",
-     "A write was acknowledged with fewer copies than claimed.",
-     "acknowledged a write with fewer copies than it claimed"},
-    {"commit", "a new leader has every committed entry",
-     "A leader could be elected without a committed write.", nullptr},
-    {"damage", "data is damaged only by a fault of the disk",
-     "A node found damaged data, although no fault had damaged its disk.",
-     "found damaged data, although no fault had damaged its disk"},
-    {"departure", "a member of a group keeps its replica",
-     "A member of a group deleted its replica.",
-     "deleted its replica of a group that still counted on it"},
-    {"election", "a leader has the votes of a majority, and they are on disk",
-     "A node led without the votes of a majority.",
-     "led without the votes of a majority"},
-    {"fence", "a deposed leader cannot change anything",
-     "A deposed leader continued to act.",
-     "continued to act after it had been deposed"},
-    {"grant", "only the leader that was appointed leads",
-     "A node led an epoch that was granted to another.",
-     "led an epoch that was granted to another"},
-    {"decision", "a transaction takes effect in all its groups or in none",
-     "One group committed a transaction that another one aborted.",
-     "did the opposite of another group"},
-    {"hint", "a write is passed on to the node that it belongs to",
-     "A write that was kept for another node was lost.",
-     "lost a write that it kept for another node"},
-    {"lease", "a lease ends before another leader starts",
-     "Two leaders held a lease at the same time.",
-     "led while another node held a lease"},
-    {"locks", "a prepared transaction keeps its locks until the decision",
-     "A group accepted a write of a locked key.",
-     "accepted a write of a locked key"},
-    {"log", "all nodes execute the same log",
-     "Two nodes executed different operations at one place of the log.",
-     nullptr},
-    {"log-matching", "logs that agree on an entry agree on all before it",
-     "Two logs disagree before an entry that they share.", nullptr},
-    {"majority", "an entry is committed only when a majority holds it",
-     "A leader committed an entry that no majority held.",
-     "committed an entry that no majority held"},
-    {"once", "a request changes the data at most once",
-     "A request changed the data twice.", "executed one request twice"},
-    {"one-leader", "a term has one leader at most",
-     "Two nodes led in one term.", nullptr},
-    {"one-owner", "every key belongs to one group",
-     "Two groups owned one key, or the directory named the wrong one.",
-     nullptr},
-    {"overlap", "a read meets the newest of the copies that it asks for",
-     "A read missed a newer copy that it must have met.", nullptr},
-    {"promise", "a node keeps what it acknowledged",
-     "A node acknowledged what its disk did not hold.",
-     "acknowledged what its disk did not hold"},
-    {"quorum", "any two majorities have a node in common",
-     "Two majorities had no node in common.", nullptr},
-    {"rebuild",
-     "a node that lost its disk does not answer before it is rebuilt",
-     "A node answered before it had rebuilt its data.",
-     "answered before it had rebuilt its data"},
-    {"recovery", "a log that was cut can still be read back",
-     "A disk does not hold what its log reports as durable.",
-     "reported log entries as durable that its disk did not hold"},
-    {"scrub", "a scrub reports the damage that it reads",
-     "A scrub read damaged data and reported nothing.",
-     "read damaged data and reported nothing"},
-    {"served", "a group answers only for keys that it owns",
-     "A group answered for a key that it did not own.",
-     "answered for a key that its group did not own"},
-    {"shard-move", "a shard arrives complete at its new group",
-     "A shard lost or changed records on its way to another group.", nullptr},
-    {"snapshot", "a replica snapshot arrives undamaged",
-     "A replica sent another one a damaged snapshot.", nullptr},
-    {"state", "equal logs lead to equal data",
-     "Replicas hold different data after the same log.", nullptr},
-    {"store", "a store keeps what it acknowledged",
-     "A store came back without a write that it had acknowledged.",
-     "came back without a write that it had acknowledged"},
-    {"version", "versions of a key have one order",
-     "Two writes made the same version.", nullptr},
-    {"voters", "a node uses the list of voters in its own log",
-     "A node used a list of voters that is not in its log.",
-     "used a list of voters that is not in its log"},
-    {"view", "the membership changes one step at a time",
-     "The membership changed in a way that loses writes.", nullptr},
-};
-
-const RuleWords* WordsOf(const std::string& rule) {
-  for (const RuleWords& words : kRules) {
-    if (rule == words.rule) return &words;
-  }
-  return nullptr;
+// The rule of an oracle's finding.
+const sim::RuleInfo& RuleOf(const std::string& rule) {
+  return Info(FindRule(sim::RuleKind::kOracle, rule).value());
 }
 
 struct KindWords {
@@ -212,38 +106,23 @@ std::string FailHead(const PrintedRun& run) {
     const std::string head = LostWrites(run);
     if (!head.empty()) return head + ".";
   }
-  for (const reports::Violation& violation : v.violations) {
+  for (const sim::Violation& violation : v.violations) {
     if (violation.excused) continue;
     const std::string head =
         KindHead(run, absl::StripPrefix(violation.id, "safety/"));
     if (!head.empty()) return head + ".";
   }
-  const reports::Violation& first = *v.failing();
-  if (const RuleWords* words =
-          WordsOf(std::string(absl::StripPrefix(first.id, "safety/")))) {
-    return words->broken;
-  }
-  if (first.id == "liveness/stuck") {
-    return absl::StrCat(DesignName(run.scenario),
-                        " did not recover after the last fault.");
-  }
-  if (first.id == "liveness/no-answer") {
-    return "No client ever got an answer.";
-  }
-  if (first.id == "liveness/detector") {
-    return "A healthy node was considered dead, and stayed so.";
-  }
-  if (first.id == "liveness/slow-convergence") {
-    return absl::StrCat(DesignName(run.scenario), " took too long to recover.");
-  }
-  return Capital(absl::StrCat(first.summary, "."));
+  const sim::Violation& first = *v.failing();
+  const Slice broken = Info(first.result.rule).broken;
+  if (!broken.empty()) return std::string(broken);
+  return Capital(absl::StrCat(SummaryOf(run.judged(), first), "."));
 }
 
 // What went wrong in a run that passes: lost writes, or a cluster that did not
 // recover. Empty if there is none.
 std::string AllowedDamage(const PrintedRun& run) {
   const std::string lost = LostWrites(run);
-  if (run.result.stuck_because.empty()) return lost;
+  if (!run.result.stuck_waived) return lost;
   return absl::StrCat(lost.empty() ? DesignName(run.scenario) : lost + " and",
                       " did not recover");
 }
@@ -453,8 +332,8 @@ const reports::Finding* MainFinding(const PrintedRun& run) {
   for (const CheckResult& check : verdict.checks) {
     // If a run passes although it lost writes, its headline mentions the loss.
     // So the findings of that check count too.
-    const bool in_headline = check.id == "lost-acks" && verdict.passed() &&
-                             run.result.stuck_because.empty();
+    const bool in_headline =
+        check.id == "lost-acks" && verdict.passed() && !run.result.stuck_waived;
     if (!check.promised && verdict.expected.empty() && !in_headline) continue;
     for (const reports::Finding& finding : check.findings) {
       const int effort = EffortToFollow(run, finding);
@@ -477,20 +356,8 @@ std::string Headline(const PrintedRun& run) {
   const sim::Verdict& v = run.verdict;
   if (v.failing() != nullptr) return FailHead(run);
   if (v.undecided()) {
-    for (const reports::VerdictLine& line : v.lines) {
-      if (line.word == "INCONCLUSIVE") {
-        return absl::StrCat("No verdict on \"", line.name, "\": ", line.text,
-                            ".");
-      }
-    }
-    for (const CheckResult& check : v.checks) {
-      const bool undecided =
-          check.status == reports::CheckStatus::kInconclusive;
-      if (!undecided || !check.promised || check.notes.empty()) continue;
-      return absl::StrCat("No verdict on \"", check.name,
-                          "\": ", check.notes[0], ".");
-    }
-    return "No verdict: a check ran out of its budget.";
+    const reports::VerdictLine line = UndecidedLine(run.judged());
+    return absl::StrCat("No verdict on \"", line.name, "\": ", line.text, ".");
   }
   if (v.passed()) return PassHead(run);
   return absl::StrCat("The run did not show ", v.expected,
@@ -498,15 +365,14 @@ std::string Headline(const PrintedRun& run) {
 }
 
 std::string GuaranteeOf(const std::string& rule) {
-  const RuleWords* words = WordsOf(rule);
-  return words != nullptr ? words->guarantee : rule;
+  return std::string(RuleOf(rule).guarantee);
 }
 
 std::string CauseSeen(const sim::RunResult& result) {
   for (const sim::Finding& finding : result.findings) {
-    const RuleWords* words = WordsOf(finding.rule);
-    if (words == nullptr || words->cause == nullptr) continue;
-    return absl::StrCat(NodeName(finding.node), " ", words->cause, ".");
+    const Slice cause = RuleOf(finding.rule).cause;
+    if (cause.empty()) continue;
+    return absl::StrCat(NodeName(finding.node), " ", cause, ".");
   }
   return "";
 }

@@ -23,14 +23,14 @@
 #include "sim/cli/terminal.h"
 #include "sim/design/common.h"
 #include "sim/design/design.h"
+#include "sim/explain/failure.h"
+#include "sim/explain/remarks.h"
+#include "sim/explain/run_and_judge.h"
+#include "sim/explain/slow_spells.h"
 #include "sim/explore/causal_path.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/failure.h"
 #include "sim/verdict/judge.h"
-#include "sim/verdict/run_and_judge.h"
-#include "sim/verdict/service_level.h"
-#include "sim/verdict/slow_spells.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {
@@ -319,22 +319,6 @@ Question Describe(const sim::Scenario& scenario, const sim::RunResult& result,
   return question;
 }
 
-// What went wrong in a run that does not fail.
-std::vector<std::string> ExcusedOf(const sim::RunResult& result,
-                                   const sim::Verdict& verdict) {
-  std::vector<std::string> out;
-  for (const reports::CheckResult& check : verdict.checks) {
-    if (check.status != reports::CheckStatus::kViolated) continue;
-    out.push_back(
-        absl::StrCat("\"", check.name, "\" is violated: ", check.summary));
-  }
-  if (!result.stuck_because.empty()) {
-    out.push_back(
-        absl::StrCat("the cluster did not recover: ", result.stuck_because));
-  }
-  return out;
-}
-
 int Print(const CommonOptions& common, const Explanation& explanation) {
   Out(common.json ? ExplanationJson(explanation)
                   : ExplanationText(explanation, StyleFor(common, 1)));
@@ -363,18 +347,19 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
     return Print(common, explanation);
   }
   const sim::Verdict verdict = Judge(scenario, *result);
-  const sim::Failure failure = FailureOf(verdict);
+  const sim::JudgedRun judged{scenario, *result, verdict};
+  const sim::Failure failure = FailureOf(judged);
   for (const sim::SlowSpell& spell :
        SlowSpells(scenario, *result, sim::Streams(*result),
                   &explanation.slow_left_out)) {
     explanation.slow.push_back({spell.time.from_ns, "", spell.what, spell.why});
   }
-  for (const reports::VerdictLine& line : verdict.lines) {
-    if (line.name == sim::kSnapshotLoop) explanation.snapshots = {line.text};
+  if (const std::string loop = SnapshotLoopRemark(*result); !loop.empty()) {
+    explanation.snapshots = {loop};
   }
   if (!failure.happened()) {
-    if (verdict.undecided()) explanation.undecided = sim::WhyUndecided(verdict);
-    explanation.excused = ExcusedOf(*result, verdict);
+    if (verdict.undecided()) explanation.undecided = WhyUndecided(judged);
+    explanation.excused = WaivedViolations(judged);
     return Print(common, explanation);
   }
   explanation.violation = failure.id;
@@ -390,7 +375,9 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const Question question = Describe(scenario, *result, verdict, failure,
                                      StyleFor(common, 1), &explanation);
   AddFaults(*result, question.until, &explanation);
-  explanation.halts = result->halts;
+  for (const sim::Halt& halt : result->halts) {
+    explanation.halts.push_back(halt.text());
+  }
   if (question.of_nodes) {
     explanation.elections = ElectionsLost(*result, question.until);
   }

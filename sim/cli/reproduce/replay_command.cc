@@ -19,10 +19,10 @@
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/failure.h"
 #include "sim/explore/capsule.h"
 #include "sim/explore/worker_pool.h"
 #include "sim/run/run.h"
-#include "sim/verdict/failure.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::cli {

@@ -21,6 +21,8 @@
 #include "sim/cli/reproduce/shrink_text.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/failure.h"
+#include "sim/explain/run_and_judge.h"
 #include "sim/explore/materialise.h"
 #include "sim/explore/shrink/parallel_prober.h"
 #include "sim/explore/shrink/ranges.h"
@@ -28,9 +30,7 @@
 #include "sim/explore/worker_pool.h"
 #include "sim/run/run.h"
 #include "sim/verdict/evidence.h"
-#include "sim/verdict/failure.h"
 #include "sim/verdict/judge.h"
-#include "sim/verdict/run_and_judge.h"
 
 namespace wringer::cli {
 namespace {
@@ -275,11 +275,12 @@ int ShrinkSession::FindFailure() {
   if (!result.ok()) return Complain(result.status().message());
   if (!failure_.happened()) {
     const sim::Verdict verdict = Judge(scenario_, *result);
-    failure_ = FailureOf(verdict);
+    const sim::JudgedRun judged{scenario_, *result, verdict};
+    failure_ = FailureOf(judged);
     if (!failure_.happened() && verdict.undecided()) {
       Complain(absl::StrCat("there is nothing to shrink: seed ",
                             SeedText(seed_),
-                            " is inconclusive: ", sim::WhyUndecided(verdict)));
+                            " is inconclusive: ", WhyUndecided(judged)));
       return kInconclusive;
     }
     if (failure_.id == sim::kNotSeen || failure_.id == "expectation/marks") {
@@ -359,7 +360,7 @@ sim::Verdict ShrinkSession::FindBesides(const sim::ShrinkResult& shrunk,
                  result);
   };
   besides_.clear();
-  for (const reports::Violation& violation : judge().violations) {
+  for (const sim::Violation& violation : judge().violations) {
     const bool known = violation.id == failure_.id ||
                        absl::c_linear_search(besides_, violation.id);
     if (!violation.excused && !known) besides_.push_back(violation.id);
@@ -400,7 +401,8 @@ std::string ShrinkSession::Examine(sim::ShrinkResult* shrunk) {
     FindBesides(*shrunk, *result);
   }
   // Use the summary of the shrunk run, not of the original one.
-  failure_.summary = FailureOf(verdict).summary;
+  failure_.summary =
+      FailureOf(sim::JudgedRun{shrunk->scenario, *result, verdict}).summary;
   const reports::Finding* finding = FindingOf(verdict, failure_);
   if (finding == nullptr) return "";
   return reports::StoryText(result->history, *finding,
@@ -431,10 +433,11 @@ int ShrinkSession::Verify(const std::string& path) {
   }
   const sim::Verdict verdict = Judge(*saved, *result);
   if (verdict.undecided()) {
-    return refuse(kInconclusive, absl::StrCat("is inconclusive: ",
-                                              sim::WhyUndecided(verdict)));
+    return refuse(kInconclusive,
+                  absl::StrCat("is inconclusive: ",
+                               sim::WhyUndecided({*saved, *result, verdict})));
   }
-  const auto fails = [&](const reports::Violation& violation) {
+  const auto fails = [&](const sim::Violation& violation) {
     return violation.id == failure_.id && !violation.excused;
   };
   const bool shown = verdict.expected == failure_.id

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "reports/render/style.h"
+#include "sim/explain/failure.h"
 #include "sim/explore/shrink/ranges.h"
 #include "sim/explore/shrink/shrinker.h"
-#include "sim/verdict/failure.h"
 
 namespace wringer::cli {
 

@@ -39,10 +39,10 @@
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/terminal.h"
 #include "sim/disk/crash_states.h"
+#include "sim/explain/run_and_judge.h"
 #include "sim/explore/worker_pool.h"
 #include "sim/run/run.h"
 #include "sim/verdict/judge.h"
-#include "sim/verdict/run_and_judge.h"
 
 namespace wringer::cli {
 namespace {
@@ -79,11 +79,13 @@ sim::FaultSpec PowerLoss(const CrashCase& at, Slice id = kCrashId) {
   return fault;
 }
 
-struct JudgedRun {
+struct Trial {
   sim::Scenario scenario;
   sim::RunResult result;
   sim::Verdict verdict;
   std::int64_t real_ns = 0;
+
+  sim::JudgedRun judged() const { return {scenario, result, verdict}; }
 };
 
 // True if the second power loss hit `node` while it was still recovering from
@@ -164,11 +166,11 @@ class CrashSweep {
 
   const CrashCounts& counts() const { return counts_; }
   // The run that failed, or nullopt.
-  const std::optional<JudgedRun>& failed() const { return failed_; }
+  const std::optional<Trial>& failed() const { return failed_; }
 
  private:
-  absl::StatusOr<JudgedRun> RunWith(const std::vector<sim::FaultSpec>& faults) {
-    JudgedRun run;
+  absl::StatusOr<Trial> RunWith(const std::vector<sim::FaultSpec>& faults) {
+    Trial run;
     run.scenario = scenario_;
     std::vector<sim::FaultSpec>& timeline = run.scenario.faults.timeline;
     timeline.insert(timeline.end(), faults.begin(), faults.end());
@@ -197,7 +199,7 @@ class CrashSweep {
       probes.push_back(PowerLoss({.node = NodeId{i}, .change = kNever}));
       absl::StrAppend(&probes.back().id, "-", i);
     }
-    WR_ASSIGN_OR_RETURN(const JudgedRun run, RunWith(probes));
+    WR_ASSIGN_OR_RETURN(const Trial run, RunWith(probes));
     if (run.verdict.failing() != nullptr) {
       WR_ASSIGN_OR_RETURN(failed_, RunWith({}));
       return absl::OkStatus();
@@ -255,7 +257,7 @@ class CrashSweep {
     CrashCase second = first;
     second.change += changes;
     WR_ASSIGN_OR_RETURN(
-        JudgedRun run,
+        Trial run,
         RunWith({PowerLoss(first), PowerLoss(second, kSecondCrashId)}));
     const bool recovering = HitsRecovery(run.result, first.node);
     if (recovering) ++counts_.recovery_points;
@@ -264,7 +266,7 @@ class CrashSweep {
   }
 
   absl::Status Try(const CrashCase& at) {
-    WR_ASSIGN_OR_RETURN(JudgedRun run, RunWith({PowerLoss(at)}));
+    WR_ASSIGN_OR_RETURN(Trial run, RunWith({PowerLoss(at)}));
     const sim::LedgerEntry& crash = *run.result.ledger.Find(kCrashId);
     const std::uint64_t states = crash.effect.crash_states;
     if (at.state == kLosesMost && states > 0) {
@@ -277,11 +279,11 @@ class CrashSweep {
     return absl::OkStatus();
   }
 
-  void Note(JudgedRun run) {
+  void Note(Trial run) {
     if (digests_.insert(run.result.digest).second) ++counts_.states;
     ++counts_.runs;
     if (run.verdict.undecided() && ++counts_.undecided == 1) {
-      counts_.undecided_because = sim::WhyUndecided(run.verdict);
+      counts_.undecided_because = WhyUndecided(run.judged());
     }
     if (run.verdict.failing() != nullptr) failed_ = std::move(run);
     if (!status_.Due()) return;
@@ -299,7 +301,7 @@ class CrashSweep {
   std::uint64_t second_crashes_ = 0;    // runs with a second power loss
   absl::flat_hash_set<std::uint64_t> digests_;
   CrashCounts counts_;
-  std::optional<JudgedRun> failed_;
+  std::optional<Trial> failed_;
 };
 
 std::string CountLine(const CrashCounts& counts, bool failed) {
@@ -338,7 +340,7 @@ std::string ScopeLines(const CrashCounts& counts) {
 
 std::string SweepJson(const CrashcheckOptions& options, std::uint64_t seed,
                       const CrashCounts& counts,
-                      const std::optional<JudgedRun>& failed,
+                      const std::optional<Trial>& failed,
                       const std::string& replay) {
   std::string out;
   reports::JsonWriter json(&out);
@@ -357,9 +359,9 @@ std::string SweepJson(const CrashcheckOptions& options, std::uint64_t seed,
   json.End();
   json.Key("violations").Array();
   if (failed) {
-    const reports::Violation& violation = *failed->verdict.failing();
+    const sim::Violation& violation = *failed->verdict.failing();
     json.Object().Field("id", violation.id);
-    json.Field("what", violation.summary);
+    json.Field("what", SummaryOf(failed->judged(), violation));
     json.Field("repeat", replay).End();
   }
   json.End().End();
@@ -386,7 +388,7 @@ int CrashcheckScenario(const CommonOptions& common,
   CrashSweep sweep(common, options, *scenario, seed);
   const absl::Status status = sweep.Run();
   if (!status.ok()) return Complain(status.message());
-  const std::optional<JudgedRun>& failed = sweep.failed();
+  const std::optional<Trial>& failed = sweep.failed();
   std::string replay;
   std::string saved;
   if (failed) {

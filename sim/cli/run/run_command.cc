@@ -9,10 +9,9 @@
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/explore/materialise.h"
+#include "sim/explain/failure.h"
 #include "sim/explore/worker_pool.h"
 #include "sim/run/run.h"
-#include "sim/verdict/failure.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::cli {
@@ -23,15 +22,6 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   if (!chosen) return kUsage;
   if (!options.expect) chosen->scenario.expect = {};
   const auto& [scenario, seed, subject] = *chosen;
-  if (options.longer_load) {
-    // Only a run of the normal length shows which faults fire in it. If this
-    // run cannot start, the run below reports the error.
-    sim::RunOptions normal;
-    normal.seed = seed;
-    normal.replay_line = AgainLine("run", options, seed);
-    const auto first = RunWithProgress(common, scenario, normal);
-    if (first.ok()) chosen->scenario = sim::WithLongerLoad(scenario, *first);
-  }
   const auto run = PrepareRun(common, "run", options, scenario, seed);
   if (!run) return kUsage;
   OutRunHead(common, subject, scenario, seed);

@@ -20,9 +20,9 @@
 #include "sim/cli/score/score_board.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/run_and_judge.h"
 #include "sim/explore/fingerprint.h"
 #include "sim/explore/worker_pool.h"
-#include "sim/verdict/run_and_judge.h"
 
 namespace wringer::cli {
 namespace {

@@ -52,6 +52,7 @@ void AmnesiaOracle::CheckVotes(NodeId node) {
   const std::optional<LogPosition> from = probe_->ElectionOf(node).votes_from;
   if (!from) return;
   ++checked_;
+  log_->Checked(Rule::kAmnesia);
   std::erase_if(it->second, [&](const TermRuns& acknowledged) {
     const LogPosition owed = acknowledged.Common(committed_);
     if (*from < owed) {

@@ -43,7 +43,7 @@ class AmnesiaOracle final : public Oracle {
   // The node may now have an old copy of its disk, which shows no sign of the
   // wipe. So stop checking its votes.
   void OnSilentLoss(NodeId node) override { lost_.erase(node); }
-  void OnUnsyncedLoss() override { holds_ = false; }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   void AfterEvent(NodeId node, const replication::Status*) {
     if (waits()) CheckVotes(node);
   }
@@ -52,6 +52,11 @@ class AmnesiaOracle final : public Oracle {
   bool waits() const { return holds_ && !lost_.empty(); }
 
  private:
+  void TurnOff(Waiver why) {
+    holds_ = false;
+    log_->TurnOff({Rule::kAmnesia}, why);
+  }
+
   void CheckVotes(NodeId node);
 
   struct Memory {

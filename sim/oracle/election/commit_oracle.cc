@@ -71,6 +71,8 @@ bool CommitOracle::LostSilently() const {
 
 void CommitOracle::Check() {
   ++checked_;
+  log_->Checked(Rule::kCommit);
+  log_->Checked(Rule::kQuorum);
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     electors_[i] = {probe_->StatusOf(nodes_[i]), probe_->ElectionOf(nodes_[i])};
   }

@@ -44,7 +44,7 @@ class CommitOracle final : public Oracle {
 
   void OnServing(const replica::ReplicaView&) override { changed_ = true; }
   void OnRole(const replica::RoleChanged&) override { changed_ = true; }
-  void OnUnsyncedLoss() override { holds_ = false; }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   // The group has lost the committed entries for good. A later restore may
   // bring them back to a replica, but no candidate needs them any more.
   void OnEntriesLost(Term term) override {
@@ -54,6 +54,11 @@ class CommitOracle final : public Oracle {
   void AfterEvent(NodeId node, const replication::Status* status);
 
  private:
+  void TurnOff(Waiver why) {
+    holds_ = false;
+    log_->TurnOff({Rule::kCommit, Rule::kQuorum}, why);
+  }
+
   struct Elector {
     const replication::Status* status = nullptr;  // null: down, or booting
     replication::ElectionView election;

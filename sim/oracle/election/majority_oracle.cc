@@ -37,6 +37,7 @@ void MajorityOracle::AfterLeaderEvent(NodeId node,
 void MajorityOracle::Check(NodeId node, const replication::Status& status,
                            Leader* leader) {
   ++checked_;
+  log_->Checked(Rule::kMajority);
   const LogIndex index = status.commit;
   const LogPosition entry{TermAt(node, index), index};
   Voters& voters = leader->voters;

@@ -47,7 +47,7 @@ class MajorityOracle final : public HeldLogs {
   void OnDeath(const DeathNotice& death) override {
     leaders_.erase(death.node);
   }
-  void OnUnsyncedLoss() override { holds_ = false; }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   void AfterEvent(NodeId node, const replication::Status* status) {
     if (!holds_ || status == nullptr) return;
     if (status->role == replication::Role::kLeader)
@@ -55,6 +55,11 @@ class MajorityOracle final : public HeldLogs {
   }
 
  private:
+  void TurnOff(Waiver why) {
+    holds_ = false;
+    log_->TurnOff({Rule::kMajority}, why);
+  }
+
   // `next` is empty, except in a joint configuration.
   struct Voters {
     std::uint64_t version = 0;

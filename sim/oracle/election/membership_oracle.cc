@@ -87,7 +87,9 @@ bool MembershipOracle::CountsOn(NodeId node) const {
 
 void MembershipOracle::OnDeleted(const replica::ReplicaDeleted& deleted) {
   returned_.insert(deleted.node);
-  if (!holds_ || !CountsOn(deleted.node)) return;
+  if (!holds_) return;
+  log_->Checked(Rule::kDeparture);
+  if (!CountsOn(deleted.node)) return;
   log_->Add(deleted.node, "departure",
             absl::StrCat("deleted its replica of group ", deleted.group.value(),
                          ", of which it is a voter"),
@@ -109,6 +111,7 @@ void MembershipOracle::CheckChange(NodeId node,
     if (term == status.term) own = index;
   }
   if (own == LogIndex()) return;
+  log_->Checked(Rule::kChange);
   const bool in_term = log.TermAt(status.commit) == status.term;
   if (in_term && uncommitted == 1) return;
   log_->Add(node, "change",
@@ -130,6 +133,7 @@ void MembershipOracle::AfterEvent(NodeId node,
     return;
   }
   ++checked_;
+  log_->Checked(Rule::kVoters);
   if (seen.voters_version != status->voters_version && !changes_.empty() &&
       status->role == replication::Role::kLeader) {
     CheckChange(node, *status);

@@ -38,14 +38,21 @@ class MembershipOracle final : public Oracle {
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
-  void OnUnsyncedLoss() override { holds_ = false; }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   // After a loss of entries, the oracle cannot tell which snapshots contain a
   // membership change. So it stops checking if there has been such a change.
-  void OnEntriesLost(Term) override { holds_ &= changes_.empty(); }
-  void OnTermReused(Term) override { holds_ = false; }
+  void OnEntriesLost(Term) override {
+    if (!changes_.empty()) TurnOff(Waiver::kSilentLoss);
+  }
+  void OnTermReused(Term) override { TurnOff(Waiver::kSilentLoss); }
   void AfterEvent(NodeId node, const replication::Status* status);
 
  private:
+  void TurnOff(Waiver why) {
+    holds_ = false;
+    log_->TurnOff({Rule::kChange, Rule::kDeparture, Rule::kVoters}, why);
+  }
+
   struct Voters {
     std::vector<NodeId> now;
     std::vector<NodeId> next;  // empty unless in a joint configuration

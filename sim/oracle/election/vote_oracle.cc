@@ -60,6 +60,7 @@ void VoteOracle::NoteDurable(MetaVersion durable, Voter* voter) {
 void VoteOracle::CheckElected(NodeId leader,
                               const replication::Status& status) {
   ++checked_;
+  log_->Checked(Rule::kElection);
   for (const auto* set : {&status.voters, &status.voters_next}) {
     if (set->empty()) continue;
     const auto votes = absl::c_count_if(

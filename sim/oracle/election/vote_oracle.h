@@ -27,13 +27,18 @@ class VoteOracle final : public Oracle {
   void OnRole(const replica::RoleChanged& role) override;
   void OnDeath(const DeathNotice& death) override;
   void OnDiskDamaged(NodeId node) override { Release(node); }
-  void OnUnsyncedLoss() override { holds_ = false; }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   void AfterEvent(NodeId node, const replication::Status* status) {
     if (!holds_ || (status != nullptr && NothingNew(node, *status))) return;
     Check(node, status);
   }
 
  private:
+  void TurnOff(Waiver why) {
+    holds_ = false;
+    log_->TurnOff({Rule::kElection}, why);
+  }
+
   struct Vote {
     Term term;
     NodeId candidate;

@@ -38,6 +38,7 @@ void HintOracle::OnHint(const replica::StoreChanged& change) {
   if (at == hints_.end()) return;
   const Hint hint = at->second;
   hints_.erase(at);
+  log_->Checked(Rule::kHint);
   if (EverHeld(change.owner, change.key, hint.version)) return;
   if (world_->now() - hint.since >= promises_.hint_ttl / 2) return;
   log_->Add(

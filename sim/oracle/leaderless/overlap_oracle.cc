@@ -36,6 +36,7 @@ void OverlapOracle::OnStoreChanged(const replica::StoreChanged& change) {
     if (removed && before.tombstone) CheckAge(change, before);
     const bool back = removed ? !before.tombstone && before.version != Version()
                               : copy.version < before.version;
+    log_->Checked(Rule::kStore);
     if (!back) continue;
     log_->Add(
         change.node, "store",
@@ -131,6 +132,7 @@ bool OverlapOracle::JudgeRead(const Answer& read) {
   const auto removal = absl::c_lower_bound(copies.removals, read.called);
   if (removal != copies.removals.end() && *removal <= read.answered)
     return false;
+  log_->Checked(Rule::kOverlap);
   const Version met = Least(copies.met, read.called, read.answered);
   if (VersionOf(read.seen) < met) {
     log_->AddAt(

@@ -49,6 +49,7 @@ void RebuildOracle::OnStoreRead(const replica::StoreRead& read) {
   const auto at = expected_.find(read.key);
   if (at == expected_.end()) return;
   ++checked_;
+  log_->Checked(Rule::kRebuild);
   const replication::Version& version = at->second.version;
   if (read.held != nullptr && read.held->version >= version) return;
   // Skip the check if the other nodes no longer hold the version: the key was

@@ -18,6 +18,7 @@ void VersionOracle::AfterEvent(NodeId node, const replication::Status* status) {
   Clock& clock = clocks_[node];
   if (status->numbered != clock.numbered) {
     ++checked_;
+    log_->Checked(Rule::kVersion);
     clock.numbered = status->numbered;
     if (clock.numbered <= clock.known) {
       log_->Add(

@@ -26,6 +26,7 @@ void AdmissionOracle::OnView(const replica::ViewInstalled& installed) {
 
 void AdmissionOracle::CheckAdmitted(NodeId backup, Epoch epoch) {
   ++checked_;
+  log_->Checked(Rule::kAdmission);
   if (Holds(backup, acknowledged_)) return;
   LookAt(backup);
   if (Holds(backup, acknowledged_)) return;

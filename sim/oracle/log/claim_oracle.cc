@@ -44,6 +44,7 @@ void ClaimOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
                levels_.as_asked ? Claimed(answer.asked, term) : 0);
   if (claimed == 0) return;
   ++checked_;
+  log_->Checked(Rule::kClaim);
   if (Copies(answer.position) >= claimed) return;
   doubtful_.push_back({answer.node, answer.position, claimed});
 }

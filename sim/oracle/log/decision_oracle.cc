@@ -48,6 +48,7 @@ void DecisionOracle::CheckTransaction(const replica::EntryApplied& applied,
   if (!final_ || !decides || result.vote != txn::StepResult::Vote::kYes) return;
   const auto [known, is_new] =
       decisions_.try_emplace(step.txn().value(), step.commit);
+  if (!is_new) log_->Checked(Rule::kDecision);
   if (is_new || known->second == step.commit) return;
   log_->Add(applied.node, "decision",
             absl::StrCat(step.commit ? "committed" : "aborted",

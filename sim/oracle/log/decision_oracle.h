@@ -23,12 +23,17 @@ class DecisionOracle final : public Oracle {
   explicit DecisionOracle(FindingLog* log) : log_(log) {}
 
   void OnApplied(const replica::EntryApplied& applied) override;
-  void OnSilentLoss(NodeId) override { final_ = false; }
-  void OnUnsyncedLoss() override { final_ = false; }
+  void OnSilentLoss(NodeId) override { TurnOff(Waiver::kSilentLoss); }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
 
   std::uint64_t transactions_checked() const { return decisions_.size(); }
 
  private:
+  void TurnOff(Waiver why) {
+    final_ = false;
+    log_->TurnOff({Rule::kDecision}, why);
+  }
+
   // Identifies an entry across groups. The position is not enough, because two
   // groups may have different entries at the same position.
   struct Effect {

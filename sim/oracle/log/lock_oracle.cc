@@ -13,8 +13,7 @@ void LockOracle::OnApplied(const replica::EntryApplied& applied) {
   // A node may crash after it has stored the effect of an entry, but before it
   // has reported the entry. The locks are unknown from then on.
   if (executed_ != LogIndex() && applied.position.index != executed_.next()) {
-    final_ = false;
-    return;
+    return TurnOff(Waiver::kUnseen);
   }
   executed_ = applied.position.index;
   wire::CommandView command;
@@ -59,6 +58,7 @@ void LockOracle::OnPrepared(const replica::EntryApplied& applied,
 
 void LockOracle::CheckWrite(const replica::EntryApplied& applied, Slice key) {
   ++checked_;
+  log_->Checked(Rule::kLocks);
   for (const auto& [txn, keys] : locked_) {
     if (!absl::c_linear_search(keys, key)) continue;
     log_->Add(

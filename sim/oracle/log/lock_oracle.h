@@ -31,10 +31,15 @@ class LockOracle final : public Oracle {
   void OnDeath(const DeathNotice& death) override {
     final_ &= !death.disk_wiped;  // it may have been the only copy
   }
-  void OnSilentLoss(NodeId) override { final_ = false; }
-  void OnUnsyncedLoss() override { final_ = false; }
+  void OnSilentLoss(NodeId) override { TurnOff(Waiver::kSilentLoss); }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
 
  private:
+  void TurnOff(Waiver why) {
+    final_ = false;
+    log_->TurnOff({Rule::kLocks}, why);
+  }
+
   void OnPrepared(const replica::EntryApplied& applied, const txn::Step& step);
   void CheckWrite(const replica::EntryApplied& applied, Slice key);
 

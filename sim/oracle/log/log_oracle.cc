@@ -37,6 +37,7 @@ void LogOracle::Check(NodeId node, const replication::LogEntry& entry,
                       Term before) {
   WR_CHECK(entry.index.value() > 0);
   ++checked_;
+  log_->Checked(Rule::kLogMatching);
   const auto place = std::size_t{entry.index.value() - 1};
   if (place >= seen_.size()) seen_.resize(place + 1);
   const std::uint64_t hash = Hash64(entry.payload, std::uint64_t(entry.kind));

@@ -30,11 +30,16 @@ class LogOracle final : public Oracle {
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnDeath(const DeathNotice& death) override;
-  void OnUnsyncedLoss() override { holds_ = false; }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   void OnEntriesLost(Term term) override;
   void OnTermReused(Term term) override { reused_.insert(term); }
 
  private:
+  void TurnOff(Waiver why) {
+    holds_ = false;
+    log_->TurnOff({Rule::kLogMatching}, why);
+  }
+
   struct Seen {
     Term term;
     Term before;  // term of the previous entry; 0: not known

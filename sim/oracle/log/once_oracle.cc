@@ -15,6 +15,7 @@ void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
   wire::CommandView command;
   if (!wire::DecodeCommand(applied.payload, &command).ok()) return;
   if (command.kind == wire::OpKind::kExpire) return;  // no client requested it
+  log_->Checked(Rule::kOnce);
   std::vector<Effect>& effects = effects_[command.client];
   // Search from the end, because request numbers mostly ascend.
   auto same = effects.end();

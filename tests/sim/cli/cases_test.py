@@ -130,11 +130,10 @@ timeline = [
         self.assertEqual(done.returncode, 6, done.stdout + done.stderr)
         self.assertIn("late was planned, but fired in no run", done.stdout)
 
-    def test_outages_that_were_not_judged_are_counted(self):
+    def test_a_sweep_counts_the_runs_of_each_waiver(self):
         done = self.sweep("tests/testdata/cases/waits-for-its-operator.toml", "--seeds", "1..2")
         self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertIn("; 2 passed with an outage that was not judged", done.stdout)
-        self.assertRegex(done.stdout, r"not judged  seed 0x1   none of .*\n.* --seed 0x1")
+        self.assertRegex(done.stdout, r"waivers[^$]* needs-operator 2")
 
     def test_what_cannot_work_is_said_before_the_first_run(self):
         for option in (["--seeds", ""], ["--for", ""],

@@ -115,7 +115,7 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       run.unmet = defect + dead;
       run.client_decides = !dead.empty();
       run.ends_in_outage = !defect.empty();
-      run.repeated = dead == defect;
+      run.unmeasured = dead == defect;
       const auto back = DecodeComparedRun(EncodeComparedRun(run));
       ASSERT_TRUE(back.ok()) << back.status();
       EXPECT_EQ(back->seed, run.seed);
@@ -125,7 +125,7 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       EXPECT_EQ(back->unmet, run.unmet);
       EXPECT_EQ(back->client_decides, run.client_decides);
       EXPECT_EQ(back->ends_in_outage, run.ends_in_outage);
-      EXPECT_EQ(back->repeated, run.repeated);
+      EXPECT_EQ(back->unmeasured, run.unmeasured);
       EXPECT_EQ(back->values, run.values);
       EXPECT_EQ(back->guarantees, run.guarantees);
     }

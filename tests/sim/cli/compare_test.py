@@ -339,7 +339,7 @@ class Cases(house.InScratch):
         self.assertIn("The load ended during a write outage", json.dumps(late(',for="900ms"')))
         self.assertEqual([cell["eligible"] for cell in late(',for="5s"')["cells"]], [True, False])
 
-    def test_the_longer_load_keeps_a_repair_that_is_on_its_way(self):
+    def test_a_fault_that_is_healed_after_the_load_is_not_permanent(self):
         _, data = compare(
             self.tiny, "--seeds", "1", "--set", "run.length=1s", "--set", "workload.levels.read=leader",
             "--set", 'faults.timeline.a={at="700ms",do="partition",isolate="n1"}',
@@ -356,11 +356,10 @@ class Cases(house.InScratch):
         _, data = compare(*args)
         self.assertEqual([max(cell["values"]["lost_acks"]) > 0 for cell in data["cells"]], [True, False])
         # The printed command shows these losses.
-        self.assertEqual(data["cells"][0]["repeated"], ["1"])
-        command = re.search(r" (run .* --longer-load)\n", house.wringer("compare", *args).stdout)
+        command = re.search(r" (run .* --seed 1)\n", house.wringer("compare", *args).stdout)
         shown = house.wringer(*shlex.split(command[1]), "--no-keep").stdout
         self.assertRegex(shown, rf"write lost +{data['cells'][0]['values']['lost_acks'][0]} of ")
-        # So does a guarantee of [expect] that only the longer run breaks.
+        # So does a guarantee of [expect] that is broken only after the load.
         _, data = compare(*args, "--set", "expect.consistency=linearizable", "--where", "can_write>0")
         self.assertEqual([bool(cell["unmet"]) for cell in data["cells"]], [True, False])
 

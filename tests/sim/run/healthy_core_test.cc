@@ -144,7 +144,7 @@ TEST(HealthyCoreTest, ACoreThatDoesNotServeIsFound) {
     if (result.lost != std::vector<NodeId>{NodeId(3)}) continue;
     if (FatesOf(result).empty()) continue;  // n3 got no other fault
     EXPECT_EQ(result.end, RunEnd::kStuck) << seed;
-    EXPECT_EQ(result.stuck_because, "") << seed;
+    EXPECT_EQ(WaiverText(result), "") << seed;
     found = true;
   }
   EXPECT_TRUE(found);

@@ -21,8 +21,8 @@ TEST(RecoverabilityTest, AMajorityThatLostItsDisksNeedNotComeBack) {
          {Target::Node(NodeId(2))}, 100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
   EXPECT_EQ(result.end, RunEnd::kStuck);
-  EXPECT_NE(result.stuck_because.find("lost stored data"), std::string::npos)
-      << result.stuck_because;
+  EXPECT_NE(WaiverText(result).find("lost stored data"), std::string::npos)
+      << WaiverText(result);
   EXPECT_FALSE(result.history.final_state().at_rest);
 }
 
@@ -37,7 +37,7 @@ TEST(RecoverabilityTest, NorNeedAConfigServiceWhoseMajorityLostItsDisks) {
          100 * kMillisecond),
       At("down", FaultKind::kCrash, 700 * kMillisecond,
          {Target::Node(NodeId(1))}, 100 * kMillisecond)};
-  EXPECT_EQ(MustRun(scenario).stuck_because,
+  EXPECT_EQ(WaiverText(MustRun(scenario)),
             "the config service has no majority: m2, m3 lost stored data");
 }
 
@@ -50,8 +50,8 @@ TEST(RecoverabilityTest, WithoutAnOperatorNobodyLeadsByHand) {
                                  100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
   EXPECT_EQ(result.end, RunEnd::kStuck);
-  EXPECT_NE(result.stuck_because.find("no node leads"), std::string::npos)
-      << result.stuck_because;
+  EXPECT_NE(WaiverText(result).find("no node leads"), std::string::npos)
+      << WaiverText(result);
 }
 
 // A backup in the in-sync set stops because its disk is damaged. With degrade =
@@ -74,8 +74,8 @@ TEST(RecoverabilityTest, WritesThatWaitForAStoppedBackupAreByDesign) {
   }
   const RunResult result = MustRun(scenario);
   EXPECT_EQ(result.end, RunEnd::kStuck);
-  EXPECT_NE(result.stuck_because.find("degrade"), std::string::npos)
-      << result.stuck_because;
+  EXPECT_NE(WaiverText(result).find("degrade"), std::string::npos)
+      << WaiverText(result);
 }
 
 // The config group syncs its log even if the replicas do not. After a power
@@ -102,7 +102,7 @@ TEST(RecoverabilityTest, AMinorityThatLostItsDisksIsBroughtUpToDate) {
                                  100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
-  EXPECT_TRUE(result.stuck_because.empty());
+  EXPECT_TRUE(WaiverText(result).empty());
   EXPECT_TRUE(result.history.final_state().at_rest);
 }
 
@@ -129,10 +129,10 @@ TEST(RecoverabilityTest, AVoterThatLostTheEndOfItsLogIsNoSupporter) {
   options.seed = 1;
   const RunResult result = MustRun(scenario, options);
   EXPECT_EQ(result.end, RunEnd::kStuck);
-  EXPECT_NE(result.stuck_because.find(
+  EXPECT_NE(WaiverText(result).find(
                 "n1, n2 lost stored data, so the voters (n1, n2, n3)"),
             std::string::npos)
-      << result.stuck_because;
+      << WaiverText(result);
 }
 
 // n1 and the leader become the only voters while n1 is down, and then the
@@ -154,9 +154,9 @@ TEST(RecoverabilityTest, EachNodeIsElectedByTheMembershipItKnows) {
          100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
   EXPECT_EQ(result.end, RunEnd::kStuck);
-  EXPECT_NE(result.stuck_because.find("voters (n1, n3) cannot"),
+  EXPECT_NE(WaiverText(result).find("voters (n1, n3) cannot"),
             std::string::npos)
-      << result.stuck_because;
+      << WaiverText(result);
 }
 
 // The node stops because of a write that fails shortly after the end of the

@@ -43,6 +43,11 @@ inline RunResult MustRun(const Scenario& scenario, RunOptions options = {}) {
   return std::move(*result);
 }
 
+// Why a stuck cluster need not recover; empty if it must.
+inline std::string WaiverText(const RunResult& result) {
+  return result.stuck_waived ? result.stuck_waived->text() : "";
+}
+
 // Fails the test if the run has a failure that no run may have.
 inline void ExpectHealthy(const RunResult& result) {
   EXPECT_EQ(result.end, RunEnd::kCompleted);

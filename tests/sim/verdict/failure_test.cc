@@ -1,19 +1,19 @@
-#include "sim/verdict/failure.h"
+#include "sim/explain/failure.h"
 
 #include <string>
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
+#include "sim/explain/run_and_judge.h"
 #include "sim/explore/fingerprint.h"
-#include "sim/verdict/run_and_judge.h"
 
 namespace wringer::sim {
 namespace {
 
 Verdict VerdictOf(const std::string& id, bool stuck = false) {
   Verdict verdict;
-  verdict.violations.push_back({id, "key \"k17\" at 3.7 s"});
-  if (stuck) verdict.violations.push_back({"liveness/stuck", "not settled"});
+  verdict.violations.push_back({id, {Rule::kLinearizable}});
+  if (stuck) verdict.violations.push_back({"liveness/stuck", {Rule::kSettles}});
   reports::CheckResult check;
   check.id = "linearizable";
   reports::Finding finding;
@@ -64,15 +64,18 @@ TEST(Failure, OfAScenarioAboutAViolationIsThatOne) {
   verdict.violations[0].excused = true;
   verdict.expected = "safety/lost-ack";
   EXPECT_EQ(FailureOf(verdict).id, kNotSeen);
-  verdict.violations.push_back({"safety/lost-ack", "another", true});
+  verdict.violations.push_back(
+      {"safety/lost-ack", {Rule::kLostAcks}, {}, true});
   verdict.expected_seen = true;
   EXPECT_EQ(FailureOf(verdict).id, "safety/lost-ack");
-  EXPECT_EQ(FailureOf(verdict).summary, "another");
+  verdict.checks[0].summary = "another";
+  EXPECT_EQ(FailureOf(JudgedRun{{}, {}, verdict}).summary, "another");
 }
 
 TEST(Failure, IsTheUnexpectedViolationBesideAnExpectedOne) {
   Verdict verdict = VerdictOf("safety/promise");
-  verdict.violations.push_back({"safety/lost-ack", "another", true});
+  verdict.violations.push_back(
+      {"safety/lost-ack", {Rule::kLostAcks}, {}, true});
   verdict.expected = "safety/lost-ack";
   verdict.expected_seen = true;
   EXPECT_EQ(FailureOf(verdict).id, "safety/promise");

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "gtest/gtest.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/excuses.h"
 #include "tests/reports/sketch.h"
@@ -287,7 +288,7 @@ TEST_F(JudgeTest, ARegressionSaysThatItsViolationAppearsWhereItIsAllowed) {
   Drops(s_.Put("x", 110, 111), /*by_failover=*/true);
   const Verdict verdict = Judged();
   EXPECT_EQ(verdict.failing(), nullptr);
-  EXPECT_EQ(verdict.lines.back().name, "regression");
+  EXPECT_EQ(LinesOf({scenario_, result_, verdict}).back().name, "regression");
 }
 
 }  // namespace

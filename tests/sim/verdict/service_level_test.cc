@@ -4,9 +4,10 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "sim/explain/slow_spells.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/verdict/judge.h"
 #include "sim/verdict/losses.h"
-#include "sim/verdict/slow_spells.h"
 #include "tests/reports/sketch.h"
 
 namespace wringer::sim {
@@ -118,7 +119,8 @@ TEST_F(ServiceLevelTest, ALineSaysHowMuchTimeFaultsLeftToJudge) {
   s_.history.AddFault({.id = "a", .start_ns = 5 * kSecond, .effective = true});
   Seal();
   int said = 0;
-  for (const reports::VerdictLine& line : Judge(scenario_, result_).lines) {
+  const Verdict verdict = Judge(scenario_, result_);
+  for (const auto& line : LinesOf({scenario_, result_, verdict})) {
     said += line.text.find("(5 s of 20 s judged)") != std::string::npos;
   }
   EXPECT_EQ(said, 3);

@@ -4,6 +4,7 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/verdict/judge.h"
 #include "tests/reports/sketch.h"
 
@@ -51,8 +52,8 @@ class UntestedTest : public testing::Test {
     result_.history.Seal();
     return Judge(scenario_, result_);
   }
-  static std::string LineOf(const Verdict& verdict, const std::string& name) {
-    for (const reports::VerdictLine& line : verdict.lines) {
+  std::string LineOf(const Verdict& verdict, const std::string& name) {
+    for (const auto& line : LinesOf({scenario_, result_, verdict})) {
       if (line.name == name) return line.text;
     }
     return "";
@@ -99,7 +100,7 @@ TEST_F(UntestedTest, AReplicaThatServesNoLongerDoesNotConverge) {
 TEST_F(UntestedTest, AClusterThatNeedNotRecoverDoesNotConverge) {
   result_.end = RunEnd::kStuck;
   result_.converged_after.reset();
-  result_.stuck_because = "n1 refuses what is left on disk after a fault";
+  result_.stuck_waived = {Waiver::kDamagedDisk};
   EXPECT_EQ(Judged().failing(), nullptr);
   scenario_.expect.converges = kSecond;
   const Verdict verdict = Judged();
@@ -113,8 +114,9 @@ TEST_F(UntestedTest, NobodyKnowsWhatADeadClusterHasKept) {
   EXPECT_TRUE(Judged().passed());
   result_.end = RunEnd::kStuck;
   result_.converged_after.reset();
-  result_.stuck_because = "all disks were wiped";
-  result_.dead = {{.group = GroupId(1)}};
+  result_.stuck_waived = {Waiver::kNoCopy};
+  result_.liveness.unanswered = {
+      {.stream = {}, .waived = result_.stuck_waived}};
   EXPECT_TRUE(Judged().undecided());
 }
 
@@ -177,11 +179,11 @@ TEST_F(UntestedTest, APlantedBugMustBeReached) {
 }
 
 TEST_F(UntestedTest, WithoutFaultsTheDesignExcusesAnswers) {
-  EXPECT_EQ(Judged().not_judged,
+  EXPECT_EQ(WhyNotJudged(Judged()),
             "the design promises nothing about the others");
   scenario_.replication.primary_backup.ack = AckRule::kAsync;
   AddFault(1);
-  EXPECT_EQ(Judged().not_judged, "faults excuse the others");
+  EXPECT_EQ(WhyNotJudged(Judged()), "faults excuse the others");
 }
 
 }  // namespace

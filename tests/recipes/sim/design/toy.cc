@@ -59,9 +59,9 @@ class Toy final : public Design {
     return false;
   }
   bool WithstandsOneWayLinks(const Scenario&) const override { return false; }
-  std::string WhyExcused(const Scenario&,
-                         const ClusterState& state) const override {
-    return RefusedText(state);
+  std::optional<Waived> WhyNoRecovery(
+      const Scenario&, const ClusterState& state) const override {
+    return WhoRefuses(state);
   }
 
   void Fit(Scenario* s) const override {

@@ -1,11 +1,12 @@
 // Executes and judges one run and returns its record. Called in worker
 // processes.
-#ifndef WR_SIM_VERDICT_RUN_AND_JUDGE_H_
-#define WR_SIM_VERDICT_RUN_AND_JUDGE_H_
+#ifndef WR_SIM_EXPLAIN_RUN_AND_JUDGE_H_
+#define WR_SIM_EXPLAIN_RUN_AND_JUDGE_H_
 
 #include <cstdint>
 #include <string>
 
+#include "sim/explain/verdict_words.h"
 #include "sim/explore/run_record.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
@@ -29,10 +30,6 @@ struct OneRun {
 // caller to fill in.
 RunRecord RunAndJudge(const OneRun& run);
 
-// Why a run neither passed nor failed: "settles: still busy after 202 s: ...".
-// REQUIRES: verdict.undecided().
-std::string WhyUndecided(const Verdict& verdict);
-
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_VERDICT_RUN_AND_JUDGE_H_
+#endif  // WR_SIM_EXPLAIN_RUN_AND_JUDGE_H_

@@ -1,7 +1,7 @@
 // Finds out why clients were not served in a part of a run, for example: no
 // leader, full disks, evicted sessions, overload.
-#ifndef WR_SIM_VERDICT_WHY_UNSERVED_H_
-#define WR_SIM_VERDICT_WHY_UNSERVED_H_
+#ifndef WR_SIM_EXPLAIN_WHY_UNSERVED_H_
+#define WR_SIM_EXPLAIN_WHY_UNSERVED_H_
 
 #include <cstdint>
 #include <string>
@@ -36,19 +36,6 @@ struct Reason {
   bool names_fault = false;
 };
 
-// An operation, a scan or a transaction of the load.
-struct StreamCall {
-  reports::Interval time;  // never empty; ends with the load at the latest
-  bool ok = false;
-  reports::NameId error = 0;
-  std::uint32_t attempts = 1;
-};
-std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
-                                const reports::ServedStream& stream);
-
-// Whether a leader got more writes in this time than it could commit.
-bool HadBacklog(const RunResult& result, const reports::Interval& time);
-
 // REQUIRES: `stream` is one of `streams`.
 Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
                    const Streams& streams, const reports::ServedStream& stream,
@@ -56,4 +43,4 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_VERDICT_WHY_UNSERVED_H_
+#endif  // WR_SIM_EXPLAIN_WHY_UNSERVED_H_

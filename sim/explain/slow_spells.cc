@@ -1,4 +1,4 @@
-#include "sim/verdict/slow_spells.h"
+#include "sim/explain/slow_spells.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
-#include "sim/verdict/why_unserved.h"
+#include "sim/explain/why_unserved.h"
 
 namespace wringer::sim {
 namespace {

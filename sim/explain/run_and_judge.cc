@@ -1,12 +1,15 @@
-#include "sim/verdict/run_and_judge.h"
+#include "sim/explain/run_and_judge.h"
+
+#include <map>
+#include <set>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
+#include "sim/explain/failure.h"
+#include "sim/explain/remarks.h"
 #include "sim/explore/fingerprint.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/failure.h"
-#include "sim/verdict/serving.h"
 #include "sim/verdict/signature.h"
 
 namespace wringer::sim {
@@ -34,41 +37,48 @@ void Count(const RunResult& result, RunRecord* record) {
   }
 }
 
-void ListChecks(const Verdict& verdict, RunRecord* record) {
-  for (const reports::CheckResult& check : verdict.checks) {
-    if (!check.promised) continue;
-    const bool tested = check.status == reports::CheckStatus::kHolds ||
-                        check.status == reports::CheckStatus::kViolated;
-    record->checks.emplace_back(check.name, tested ? 1 : 0);
+void ListRules(const Verdict& verdict, RunRecord* record) {
+  std::map<Rule, bool> tested;
+  std::set<Waiver> waivers;
+  for (const RuleResult& result : verdict.rules) {
+    if (Info(result.rule).kind == RuleKind::kValidity) continue;
+    if (result.waiver) waivers.insert(*result.waiver);
+    // A rule that this design never guarantees does not apply to the run.
+    if (result.waiver == Waiver::kWeakDesign) continue;
+    if (result.rule == Rule::kSurvives && result.waiver) continue;
+    tested[result.rule] |= result.tested();
+  }
+  for (const auto& [rule, was] : tested) {
+    record->checks.emplace_back(Info(rule).id, was ? 1 : 0);
+  }
+  for (const Waiver waiver : waivers) {
+    record->waivers.emplace_back(Info(waiver).id, 1);
   }
 }
 
-void Conclude(const Verdict& verdict, RunRecord* record) {
+void Conclude(const JudgedRun& run, RunRecord* record) {
+  const Verdict& verdict = run.verdict;
   if (verdict.passed()) {
-    // The violation that the scenario names in [regression] may have occurred
-    // and been excused. Keep the warning about that.
-    for (const reports::VerdictLine& line : verdict.lines) {
-      if (line.name == "regression") record->summary = line.text;
-    }
+    record->summary = RegressionRemark(run);
     return;
   }
   if (verdict.undecided()) {
     record->verdict = RunVerdict::kInconclusive;
-    record->summary = WhyUndecided(verdict);
+    record->summary = WhyUndecided(run);
     return;
   }
   record->verdict = RunVerdict::kFailed;
-  const reports::Violation* failing = verdict.failing();
+  const Failure failure = FailureOf(run);
+  record->summary = failure.summary;
+  record->fingerprint = failure.fingerprint;
+  const Violation* failing = verdict.failing();
   if (failing == nullptr) {
-    const Failure failure = FailureOf(verdict);
     record->violation = failure.id;
     record->rule = verdict.expected;
-    record->summary = failure.summary;
-    record->fingerprint = failure.fingerprint;
     return;
   }
   record->violation = failing->id;
-  for (const reports::Violation& other : verdict.violations) {
+  for (const Violation& other : verdict.violations) {
     if (other.excused || other.id == failing->id) continue;
     if (!absl::c_linear_search(record->also, other.id))
       record->also.push_back(other.id);
@@ -76,26 +86,9 @@ void Conclude(const Verdict& verdict, RunRecord* record) {
   record->rule = verdict.rule;
   record->role = verdict.role;
   record->phase = verdict.phase;
-  record->summary = failing->summary;
-  record->fingerprint = FailureOf(verdict).fingerprint;
 }
 
 }  // namespace
-
-std::string WhyUndecided(const Verdict& verdict) {
-  for (const reports::VerdictLine& line : verdict.lines) {
-    if (line.sign != reports::LineSign::kWarning || line.word.empty()) continue;
-    if (line.word == kNotJudged) continue;
-    return absl::StrCat(line.name, ": ", line.text);
-  }
-  for (const reports::CheckResult& check : verdict.checks) {
-    if (!check.promised) continue;
-    if (check.status != reports::CheckStatus::kInconclusive) continue;
-    return absl::StrCat(check.name, ": ",
-                        check.notes.empty() ? check.summary : check.notes[0]);
-  }
-  return "";
-}
 
 RunRecord RunAndJudge(const OneRun& run) {
   RunOptions options;
@@ -116,30 +109,29 @@ RunRecord RunAndJudge(const OneRun& run) {
     if (entry != nullptr && !entry->fired) record.unfired.push_back(fault.id);
   }
   Verdict verdict = Judge(run.scenario, *result);
-  ListChecks(verdict, &record);
+  const JudgedRun judged{run.scenario, *result, verdict};
+  ListRules(verdict, &record);
   if (run.marks_over_all) {
-    std::erase_if(verdict.violations, [](const reports::Violation& v) {
-      return v.id == "expectation/marks";
+    std::erase_if(verdict.violations, [](const Violation& v) {
+      return v.result.rule == Rule::kExpectMarks;
     });
     Sign(*result, &verdict);  // another violation may be the first one now
     // A run that tested nothing is only noted, not inconclusive, because other
     // runs of the campaign may test something.
     if (verdict.undecided() && !verdict.inconclusive) {
-      record.untested = WhyUndecided(verdict);
+      record.untested = WhyUndecided(judged);
     }
     verdict.untested = false;
   }
-  for (const reports::VerdictLine& line : verdict.lines) {
-    if (line.word == kNotJudged) record.not_judged = line.text;
-  }
   record.model = std::string(settings::NameOf(run.scenario.replication.model));
   // If no check had anything to check, no answer was judged.
-  const bool tested =
-      absl::c_any_of(record.checks, [](const auto& c) { return c.second > 0; });
+  const bool tested = absl::c_any_of(verdict.rules, [](const RuleResult& one) {
+    return Info(one.rule).kind == RuleKind::kChecker && one.tested();
+  });
   if (verdict.coverage && tested) {
     record.coverage = {verdict.coverage->answers, verdict.coverage->judged};
   }
-  Conclude(verdict, &record);
+  Conclude(judged, &record);
   return record;
 }
 

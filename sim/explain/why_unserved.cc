@@ -1,4 +1,4 @@
-#include "sim/verdict/why_unserved.h"
+#include "sim/explain/why_unserved.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -37,6 +37,10 @@ constexpr std::uint64_t kDiskNeverIdle = 950;
 // A stream was served well in a period of this length if it had calls, and none
 // of them failed or waited long.
 constexpr Nanos kServedWell = 250 * kMillisecond;
+
+Nanos EndOfClients(const RunResult& result) {
+  return std::max(result.load_ended, result.liveness.clients_stopped);
+}
 
 // Sums up the parts of `time` in which some condition was true.
 class Covered {
@@ -160,7 +164,7 @@ std::optional<Interval> AbsenceOf(const RunResult& result, NodeId node,
     if (!leaves) returns(event.ns);
     if (leaves && since < 0) since = event.ns;
   }
-  returns(std::max(time.to_ns, result.load_ended));
+  returns(std::max(time.to_ns, EndOfClients(result)));
   return covered.more_than_half() ? std::optional(last) : std::nullopt;
 }
 
@@ -180,7 +184,7 @@ Away AwayOf(const RunResult& result, const std::vector<NodeId>& members,
             bool led, const Wait& wait, const Interval& time) {
   Away away;
   std::vector<std::string> all;
-  Interval together{0, result.load_ended};
+  Interval together{0, EndOfClients(result)};
   for (const NodeId node : members) {
     const auto absence = AbsenceOf(result, node, time);
     if (!absence) continue;
@@ -299,7 +303,7 @@ std::vector<Suspect> FaultsOf(const RunResult& result,
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.verdict() != FaultVerdict::kEffective) continue;
     const Interval span{entry.fired_at,
-                        DelaysUntil(result, entry, result.load_ended)};
+                        DelaysUntil(result, entry, EndOfClients(result))};
     if (!wait.MayBeDueTo(span) || HitOthers(entry, members)) continue;
     if (entry.fault.kind == FaultKind::kPartition) {
       faults.push_back({SplitText(entry), span});
@@ -327,7 +331,7 @@ std::vector<Suspect> FaultsOf(const RunResult& result,
 void AddConditions(const Scenario& scenario, const RunResult& result,
                    const ServedStream& stream, const Wait& wait,
                    const Failures& failures, std::vector<Suspect>* suspects) {
-  const Interval span = suspects->empty() ? Interval{0, result.load_ended}
+  const Interval span = suspects->empty() ? Interval{0, EndOfClients(result)}
                                           : suspects->front().span;
   const auto restarted = [&](const reports::Transaction& txn) {
     return txn.attempts > 1 && wait.MayBeDueTo({txn.call_ns, txn.return_ns});
@@ -357,7 +361,7 @@ std::string TimeoutsText(const Scenario& scenario, const RunResult& result,
                          const std::vector<NodeId>& members,
                          const Interval& time) {
   const Nanos timeout = scenario.workload.timeout;
-  const auto leaders = reports::LeadersOf(result.history, result.load_ended);
+  const auto leaders = reports::LeadersOf(result.history, EndOfClients(result));
   std::set<std::string> down;
   Nanos explained = 0;
   for (const reports::NodeEvent& event : result.history.node_events()) {
@@ -399,7 +403,7 @@ Leaders LeadersIn(const RunResult& result, std::uint32_t group,
   Covered covered(time);
   std::uint64_t term = 0;
   for (const reports::ReportLeader& leader :
-       reports::LeadersOf(result.history, result.load_ended)) {
+       reports::LeadersOf(result.history, EndOfClients(result))) {
     if (leader.group != group || leader.from_ns >= time.to_ns) continue;
     covered.Add(leader.from_ns, leader.to_ns);
     // A leader that resumes after a pause is not a new one.
@@ -739,36 +743,6 @@ Reason Told(std::vector<std::string> causes,
 }
 
 }  // namespace
-
-std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
-                                const ServedStream& stream) {
-  std::vector<StreamCall> calls;
-  const auto add = [&](const auto& call, reports::NameId error,
-                       std::uint32_t attempts) {
-    if (call.call_ns < 0 || call.call_ns >= result.load_ended) return;
-    const Nanos end =
-        std::clamp(call.return_ns, call.call_ns + 1, result.load_ended);
-    calls.push_back({{call.call_ns, end},
-                     call.outcome == reports::Outcome::kOk,
-                     error,
-                     attempts});
-  };
-  for (const reports::Operation& op : result.history.ops()) {
-    if (streams.IsOf(op, stream)) add(op, op.error, op.attempts);
-  }
-  for (const reports::Transaction& txn : result.history.transactions()) {
-    if (!streams.IsOf(result.history, txn, stream)) continue;
-    add(txn, txn.error, txn.attempts);
-  }
-  for (const reports::Scan& scan : result.history.scans()) {
-    if (streams.IsOf(scan, stream)) add(scan, /*error=*/0, /*attempts=*/1);
-  }
-  return calls;
-}
-
-bool HadBacklog(const RunResult& result, const Interval& time) {
-  return time.length() > 0 && !BacklogText(result.curves, time).empty();
-}
 
 Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
                    const Streams& streams, const ServedStream& stream,

@@ -1,16 +1,15 @@
-#include "sim/verdict/failure.h"
+#include "sim/explain/failure.h"
 
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/explore/fingerprint.h"
 
 namespace wringer::sim {
 namespace {
-
-using reports::Violation;
 
 // Returns "lost-ack" for "safety/lost-ack".
 Slice KindOf(const std::string& id) {
@@ -33,24 +32,28 @@ Failure FailureOf(const Verdict& verdict) {
   if (verdict.failing() == nullptr && !verdict.passed() &&
       !verdict.undecided()) {
     failure.id = std::string(kNotSeen);
-    failure.summary =
-        absl::StrCat(verdict.expected, " was expected and did not appear");
     failure.fingerprint = FingerprintOf({failure.id, verdict.expected, "", ""});
     return failure;
   }
   if (verdict.violations.empty()) return failure;
   failure.fingerprint =
       FingerprintOf({verdict.id(), verdict.rule, verdict.role, verdict.phase});
-  failure.stuck = absl::c_any_of(verdict.violations, [](const Violation& v) {
-    return v.id.starts_with("liveness/stuck");
-  });
+  failure.stuck = verdict.Shows(Info(Rule::kSettles).id);
   failure.id = verdict.violations[0].id;
-  failure.summary = verdict.violations[0].summary;
   // If an unexpected violation fails the run, it is the first one in the list.
   if (verdict.expected.empty() || verdict.failing() != nullptr) return failure;
   failure.id = verdict.expected_seen ? verdict.expected : "";
-  for (const Violation& violation : verdict.violations) {
-    if (violation.id == failure.id) failure.summary = violation.summary;
+  return failure;
+}
+
+Failure FailureOf(const JudgedRun& run) {
+  Failure failure = FailureOf(run.verdict);
+  if (failure.id == kNotSeen) {
+    failure.summary =
+        absl::StrCat(run.verdict.expected, " was expected and did not appear");
+  }
+  for (const Violation& violation : run.verdict.violations) {
+    if (violation.id == failure.id) failure.summary = SummaryOf(run, violation);
   }
   return failure;
 }
@@ -106,13 +109,12 @@ Sight SightOf(const RunResult& result, const Verdict& verdict,
   return sight;
 }
 
-CapsuleVerdict CapsuleVerdictOf(const RunResult& result,
-                                const Verdict& verdict) {
-  const Failure failure = FailureOf(verdict);
+CapsuleVerdict CapsuleVerdictOf(const JudgedRun& run) {
+  const Failure failure = FailureOf(run);
   return {.violation = failure.id,
           .fingerprint = failure.fingerprint,
           .summary = failure.summary,
-          .at = std::max<Nanos>(0, SeenAt(result, verdict, failure))};
+          .at = std::max<Nanos>(0, SeenAt(run.result, run.verdict, failure))};
 }
 
 std::string FindingName(const Verdict& verdict, const Failure& failure) {

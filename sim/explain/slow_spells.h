@@ -1,8 +1,8 @@
 // Finds the periods of the load ("spells") in which calls failed or clients
 // waited much longer than usual, and the cause of each: an election, an
 // unavailable node, a compaction, a snapshot, a full queue.
-#ifndef WR_SIM_VERDICT_SLOW_SPELLS_H_
-#define WR_SIM_VERDICT_SLOW_SPELLS_H_
+#ifndef WR_SIM_EXPLAIN_SLOW_SPELLS_H_
+#define WR_SIM_EXPLAIN_SLOW_SPELLS_H_
 
 #include <cstddef>
 #include <string>
@@ -34,4 +34,4 @@ std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_VERDICT_SLOW_SPELLS_H_
+#endif  // WR_SIM_EXPLAIN_SLOW_SPELLS_H_

@@ -1,17 +1,16 @@
 // Describes the failure of a run, or a crash of the engine, as one value. A
 // shrunk run must have the same failure. Capsules store it, and the folders of
 // findings are named after it.
-#ifndef WR_SIM_VERDICT_FAILURE_H_
-#define WR_SIM_VERDICT_FAILURE_H_
+#ifndef WR_SIM_EXPLAIN_FAILURE_H_
+#define WR_SIM_EXPLAIN_FAILURE_H_
 
 #include <cstdint>
 #include <string>
 
+#include "sim/explain/judged_run.h"
 #include "sim/explore/capsule.h"
 #include "sim/explore/shrink/prober.h"
 #include "sim/explore/worker_pool.h"
-#include "sim/run/run.h"
-#include "sim/scenario/scenario.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::sim {
@@ -40,6 +39,8 @@ struct Failure {
 
 // The failure of a run that ended. A violation that the scenario expects is
 // also returned as the failure, unless an unexpected one fails the run.
+Failure FailureOf(const JudgedRun& run);
+// The same without the summary, which takes time to make.
 Failure FailureOf(const Verdict& verdict);
 // The failure of a worker process that died, hung or used too much memory.
 Failure FailureOf(const JobResult& death);
@@ -57,12 +58,11 @@ Nanos SeenAt(const RunResult& result, const Verdict& verdict,
 Sight SightOf(const RunResult& result, const Verdict& verdict,
               const Failure& wanted);
 
-CapsuleVerdict CapsuleVerdictOf(const RunResult& result,
-                                const Verdict& verdict);
+CapsuleVerdict CapsuleVerdictOf(const JudgedRun& run);
 
 // Returns a folder name such as "lost-ack-k17-7f3a9c".
 std::string FindingName(const Verdict& verdict, const Failure& failure);
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_VERDICT_FAILURE_H_
+#endif  // WR_SIM_EXPLAIN_FAILURE_H_

@@ -1,0 +1,9 @@
+add_compile_options(${WR_RARE_FLAGS})
+
+wringer_library(
+  sim_explain
+  SOURCES failure.cc liveness_words.cc remarks.cc run_and_judge.cc
+          service_level_words.cc slow_spells.cc verdict_words.cc why_unserved.cc
+  HEADERS judged_run.h
+  DEPS engine_base reports_report reports_stats sim_explore sim_verdict
+  PRIVATE_DEPS sim_design sim_workload absl::strings)

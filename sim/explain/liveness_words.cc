@@ -1,0 +1,502 @@
+#include "sim/explain/liveness_words.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/counted.h"
+#include "reports/report/figures.h"
+#include "sim/design/common.h"
+#include "sim/explain/why_unserved.h"
+#include "sim/scenario/synced_store.h"
+#include "sim/verdict/liveness_rules.h"
+#include "sim/verdict/losses.h"
+#include "sim/workload/load_curve.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::CountText;
+using reports::Interval;
+using reports::LineSign;
+using reports::ShortDuration;
+using reports::VerdictLine;
+
+// From this length on, an outage gets a warning even if the run passes.
+constexpr Nanos kLongOutage = 2 * kSecond;
+constexpr std::size_t kKeysShown = 8;
+
+std::string NameOf(const Stream& stream, bool exact) {
+  constexpr const char* kExact[] = {"put", "delete", "compare-and-set",
+                                    "get", "scan",   "transaction"};
+  constexpr const char* kLoose[] = {"writes", "writes", "writes",
+                                    "reads",  "scans",  "transactions"};
+  return absl::StrCat(
+      (exact ? kExact : kLoose)[std::size_t(stream.request)],
+      stream.group == 0 ? "" : absl::StrCat(" of group ", stream.group));
+}
+
+// " without n2, n5, failed for good"; empty if every node was healed.
+std::string WithoutText(const RunResult& result) {
+  if (result.lost.empty()) return "";
+  return absl::StrCat(" without ", NodeNames(result.lost), ", failed for good");
+}
+
+std::string WaivedText(const Scenario& scenario, const Waived& waived) {
+  return absl::StrCat(waived.text(),
+                      SyncsItsStore(scenario.storage)
+                          ? ""
+                          : " (storage.sqlite.synchronous is \"off\")");
+}
+
+// ---- outages ----
+
+// ", though the last fault ended at 12.0 s", or what else disturbed last.
+std::string DisturbanceText(const JudgedRun& run, const Interval& time) {
+  Nanos fault = -1;
+  for (const LedgerEntry& entry : run.result.ledger.entries()) {
+    if (entry.verdict() != FaultVerdict::kEffective) continue;
+    if (entry.fired_at >= time.to_ns) continue;
+    if (entry.ended_at < 0 || entry.ended_at >= time.to_ns) {
+      return ", though the design had the nodes that it needs";
+    }
+    fault = std::max(fault, entry.ended_at);
+  }
+  Nanos burst = -1;
+  for (const LoadChange& change : run.scenario.workload.changes) {
+    const Nanos end = EndOfBursts(change);
+    if (end < time.to_ns) burst = std::max(burst, end);
+  }
+  if (fault < 0 && burst < 0) return ", and no fault explains it";
+  return absl::StrCat(", though the ",
+                      burst > fault ? "burst of load" : "last fault",
+                      " ended at ", ShortDuration(std::max(fault, burst)));
+}
+
+std::string CauseText(const JudgedRun& run, const Outage& outage) {
+  const Streams streams(run.result, run.result.liveness.clients_stopped);
+  const Stream& wanted = outage.stream;
+  const bool reads =
+      wanted.request == Request::kGet || wanted.request == Request::kScan;
+  const bool spanning =
+      wanted.request == Request::kTransaction && wanted.group != 0;
+  for (const reports::ServedStream& stream : streams.all()) {
+    if (stream.group != wanted.group || stream.reads != reads ||
+        stream.spanning != spanning) {
+      continue;
+    }
+    return absl::StrCat(": ", WhyUnserved(run.scenario, run.result, streams,
+                                          stream, outage.time)
+                                  .text);
+  }
+  return "";
+}
+
+// "none of 3,402 writes succeeded from 13.2 s to 20 s, though the last fault
+// ended at 12.0 s: no node led".
+std::string OutageText(const JudgedRun& run, const Outage& outage) {
+  const reports::Tally& calls = outage.calls;
+  std::string text = absl::StrCat(
+      calls.ok == 0 ? "none" : absl::StrCat("only ", CountText(calls.ok)),
+      " of ", CountText(calls.all), " ", NameOf(outage.stream, false),
+      " succeeded from ", ShortDuration(outage.time.from_ns), " to ",
+      ShortDuration(outage.time.to_ns));
+  if (outage.waiver) {
+    return absl::StrCat(text, "; not required: ", Info(*outage.waiver).reason);
+  }
+  absl::StrAppend(&text, DisturbanceText(run, outage.time),
+                  CauseText(run, outage));
+  const std::optional<bool>& control =
+      run.result.liveness.served_without_faults;
+  if (control == false) {
+    return text + "; the load is too high even without faults";
+  }
+  if (control == true && outage.open) {
+    text +=
+        "; one patient client is served, and so is this load without faults";
+  }
+  return text;
+}
+
+// ---- the patient client ----
+
+std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {
+  std::string text =
+      absl::StrCat("no ", NameOf(one.stream, true), " is answered in ",
+                   ShortDuration(one.waited),
+                   one.under_faults ? " while the permanent faults last"
+                                    : WithoutText(run.result),
+                   one.error.empty() ? "" : absl::StrCat(" (", one.error, ")"));
+  if (one.waived) {
+    return absl::StrCat(
+        text, "; not required: ", WaivedText(run.scenario, *one.waived));
+  }
+  const auto& outages = run.result.liveness.outages;
+  const auto outage = absl::c_find_if(
+      outages, [](const Outage& other) { return other.open && !other.waiver; });
+  if (outage != outages.end()) return text + "; " + OutageText(run, *outage);
+  if (one.error == "no space")
+    text += ": the disks are full; raise disk.capacity";
+  return text;
+}
+
+std::string KeysText(const std::vector<std::string>& keys) {
+  const std::size_t shown = std::min(keys.size(), kKeysShown);
+  return absl::StrCat(
+      absl::StrJoin(keys.begin(), keys.begin() + std::ptrdiff_t(shown), ", "),
+      keys.size() > shown ? absl::StrCat(" and ", keys.size() - shown, " more")
+                          : "");
+}
+
+// Says which groups no longer answer, and why.
+std::string DeadText(const JudgedRun& run) {
+  const RunResult& result = run.result;
+  std::map<std::uint32_t, const Unanswered*> dead;
+  for (const Unanswered& one : result.liveness.unanswered) {
+    if (ShowsDeath(one)) dead.emplace(one.stream.group, &one);
+  }
+  const auto what = [](const Unanswered& one) {
+    return one.stream.request == Request::kGet ? "read" : "write";
+  };
+  const auto is_dead = [&dead](const shard::Row& row) {
+    return dead.contains(0) || dead.contains(row.group.value());
+  };
+  if (result.shards.empty() ||
+      absl::c_all_of(result.shards.back().table.rows(), is_dead)) {
+    const Unanswered& first = *dead.begin()->second;
+    return absl::StrCat("no ", what(first), " is answered any more: ",
+                        WaivedText(run.scenario, *first.waived));
+  }
+  const shard::Table& table = result.shards.back().table;
+  std::string text;
+  for (const auto& [group, one] : dead) {
+    std::vector<std::string> ranges;
+    for (const shard::Row& row : table.rows()) {
+      if (row.group.value() != group) continue;
+      ranges.push_back(shard::RangeText(row.keys, table.placement()));
+    }
+    absl::StrAppend(&text, text.empty() ? "" : "; ", "group ", group,
+                    " answers no ", what(*one), " any more (",
+                    absl::StrJoin(ranges, ", "),
+                    "): ", WaivedText(run.scenario, *one->waived));
+  }
+  std::size_t keys = 0;
+  for (reports::KeyId i = 0; i < result.history.key_count(); ++i) {
+    keys += is_dead(table.FindUserKey(result.history.key_name(i)));
+  }
+  absl::StrAppend(&text, ". These are ", keys, " of ",
+                  result.history.key_count(),
+                  " keys; the other groups still answer");
+  std::vector<std::string> locked = result.liveness.locked_keys;
+  std::erase_if(locked, [&](const std::string& key) {
+    return is_dead(table.FindUserKey(key));
+  });
+  if (locked.empty()) return text;
+  return absl::StrCat(text, ", but undecided transactions keep ",
+                      Counted(locked.size(), "key"),
+                      " of them locked for good: ", KeysText(locked));
+}
+
+// ---- settling and background work ----
+
+std::string SettlingText(const RunResult& result) {
+  if (result.converged_after) {
+    return absl::StrCat(ShortDuration(*result.converged_after),
+                        " after the load ended", WithoutText(result));
+  }
+  return absl::StrCat("not within ", ShortDuration(result.waited),
+                      WithoutText(result), ": ", result.stuck_on);
+}
+
+Slice WorkName(Rule rule) {
+  return rule == Rule::kLocksEnd      ? "transactions end"
+         : rule == Rule::kMoveEnds    ? "shard moves end"
+         : rule == Rule::kUpgradeEnds ? "upgrade ends"
+         : rule == Rule::kIndexEnds   ? "index is completed"
+                                      : "rebuild ends";
+}
+
+std::string WorkText(const JudgedRun& run, const RuleResult& result) {
+  const LivenessFacts& facts = run.result.liveness;
+  const BackgroundWork& work = facts.unfinished[result.evidence];
+  const std::string node = absl::StrCat(
+      NodeName(work.node),
+      work.group == 0 ? "" : absl::StrCat(" in group ", work.group));
+  std::string text =
+      work.rule == Rule::kLocksEnd
+          ? "a transaction still locks " + (facts.locked_keys.empty()
+                                                ? "all keys of " + node
+                                                : KeysText(facts.locked_keys))
+      : work.rule == Rule::kMoveEnds    ? "a shard still moves"
+      : work.rule == Rule::kUpgradeEnds ? node + " still has the old format"
+      : work.rule == Rule::kIndexEnds   ? node + " has an incomplete index"
+                                        : node + " has not got its data back";
+  if (result.waiver) {
+    return absl::StrCat(text, "; not required: ", Info(*result.waiver).reason);
+  }
+  return text + ", and nothing changes any more";
+}
+
+std::string HeldText(const JudgedRun& run, Rule rule) {
+  const LivenessFacts& facts = run.result.liveness;
+  if (rule == Rule::kSettles) return SettlingText(run.result);
+  if (rule == Rule::kAvailable) {
+    return absl::StrCat("no outage of ", ShortDuration(facts.recovery_time),
+                        " while the design had the nodes that it needs");
+  }
+  if (rule != Rule::kServes) return "";
+  const bool faults =
+      absl::c_any_of(run.result.ledger.entries(),
+                     [](const LedgerEntry& entry) { return entry.fired; });
+  return absl::StrCat("each kind of operation is answered",
+                      faults ? " after the faults" : " to the end");
+}
+
+Slice LabelOf(Rule rule) {
+  switch (rule) {
+    case Rule::kSurvives:
+      return "survives";
+    case Rule::kSettles:
+    case Rule::kSettlesInTime:
+      return "settles";
+    case Rule::kAnswers:
+    case Rule::kServes:
+      return "serves";
+    case Rule::kCarriesLoad:
+      return "carries the load";
+    case Rule::kAvailable:
+      return "available";
+    case Rule::kDetector:
+      return "detectors agree";
+    case Rule::kNoHalt:
+      return "no needless halt";
+    default:
+      return WorkName(rule);
+  }
+}
+
+bool IsWork(Rule rule) {
+  return rule >= Rule::kLocksEnd && rule <= Rule::kRebuildEnds;
+}
+
+// True if the line of another result tells the same.
+bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
+  const Verdict& verdict = run.verdict;
+  const auto any = [&verdict](Rule rule, RuleStatus status) {
+    return absl::c_any_of(verdict.rules, [=](const RuleResult& other) {
+      return other.rule == rule && other.status == status;
+    });
+  };
+  switch (result.rule) {
+    case Rule::kSettles:
+      return any(Rule::kSettlesInTime, RuleStatus::kViolated) ||
+             result.status == RuleStatus::kUntested;
+    case Rule::kServes:
+      if (result.status == RuleStatus::kHeld) {
+        return verdict.recovery > Recovery::kNotRequired;
+      }
+      return result.status == RuleStatus::kUntested ||
+             ShowsDeath(run.result.liveness.unanswered[result.evidence]);
+    case Rule::kCarriesLoad:
+      if (any(Rule::kServes, RuleStatus::kViolated)) return true;
+      break;
+    case Rule::kAvailable:
+      if (result.status == RuleStatus::kHeld) {
+        return verdict.recovery != Recovery::kRecovered;
+      }
+      if (result.status == RuleStatus::kUntested &&
+          any(Rule::kAvailable, RuleStatus::kViolated)) {
+        return true;
+      }
+      break;
+    case Rule::kNoHalt:
+      if (result.waiver) return true;  // the report lists all halts
+      break;
+    default:
+      // The line about the dead group explains why its work does not end.
+      if (IsWork(result.rule) && result.waiver &&
+          !run.result.liveness.unfinished[result.evidence].waiver) {
+        return true;
+      }
+  }
+  // Of equal results for several streams or nodes, the first gets a line.
+  return &result != &*absl::c_find_if(verdict.rules, [&](const auto& one) {
+    return one.rule == result.rule && one.status == result.status &&
+           one.waiver == result.waiver;
+  });
+}
+
+// ---- the worst that clients saw ----
+
+void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
+  const Streams streams(run.result, run.result.liveness.clients_stopped);
+  const reports::ServedStream* worst = nullptr;
+  for (const reports::ServedStream& stream : streams.all()) {
+    if (stream.service.outages().empty()) continue;
+    if (worst == nullptr || stream.service.longest_wait().length() >
+                                worst->service.longest_wait().length()) {
+      worst = &stream;
+    }
+  }
+  if (worst == nullptr) return;
+  const Interval& time = worst->service.longest_wait();
+  const Reason why =
+      WhyUnserved(run.scenario, run.result, streams, *worst, time);
+  lines->push_back(
+      {time.length() >= kLongOutage ? LineSign::kWarning : LineSign::kNeutral,
+       "longest outage",
+       absl::StrCat(ShortDuration(time.length()), " without ",
+                    streams.NameOf(*worst), ", from ",
+                    ShortDuration(time.from_ns), " on: ", why.text),
+       ""});
+}
+
+void AddFailedCalls(const JudgedRun& run, std::vector<VerdictLine>* lines) {
+  const reports::History& history = run.result.history;
+  std::map<std::string, std::uint64_t> errors;
+  std::uint64_t all = 0;
+  std::uint64_t failed = 0;
+  const auto count = [&](const auto& call, Slice error, Slice otherwise) {
+    if (call.client > run.scenario.workload.clients) return;
+    ++all;
+    if (call.outcome == reports::Outcome::kOk) return;
+    ++failed;
+    const bool refused = call.outcome == reports::Outcome::kFail;
+    ++errors[std::string(!error.empty() ? error
+                         : refused      ? otherwise
+                                        : "no answer")];
+  };
+  for (const auto& op : history.ops()) {
+    count(op, history.name(op.error), "refused");
+  }
+  for (const auto& txn : history.transactions()) {
+    count(txn, history.name(txn.error), "conflict");
+  }
+  for (const auto& scan : history.scans()) count(scan, "", "failed scan");
+  if (failed == 0) return;
+  std::vector<std::pair<std::string, std::uint64_t>> sorted(errors.begin(),
+                                                            errors.end());
+  absl::c_stable_sort(
+      sorted, [](const auto& a, const auto& b) { return a.second > b.second; });
+  std::string text =
+      absl::StrCat(CountText(failed), " of ", CountText(all), " operations (",
+                   reports::ShareText(failed * 1'000'000 / all), ")");
+  for (const auto& [error, times] : sorted) {
+    absl::StrAppend(&text, error == sorted[0].first ? ": " : ", ",
+                    CountText(times), " ", error);
+  }
+  lines->push_back({2 * failed > all ? LineSign::kWarning : LineSign::kNeutral,
+                    "refused or timed out", std::move(text), ""});
+}
+
+}  // namespace
+
+std::string WhyNoRecovery(const JudgedRun& run) {
+  const std::optional<Waived>& waived = run.result.stuck_waived;
+  return waived ? WaivedText(run.scenario, *waived) : "";
+}
+
+std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
+  const RunResult& facts = run.result;
+  switch (result.rule) {
+    case Rule::kAnswers:
+      return "no operation was ever answered";
+    case Rule::kSurvives: {
+      const std::string damage = DamageText(facts);
+      return absl::StrCat(DeadText(run), damage.empty() ? "" : "; ", damage);
+    }
+    case Rule::kSettles:
+      if (result.waiver) return "no; not required: " + WhyNoRecovery(run);
+      if (result.status == RuleStatus::kUndecided) {
+        return absl::StrCat("still busy after ", ShortDuration(facts.waited),
+                            ": ", facts.stuck_on);
+      }
+      return absl::StrCat(facts.stuck_on, ", ", ShortDuration(facts.waited),
+                          facts.lost.empty()
+                              ? " after everything healed"
+                              : " after the healthy core healed");
+    case Rule::kSettlesInTime:
+      return absl::StrCat(SettlingText(facts), "   (limit ",
+                          ShortDuration(*run.scenario.expect.converges), ")");
+    case Rule::kServes:
+      if (result.status != RuleStatus::kViolated) {
+        return "the cluster was still busy with the load: " + facts.stuck_on;
+      }
+      return UnansweredText(run, facts.liveness.unanswered[result.evidence]);
+    case Rule::kCarriesLoad:
+    case Rule::kAvailable:
+      return OutageText(run, facts.liveness.outages[result.evidence]);
+    case Rule::kDetector:
+      return absl::StrCat(facts.false_suspicion, ", but it is healthy");
+    case Rule::kNoHalt: {
+      const Halt& halt = facts.halts[result.evidence];
+      return absl::StrCat(NodeName(halt.node), " halted at ",
+                          ShortDuration(halt.at),
+                          ", although its disk is sound: ", halt.why);
+    }
+    default:
+      return WorkText(run, result);
+  }
+}
+
+std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
+                                        const RuleResult& result) {
+  if (IsToldElsewhere(run, result)) return std::nullopt;
+  VerdictLine line{LineSign::kNeutral, std::string(LabelOf(result.rule)), "",
+                   ""};
+  const LivenessFacts& facts = run.result.liveness;
+  if (result.status == RuleStatus::kHeld) {
+    line.sign = LineSign::kHolds;
+    line.text = HeldText(run, result.rule);
+    if (line.text.empty() && !IsWork(result.rule)) return std::nullopt;
+    return line;
+  }
+  if (result.status == RuleStatus::kUntested) {
+    if (IsWork(result.rule)) return std::nullopt;
+    if (facts.served_without_faults != false) {
+      line.text = absl::StrCat(
+          "not checked: the design never had the nodes that it needs for its "
+          "recovery time of ",
+          ShortDuration(facts.recovery_time));
+      if (facts.clients_stopped < facts.recovery_time) {
+        line.text = absl::StrCat(
+            "not checked: the load is shorter than the recovery time of ",
+            ShortDuration(facts.recovery_time));
+      }
+      return line;
+    }
+  }
+  const bool stuck = result.rule == Rule::kSettles && !result.waiver &&
+                     result.status == RuleStatus::kViolated;
+  line.text = stuck ? SettlingText(run.result) : LivenessSummary(run, result);
+  if (result.status == RuleStatus::kUndecided) {
+    line.sign = LineSign::kWarning;
+    line.word = "INCONCLUSIVE";
+  } else if (result.status == RuleStatus::kViolated && !result.waiver) {
+    line.sign = LineSign::kViolated;
+    line.word = "LIVENESS";
+  }
+  return line;
+}
+
+std::string WhyNotRecovered(const JudgedRun& run) {
+  for (const RuleResult& result : run.verdict.rules) {
+    const bool of_phase = result.rule == Rule::kSurvives ||
+                          result.rule == Rule::kServes ||
+                          result.rule == Rule::kCarriesLoad;
+    if (of_phase && result.status != RuleStatus::kHeld) {
+      return LivenessSummary(run, result);
+    }
+  }
+  return "";
+}
+
+void AddWorstService(const JudgedRun& run, std::vector<VerdictLine>* lines) {
+  AddLongestOutage(run, lines);
+  AddFailedCalls(run, lines);
+}
+
+}  // namespace wringer::sim

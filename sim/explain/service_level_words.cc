@@ -1,0 +1,326 @@
+#include "sim/explain/service_level_words.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "engine/base/counted.h"
+#include "reports/report/figures.h"
+#include "sim/design/design.h"
+#include "sim/explain/why_unserved.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::LineSign;
+using reports::ShortDuration;
+
+std::string Percent(std::uint32_t per_million) {
+  return absl::StrFormat("%d.%02d %%", per_million / 10'000,
+                         per_million % 10'000 / 100);
+}
+
+// Returns " outside faults (2 s of 8 s judged)"; empty if nothing is left out.
+// Times between faults that are shorter than `window` are not judged.
+std::string JudgedText(bool outside_faults, const RunResult& result,
+                       Nanos window = 0) {
+  if (!outside_faults) return "";
+  Nanos judged = 0;
+  for (const reports::Interval& time :
+       TimesWithout(reports::FaultTimes(result.history), result.load_ended)) {
+    if (time.length() >= std::min(window, result.load_ended))
+      judged += time.length();
+  }
+  if (judged == result.load_ended) return "";
+  return absl::StrCat(" outside faults (", reports::ShortDuration(judged),
+                      " of ", reports::ShortDuration(result.load_ended),
+                      " judged)");
+}
+
+// The longest outage that touches the window; the whole window if there is
+// none.
+reports::Interval LongestOutage(const reports::Service& service,
+                                const reports::Interval& window) {
+  reports::Interval longest;
+  for (const reports::Interval& outage : service.outages()) {
+    const bool touches =
+        outage.from_ns < window.to_ns && window.from_ns < outage.to_ns;
+    if (touches && outage.length() > longest.length()) longest = outage;
+  }
+  return longest.length() > 0 ? longest : window;
+}
+
+constexpr char kUnexplained[] = "no fault, election or long queue explains it";
+
+// Like WhyUnserved, but for clients that may have been served as usual.
+std::string WhySlow(const Scenario& scenario, const RunResult& result,
+                    const Streams& streams, const reports::ServedStream& stream,
+                    const reports::Interval& time) {
+  const Reason why = WhyUnserved(scenario, result, streams, stream, time);
+  return why.text == kNoReason ? kUnexplained : why.text;
+}
+
+// Explains the judged call whose latency is closest to `measured`. The slowest
+// call may have another cause than the many that decide a median.
+std::string WhyLatency(const Scenario& scenario, const RunResult& result,
+                       const Streams& streams, Nanos measured) {
+  const auto without = scenario.expect.latency.outside_faults
+                           ? reports::FaultTimes(result.history)
+                           : std::vector<reports::Interval>{};
+  const reports::ServedStream* its_stream = nullptr;
+  reports::Interval time;
+  for (const reports::ServedStream& stream : streams.all()) {
+    for (const StreamCall& call : CallsOf(result, streams, stream)) {
+      const bool closer =
+          its_stream == nullptr || std::abs(call.time.length() - measured) <
+                                       std::abs(time.length() - measured);
+      if (!closer || reports::Touches(without, call.time)) continue;
+      its_stream = &stream;
+      time = call.time;
+    }
+  }
+  if (its_stream == nullptr) return "";
+  return absl::StrCat("; one of these ", streams.NameOf(*its_stream),
+                      " began at ", reports::ShortDuration(time.from_ns), ": ",
+                      WhySlow(scenario, result, streams, *its_stream, time));
+}
+
+// The limits apply to all calls together, so many fast reads can hide slow
+// writes. Returns "; writes alone: p99 12 ms" for the first stream that exceeds
+// a limit; else "".
+std::string SlowStreamText(const LatencySpec& spec, const RunResult& result,
+                           const Streams& streams) {
+  const auto without = spec.outside_faults ? reports::FaultTimes(result.history)
+                                           : std::vector<reports::Interval>{};
+  for (const reports::ServedStream& stream : streams.all()) {
+    std::vector<Nanos> times;
+    for (const StreamCall& call : CallsOf(result, streams, stream)) {
+      if (!reports::Touches(without, call.time))
+        times.push_back(call.time.length());
+    }
+    if (times.empty()) continue;
+    absl::c_sort(times);
+    for (const auto& [percent, limit] :
+         {std::pair(50u, spec.p50), std::pair(99u, spec.p99)}) {
+      const Nanos time = times[(times.size() * percent - 1) / 100];
+      if (!limit || time <= *limit) continue;
+      return absl::StrCat("; ", streams.NameOf(stream), " alone: p", percent,
+                          " ", reports::ShortDuration(time));
+    }
+  }
+  return "";
+}
+
+// Returns "n3 was paused for 450 ms" if pauses together cover between a tenth
+// and half of `window`; else "". WhyUnserved names only long absences.
+std::string ShortPausesText(const RunResult& result,
+                            const reports::Interval& window) {
+  std::map<NodeId, Nanos> paused;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    const Nanos time = std::min(entry.ended_at, window.to_ns) -
+                       std::max(entry.fired_at, window.from_ns);
+    if (entry.fault.kind != FaultKind::kPause || !entry.fired || time <= 0)
+      continue;
+    for (const NodeId node : entry.nodes) paused[node] += time;
+  }
+  for (const auto& [node, time] : paused) {
+    if (10 * time < window.length() || 2 * time > window.length()) continue;
+    return absl::StrCat(NodeName(node), " was paused for ",
+                        reports::ShortDuration(time));
+  }
+  return "";
+}
+
+// REQUIRES: `streams` is not empty.
+std::string WhyFewAnswers(const Scenario& scenario, const RunResult& result,
+                          const Streams& streams,
+                          const reports::Throughput& worst) {
+  const reports::Interval& window = worst.window;
+  // With a closed pace, few calls are only a result of slow answers.
+  if (scenario.workload.pace.kind == PaceSpec::Kind::kOpen &&
+      worst.calls_per_second < *scenario.expect.throughput.min &&
+      10 * worst.per_second >= 9 * worst.calls_per_second) {
+    return absl::StrCat("the workload made only ",
+                        reports::CountText(worst.calls_per_second),
+                        " calls a second");
+  }
+  const reports::ServedStream& stream =
+      *absl::c_min_element(streams.all(), [&](const auto& a, const auto& b) {
+        return a.service.TimeServed(window) < b.service.TimeServed(window);
+      });
+  const std::string why = WhySlow(scenario, result, streams, stream,
+                                  LongestOutage(stream.service, window));
+  const std::string pauses = ShortPausesText(result, window);
+  if (pauses.empty()) return why;
+  return why == kUnexplained ? pauses : absl::StrCat(pauses, "; ", why);
+}
+
+std::string AvailabilityText(const JudgedRun& run, bool held) {
+  const AvailabilitySpec& spec = run.scenario.expect.availability;
+  const ServiceLevel& level = run.verdict.service_level;
+  const Streams streams(run.result);
+  const reports::ServedStream& stream = streams.all()[level.stream];
+  const std::string text = absl::StrCat(
+      Percent(level.window.available), " of ", streams.NameOf(stream),
+      " in the worst ", ShortDuration(spec.window),
+      JudgedText(spec.outside_faults, run.result, spec.window), "   (floor ",
+      Percent(static_cast<std::uint32_t>(*spec.min)), ")");
+  if (held) return text;
+  const Nanos from = level.window.from_ns;
+  const Reason why =
+      WhyUnserved(run.scenario, run.result, streams, stream,
+                  LongestOutage(stream.service, {from, from + spec.window}));
+  return absl::StrCat(text, "; worst at ", ShortDuration(from), ": ", why.text);
+}
+
+std::string ThroughputText(const JudgedRun& run, bool held) {
+  const ThroughputSpec& spec = run.scenario.expect.throughput;
+  const ServiceLevel& level = run.verdict.service_level;
+  const std::string text = absl::StrCat(
+      reports::CountText(level.throughput.per_second), "/s in the worst ",
+      ShortDuration(spec.window),
+      JudgedText(spec.outside_faults, run.result, spec.window),
+      level.until_first_client ? " until the first client finished" : "",
+      "   (floor ", reports::CountText(*spec.min), "/s)");
+  if (held) return text;
+  const Streams streams(run.result);
+  if (streams.all().empty()) return text;
+  return absl::StrCat(
+      text, "; worst at ", ShortDuration(level.throughput.window.from_ns), ": ",
+      WhyFewAnswers(run.scenario, run.result, streams, level.throughput));
+}
+
+std::string LeftOutText(const ServiceLevel::LeftOut& left_out) {
+  return absl::StrCat(Counted(left_out.calls, "call"),
+                      " that touched a fault and took up to ",
+                      ShortDuration(left_out.longest));
+}
+
+std::string LatencyText(const JudgedRun& run) {
+  const LatencySpec& spec = run.scenario.expect.latency;
+  const ServiceLevel& level = run.verdict.service_level;
+  std::string text;
+  const auto add = [&text](const char* name, Nanos measured,
+                           const std::optional<Nanos>& limit) {
+    if (!limit) return;
+    absl::StrAppend(&text, text.empty() ? "" : ", ", name, " ",
+                    ShortDuration(measured), " of ", ShortDuration(*limit));
+  };
+  add("p50", level.p50, spec.p50);
+  add("p99", level.p99, spec.p99);
+  add("max", level.max, spec.max);
+  absl::StrAppend(&text, " allowed",
+                  JudgedText(spec.outside_faults, run.result));
+  const Streams streams(run.result);
+  if (level.missed)
+    return text + WhyLatency(run.scenario, run.result, streams, *level.missed);
+  text += SlowStreamText(spec, run.result, streams);
+  if (level.left_out.calls == 0) return text;
+  return absl::StrCat(text, "; not counted: ", LeftOutText(level.left_out));
+}
+
+std::string LagText(const JudgedRun& run) {
+  const LagSpec& spec = run.scenario.expect.lag;
+  const ServiceLevel::Behind& behind = run.verdict.service_level.behind;
+  const char* unit =
+      DesignOf(run.scenario).facts().has_log ? " log entries" : " keys";
+  const std::string limit =
+      absl::StrCat(reports::CountText(*spec.max), unit, " behind");
+  const std::string judged = JudgedText(spec.outside_faults, run.result);
+  const Nanos length = behind.time.length();
+  if (length == 0) return absl::StrCat("never more than ", limit, judged);
+  return absl::StrCat(NodeName(behind.node), " was more than ", limit, " for ",
+                      length == 1 ? "a moment" : ShortDuration(length),
+                      " from ", ShortDuration(behind.time.from_ns), " on",
+                      behind.breaks ? " with short breaks" : "", ", up to ",
+                      reports::CountText(behind.greatest), judged, "   (limit ",
+                      ShortDuration(spec.catch_up), ")");
+}
+
+std::string SpaceText(const JudgedRun& run) {
+  const ServiceLevel& level = run.verdict.service_level;
+  return absl::StrCat(
+      Percent(level.free_share), " of the disk of ",
+      level.fullest == kNoNode ? "each node" : NodeName(level.fullest),
+      " stayed free   (floor ",
+      Percent(static_cast<std::uint32_t>(*run.scenario.expect.disk_free)), ")");
+}
+
+std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
+  constexpr char kRemedy[] = "; set outside_faults = false";
+  const ExpectSpec& expect = run.scenario.expect;
+  const ServiceLevel& level = run.verdict.service_level;
+  const bool of_share = rule == Rule::kExpectAvailability;
+  const bool outside_faults =
+      of_share                          ? expect.availability.outside_faults
+      : rule == Rule::kExpectThroughput ? expect.throughput.outside_faults
+      : rule == Rule::kExpectLag        ? expect.lag.outside_faults
+                                        : expect.latency.outside_faults;
+  switch (level.unmeasured.at(rule)) {
+    case Unmeasured::kNothingAsked:
+      return outside_faults ? "nothing was asked outside faults"
+                            : "nothing was asked";
+    case Unmeasured::kNoWindow:
+      return absl::StrCat("no window of ",
+                          ShortDuration(of_share ? expect.availability.window
+                                                 : expect.throughput.window),
+                          " with calls lies outside faults; choose a shorter "
+                          "window, or set outside_faults = false");
+    case Unmeasured::kFaultsHideSlow:
+      return absl::StrCat(
+          "every call that takes more than ",
+          ShortDuration(*std::max(
+              {expect.latency.p50, expect.latency.p99, expect.latency.max})),
+          " touches a fault", kRemedy);
+    case Unmeasured::kMostlyWaiting:
+      return absl::StrCat("for most of the time, clients waited for ",
+                          LeftOutText(level.left_out), kRemedy);
+    case Unmeasured::kNoLongTime:
+      return outside_faults ? "no time outside faults is longer than catch_up"
+                            : "the load is not longer than catch_up";
+    case Unmeasured::kNothingWritten:
+      return "nothing was written";
+    case Unmeasured::kInterrupted:
+      break;
+  }
+  return absl::StrCat(NodeName(level.behind.node), " stayed behind for ",
+                      ShortDuration(level.behind.time.length()),
+                      " outside faults, but faults divide this time");
+}
+
+}  // namespace
+
+reports::VerdictLine ServiceLevelLine(const JudgedRun& run,
+                                      const RuleResult& result) {
+  if (result.rule == Rule::kFaultsAreSeen) {
+    return {LineSign::kWarning, "faults",
+            absl::StrCat("not measured: ",
+                         run.result.ledger.entries()[result.evidence].fault.id,
+                         " ended before the first call, at ",
+                         ShortDuration(run.verdict.service_level.first_call),
+                         "; let it begin later"),
+            "INCONCLUSIVE"};
+  }
+  std::string name(ShortName(result.rule));
+  if (result.status == RuleStatus::kUndecided) {
+    return {LineSign::kWarning, std::move(name),
+            "not measured: " + UnmeasuredText(run, result.rule),
+            "INCONCLUSIVE"};
+  }
+  const bool held = result.status == RuleStatus::kHeld;
+  std::string text =
+      result.rule == Rule::kExpectAvailability ? AvailabilityText(run, held)
+      : result.rule == Rule::kExpectThroughput ? ThroughputText(run, held)
+      : result.rule == Rule::kExpectLag        ? LagText(run)
+      : result.rule == Rule::kExpectSpace      ? SpaceText(run)
+                                               : LatencyText(run);
+  return {held ? LineSign::kHolds : LineSign::kViolated, std::move(name),
+          std::move(text), held ? "" : "EXPECTATION"};
+}
+
+}  // namespace wringer::sim

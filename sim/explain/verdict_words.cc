@@ -1,0 +1,225 @@
+#include "sim/explain/verdict_words.h"
+
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/marks.h"
+#include "reports/report/figures.h"
+#include "sim/design/expectation.h"
+#include "sim/explain/liveness_words.h"
+#include "sim/explain/remarks.h"
+#include "sim/explain/service_level_words.h"
+#include "sim/verdict/safety_rules.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::LineSign;
+using reports::ShortDuration;
+using reports::VerdictLine;
+
+VerdictLine Undecided(std::string name, std::string text) {
+  return {LineSign::kWarning, std::move(name), std::move(text), "INCONCLUSIVE"};
+}
+
+std::string IdleFaultsText(const Ledger& ledger) {
+  std::size_t planned = 0;
+  bool fired = false;
+  for (const LedgerEntry& entry : ledger.entries()) {
+    if (entry.fault.kind == FaultKind::kHeal) continue;
+    ++planned;
+    fired |= entry.fired;
+  }
+  if (planned == 0) return "the timeline has only heal faults";
+  return absl::StrCat("none of ", planned, " planned faults ",
+                      fired ? "had an effect" : "fired");
+}
+
+VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
+  switch (result.rule) {
+    case Rule::kWithinLimits:
+      return Undecided(
+          "limits",
+          run.result.end == RunEnd::kEventLimit
+              ? "the run passed its limit of events"
+              : absl::StrCat("stopped after ",
+                             ShortDuration(run.scenario.run.limits.wall),
+                             " of real time (run.limits.wall)"));
+    case Rule::kHasLoad:
+      return Undecided("workload",
+                       "no client asked for anything during the load");
+    case Rule::kFaultsAct:
+      return Undecided("faults", IdleFaultsText(run.result.ledger));
+    case Rule::kFaultsAreSeen:
+      return ServiceLevelLine(run, result);
+    case Rule::kBugsAreReached:
+      return Undecided(
+          "planted", UnreachedText(run.result.mutants[result.evidence].first));
+    default:
+      return Undecided("checks", "none of them had anything to check");
+  }
+}
+
+// Nullopt if the result has no line of its own.
+std::optional<VerdictLine> LineOf(const JudgedRun& run,
+                                  const RuleResult& result) {
+  const bool violated = result.status == RuleStatus::kViolated;
+  switch (Info(result.rule).kind) {
+    case RuleKind::kChecker:
+      if (IsOfCheck(result)) return std::nullopt;
+      return VerdictLine{
+          violated && !result.waiver ? LineSign::kViolated : LineSign::kNeutral,
+          "conflicts", ConflictsText(*run.result.conflicts),
+          violated && !result.waiver ? "SAFETY" : ""};
+    case RuleKind::kOracle: {
+      if (!violated) return std::nullopt;
+      const Finding& finding = run.result.findings[result.evidence];
+      return VerdictLine{
+          LineSign::kViolated, absl::StrCat("oracle: ", finding.rule),
+          absl::StrCat(NodeName(finding.node), ": ", finding.text, " at ",
+                       ShortDuration(finding.at)),
+          "SAFETY", /*of_oracle=*/true};
+    }
+    case RuleKind::kDefect:
+      return std::nullopt;
+    case RuleKind::kLiveness:
+      return LivenessLine(run, result);
+    case RuleKind::kExpectation:
+      if (result.rule != Rule::kExpectMarks) {
+        return ServiceLevelLine(run, result);
+      }
+      if (!violated) return std::nullopt;
+      return VerdictLine{
+          LineSign::kViolated, "mark",
+          absl::StrCat(Info(run.scenario.expect.marks[result.evidence]).name,
+                       " was not reached"),
+          "EXPECTATION"};
+    case RuleKind::kValidity:
+      break;
+  }
+  return ValidityLine(run, result);
+}
+
+// One line for each reason for which oracles stopped checking.
+void AddTurnedOff(const Verdict& verdict, std::vector<VerdictLine>* lines) {
+  std::map<Waiver, std::vector<Slice>> rules;
+  for (const RuleResult& result : verdict.rules) {
+    if (Info(result.rule).kind != RuleKind::kOracle || !result.waiver) continue;
+    rules[*result.waiver].push_back(ShortName(result.rule));
+  }
+  for (const auto& [waiver, names] : rules) {
+    lines->push_back(
+        {LineSign::kNeutral, "oracles turned off",
+         absl::StrCat(absl::StrJoin(names, ", "), ": ", Info(waiver).reason),
+         ""});
+  }
+}
+
+std::string CheckSummary(const JudgedRun& run, const Violation& violation) {
+  const reports::CheckResult& check =
+      run.verdict.checks[violation.result.evidence];
+  const std::uint64_t most = run.scenario.expect.lost_acks.value_or(0);
+  if (violation.result.rule == Rule::kLostAcks && most > 0 &&
+      check.violations > most) {
+    return absl::StrCat(check.violations, " acknowledged writes lost, ", most,
+                        " tolerated");
+  }
+  if (!violation.finding) return check.summary;
+  const reports::Finding& finding = check.findings[*violation.finding];
+  if (finding.key_text.empty()) {
+    return absl::StrCat(check.name, ": ", check.summary);
+  }
+  return absl::StrCat(check.name, ": key \"", finding.key_text, "\" at ",
+                      ShortDuration(finding.at_ns));
+}
+
+}  // namespace
+
+std::vector<VerdictLine> LinesOf(const JudgedRun& run) {
+  std::vector<VerdictLine> lines;
+  for (const RuleResult& result : run.verdict.rules) {
+    if (auto line = LineOf(run, result)) lines.push_back(*std::move(line));
+  }
+  AddTurnedOff(run.verdict, &lines);
+  AddWorstService(run, &lines);
+  AddRemarks(run, &lines);
+  return lines;
+}
+
+std::string SummaryOf(const JudgedRun& run, const Violation& violation) {
+  const RuleResult& result = violation.result;
+  if (IsOfCheck(result)) return CheckSummary(run, violation);
+  switch (Info(result.rule).kind) {
+    case RuleKind::kOracle: {
+      const Finding& finding = run.result.findings[result.evidence];
+      return absl::StrCat(finding.text, " (", NodeName(finding.node), " at ",
+                          ShortDuration(finding.at), ")");
+    }
+    case RuleKind::kDefect:
+      return result.evidence < run.result.defects.size()
+                 ? run.result.defects[result.evidence]
+                 : "a read was answered below the level it asked for";
+    case RuleKind::kLiveness:
+      return LivenessSummary(run, result);
+    case RuleKind::kExpectation: {
+      const VerdictLine line = *LineOf(run, result);
+      return absl::StrCat(
+          line.name, result.rule == Rule::kExpectMarks ? " " : ": ", line.text);
+    }
+    default:
+      return LineOf(run, result)->text;
+  }
+}
+
+VerdictLine UndecidedLine(const JudgedRun& run) {
+  const auto undecided = [](const RuleResult& result) {
+    return !result.waiver && (result.status == RuleStatus::kUndecided ||
+                              Info(result.rule).kind == RuleKind::kValidity);
+  };
+  const reports::CheckResult* check = nullptr;
+  for (const RuleResult& result : run.verdict.rules) {
+    if (!undecided(result)) continue;
+    if (auto line = LineOf(run, result)) return *std::move(line);
+    if (check == nullptr && IsOfCheck(result)) {
+      check = &run.verdict.checks[result.evidence];
+    }
+  }
+  if (check == nullptr) return {};
+  return Undecided(check->name,
+                   check->notes.empty() ? check->summary : check->notes[0]);
+}
+
+std::string WhyUndecided(const JudgedRun& run) {
+  const VerdictLine line = UndecidedLine(run);
+  return absl::StrCat(line.name, ": ", line.text);
+}
+
+std::string WhyNotJudged(const Verdict& verdict) {
+  if (!verdict.excused_from) {
+    return "the design promises nothing about the others";
+  }
+  return (verdict.may_always & (kLin | kDur)) != 0
+             ? "faults excuse the others, or the design promises nothing "
+               "about them"
+             : "faults excuse the others";
+}
+
+std::vector<std::string> WaivedViolations(const JudgedRun& run) {
+  std::vector<std::string> out;
+  for (const reports::CheckResult& check : run.verdict.checks) {
+    if (check.status != reports::CheckStatus::kViolated) continue;
+    out.push_back(
+        absl::StrCat("\"", check.name, "\" is violated: ", check.summary));
+  }
+  if (run.result.stuck_waived) {
+    out.push_back(
+        absl::StrCat("the cluster did not recover: ", WhyNoRecovery(run)));
+  }
+  return out;
+}
+
+}  // namespace wringer::sim

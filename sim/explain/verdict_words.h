@@ -1,0 +1,34 @@
+// Puts a verdict into words.
+#ifndef WR_SIM_EXPLAIN_VERDICT_WORDS_H_
+#define WR_SIM_EXPLAIN_VERDICT_WORDS_H_
+
+#include <string>
+#include <vector>
+
+#include "reports/report/run_report.h"
+#include "sim/explain/judged_run.h"
+
+namespace wringer::sim {
+
+// The lines of a report, except those of the checkers: the results of the other
+// rules, the worst that happened, and what was not checked.
+std::vector<reports::VerdictLine> LinesOf(const JudgedRun& run);
+
+// One line about a violation of `run.verdict`.
+std::string SummaryOf(const JudgedRun& run, const Violation& violation);
+
+// Why a run neither passed nor failed: the rule's label, such as "settles", and
+// a text such as "still busy after 202 s: ...". REQUIRES: verdict.undecided().
+reports::VerdictLine UndecidedLine(const JudgedRun& run);
+// "settles: still busy after 202 s: ...".
+std::string WhyUndecided(const JudgedRun& run);
+
+// Why some answers were not judged: "faults excuse the others".
+std::string WhyNotJudged(const Verdict& verdict);
+
+// What a run that passes did not get right; one sentence for each guarantee.
+std::vector<std::string> WaivedViolations(const JudgedRun& run);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_EXPLAIN_VERDICT_WORDS_H_

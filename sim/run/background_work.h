@@ -1,0 +1,36 @@
+// Finds the work that a cluster must finish by itself, without a client: ending
+// abandoned transactions, moving shards, raising the format after an upgrade,
+// completing indexes, and rebuilding replicas. (sim/verdict/expiry.h checks
+// that expired values are deleted.)
+#ifndef WR_SIM_RUN_BACKGROUND_WORK_H_
+#define WR_SIM_RUN_BACKGROUND_WORK_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/cluster/cluster.h"
+#include "sim/run/liveness_facts.h"
+#include "sim/run/recoverability.h"
+
+namespace wringer::sim {
+
+// The work that is unfinished now; at most one item for each rule and group.
+std::vector<BackgroundWork> PendingWork(const Scenario& scenario,
+                                        const Cluster& cluster,
+                                        const Recoverability& core);
+
+// True if transactions hold locks in the core. Ignores the old locks of a node
+// that has left a group: it gets no requests, so they block no client.
+bool HasLocks(const Cluster& cluster, const Recoverability& core);
+// The keys of these locks, ascending.
+std::vector<std::string> LockedKeys(const Cluster& cluster,
+                                    const Recoverability& core);
+
+// Changes whenever any running replica executes an entry or receives a part of
+// a snapshot. Unlike Backlog, it includes replicas that do not vote yet.
+std::uint64_t WorkDone(const Cluster& cluster);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_RUN_BACKGROUND_WORK_H_

@@ -1,0 +1,250 @@
+#include "sim/verdict/liveness_rules.h"
+
+#include <optional>
+
+#include "absl/algorithm/container.h"
+#include "sim/design/expectation.h"
+#include "sim/scenario/synced_store.h"
+
+namespace wringer::sim {
+namespace {
+
+using enum RuleStatus;
+
+class LivenessRules {
+ public:
+  LivenessRules(const Scenario& scenario, const RunResult& result,
+                Verdict* verdict)
+      : scenario_(scenario),
+        expect_(scenario.expect),
+        result_(result),
+        facts_(result.liveness),
+        verdict_(verdict) {}
+
+  void Judge() {
+    JudgeAnswers();
+    JudgeSurvival();
+    JudgeSettling();
+    JudgeRequests();
+    JudgeOutages();
+    JudgeConvergenceTime();
+    if (!result_.false_suspicion.empty()) {
+      Add(Rule::kDetector, kViolated);
+    } else if (result_.detectors_checked) {
+      Add(Rule::kDetector, kHeld);
+    }
+    JudgeHalts();
+    JudgeWork();
+    verdict_->recovery = RecoveryOf();
+  }
+
+ private:
+  void Add(Rule rule, RuleStatus status, std::optional<Waiver> waiver = {},
+           std::size_t evidence = 0) {
+    verdict_->rules.push_back({rule, status, waiver, evidence});
+  }
+  bool stuck() const { return result_.end == RunEnd::kStuck; }
+  std::optional<Waiver> StuckWaiver() const {
+    if (!result_.stuck_waived) return std::nullopt;
+    return result_.stuck_waived->waiver;
+  }
+  // The work that alone keeps a stuck cluster from settling.
+  bool Blocks(const BackgroundWork& work) const {
+    return stuck() && result_.only_work_left && !result_.still_busy &&
+           (work.rule == Rule::kLocksEnd || work.rule == Rule::kMoveEnds);
+  }
+
+  void JudgeAnswers() {
+    // These include the final reads.
+    const WorkloadCounts& ops = result_.metrics.operations;
+    if (ops.called == 0 || ops.ok > 0) return;
+    // The patient client has shown what the design must answer.
+    const auto waived = [](const Unanswered& one) { return !!one.waived; };
+    if (facts_.probed && absl::c_all_of(facts_.unanswered, waived)) return;
+    Add(Rule::kAnswers, kViolated, StuckWaiver());
+  }
+
+  void JudgeSurvival() {
+    const auto dead = absl::c_find_if(facts_.unanswered, ShowsDeath);
+    if (dead == facts_.unanswered.end()) return;
+    Add(Rule::kSurvives, kViolated,
+        expect_.survives ? std::nullopt : std::optional(Waiver::kScenario),
+        std::size_t(dead - facts_.unanswered.begin()));
+  }
+
+  void JudgeSettling() {
+    if (!stuck()) return Add(Rule::kSettles, kHeld);
+    if (result_.stuck_waived) {
+      return Add(Rule::kSettles, kViolated, StuckWaiver());
+    }
+    const auto blocks = [this](const auto& work) { return Blocks(work); };
+    if (absl::c_any_of(facts_.unfinished, blocks)) {
+      return Add(Rule::kSettles, kUntested);
+    }
+    if (!result_.still_busy) return Add(Rule::kSettles, kViolated);
+    Add(Rule::kSettles, ExceedsLimit() ? kUntested : kUndecided);
+  }
+
+  bool ExceedsLimit() const {
+    if (!expect_.converges) return false;
+    if (!stuck()) return result_.converged_after > *expect_.converges;
+    if (result_.stuck_waived) {
+      return expect_.survives && verdict_->Find(Rule::kSurvives) == nullptr;
+    }
+    return result_.still_busy && result_.waited > *expect_.converges;
+  }
+
+  void JudgeConvergenceTime() {
+    if (!ExceedsLimit()) {
+      if (expect_.converges && !stuck()) Add(Rule::kSettlesInTime, kHeld);
+      return;
+    }
+    // The convergence checker may have reported the delay already.
+    const RuleResult* const checker = verdict_->Find(Rule::kConvergence);
+    const bool reported =
+        checker != nullptr && checker->status == kViolated &&
+        !checker->waiver &&
+        absl::c_any_of(verdict_->checks[checker->evidence].findings,
+                       [](const reports::Finding& finding) {
+                         return finding.kind == "late-convergence";
+                       });
+    if (!reported) Add(Rule::kSettlesInTime, kViolated);
+  }
+
+  void JudgeRequests() {
+    for (std::size_t i = 0; i < facts_.unanswered.size(); ++i) {
+      const std::optional<Waived>& waived = facts_.unanswered[i].waived;
+      Add(Rule::kServes, kViolated,
+          waived ? std::optional(waived->waiver) : std::nullopt, i);
+    }
+    if (facts_.unanswered.empty()) {
+      Add(Rule::kServes, facts_.probed ? kHeld : kUntested);
+    }
+  }
+
+  // Adds the outages that lasted until the liveness phase gave up (`open`), or
+  // the others. Returns true if one of them has no waiver.
+  bool AddOutages(Rule rule, bool open) {
+    bool any = false;
+    for (std::size_t i = 0; i < facts_.outages.size(); ++i) {
+      const Outage& outage = facts_.outages[i];
+      if (outage.open != open) continue;
+      any |= !outage.waiver;
+      if (outage.waiver || facts_.served_without_faults.value_or(true)) {
+        Add(rule, kViolated, outage.waiver, i);
+      } else {
+        // The load is too high. A scenario that expects a violation must not
+        // become inconclusive: it fails if the violation does not appear.
+        Add(rule, expect_.violation ? kUntested : kUndecided, {}, i);
+      }
+    }
+    return any;
+  }
+
+  void JudgeOutages() {
+    const bool open = AddOutages(Rule::kCarriesLoad, /*open=*/true);
+    const auto gave_up = [](const Outage& outage) { return outage.open; };
+    if (absl::c_none_of(facts_.outages, gave_up) && facts_.probed &&
+        facts_.unanswered.empty()) {
+      Add(Rule::kCarriesLoad, kHeld);
+    }
+    if (AddOutages(Rule::kAvailable, /*open=*/false) || open) return;
+    const bool tested = facts_.longest_required >= facts_.recovery_time &&
+                        facts_.longest_required > 0;
+    Add(Rule::kAvailable, tested ? kHeld : kUntested);
+  }
+
+  // True if the fault may have left the node's disk in a state that the node
+  // must refuse.
+  bool Harms(const LedgerEntry& entry, const Halt& halt) const {
+    if (!entry.fired || entry.fired_at > halt.at ||
+        !absl::c_linear_search(entry.nodes, halt.node)) {
+      return false;
+    }
+    const FaultKind kind = entry.fault.kind;
+    if (InfoOf(kind).breaks == FaultClass::kPowerLoss) {
+      return !SyncsBeforeAck(scenario_.wal) ||
+             !SyncsItsStore(scenario_.storage);
+    }
+    return InfoOf(kind).breaks == FaultClass::kDamage ||
+           kind == FaultKind::kForeignDisk || kind == FaultKind::kIoHang;
+  }
+
+  std::optional<Waiver> WaiverOf(const Halt& halt) const {
+    if (halt.diverged && (verdict_->may & kDur) != 0) {
+      return Waiver::kBeyondDesign;
+    }
+    const auto harms = [&](const auto& entry) { return Harms(entry, halt); };
+    if (halt.disk_was_full || absl::c_any_of(result_.ledger.entries(), harms)) {
+      return Waiver::kDamagedDisk;
+    }
+    return std::nullopt;
+  }
+
+  void JudgeHalts() {
+    bool held = true;
+    for (std::size_t i = 0; i < result_.halts.size(); ++i) {
+      const std::optional<Waiver> waiver = WaiverOf(result_.halts[i]);
+      held &= waiver.has_value();
+      Add(Rule::kNoHalt, kViolated, waiver, i);
+    }
+    if (held) Add(Rule::kNoHalt, kHeld);
+  }
+
+  // Why no background work need end.
+  std::optional<Waiver> WorkWaiver() const {
+    if (result_.stuck_waived) return StuckWaiver();
+    if (result_.term_reused) return Waiver::kSilentLoss;
+    const auto dead = absl::c_find_if(facts_.unanswered, ShowsDeath);
+    if (dead == facts_.unanswered.end()) return std::nullopt;
+    return dead->waived->waiver;
+  }
+
+  void JudgeWork() {
+    for (std::size_t i = 0; i < facts_.unfinished.size(); ++i) {
+      const BackgroundWork& work = facts_.unfinished[i];
+      const std::optional<Waiver> waiver =
+          work.waiver ? work.waiver : WorkWaiver();
+      // In a stuck cluster, other work is unfinished because it is stuck.
+      const bool own_fault = !stuck() || Blocks(work);
+      Add(work.rule, waiver || own_fault ? kViolated : kUntested, waiver, i);
+    }
+    for (const Rule rule : facts_.work_seen) {
+      if (verdict_->Find(rule) == nullptr) Add(rule, kHeld);
+    }
+  }
+
+  Recovery RecoveryOf() const {
+    Recovery worst = Recovery::kRecovered;
+    for (const RuleResult& result : verdict_->rules) {
+      const bool of_phase =
+          result.rule == Rule::kServes || result.rule == Rule::kCarriesLoad;
+      if (!of_phase || result.status == kHeld) continue;
+      worst = std::max(worst, result.status != kViolated ? Recovery::kOverloaded
+                              : result.waiver ? Recovery::kNotRequired
+                                              : Recovery::kFailed);
+    }
+    return worst;
+  }
+
+  const Scenario& scenario_;
+  const ExpectSpec& expect_;
+  const RunResult& result_;
+  const LivenessFacts& facts_;
+  Verdict* const verdict_;
+};
+
+}  // namespace
+
+bool ShowsDeath(const Unanswered& unanswered) {
+  return unanswered.waived && !unanswered.under_faults &&
+         (unanswered.stream.request == Request::kPut ||
+          unanswered.waived->waiver == Waiver::kSilentLoss);
+}
+
+void JudgeLiveness(const Scenario& scenario, const RunResult& result,
+                   Verdict* verdict) {
+  LivenessRules(scenario, result, verdict).Judge();
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,468 @@
+#include "sim/verdict/safety_rules.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "reports/check/check_history.h"
+#include "reports/transactions/transactions.h"
+#include "sim/design/design.h"
+#include "sim/verdict/evidence.h"
+#include "sim/verdict/expiry.h"
+#include "sim/verdict/losses.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::Check;
+using reports::CheckResult;
+using reports::CheckStatus;
+
+// Whether scans and transactions must be correct. A weaker `consistency`
+// applies only to single keys, so it does not cancel the design's promises for
+// scans and transactions. Only "none" cancels them. Here and below, `may` holds
+// the Hazard bits: what the design is allowed to violate.
+bool PromisesOrder(const ExpectSpec& expect, std::uint8_t may) {
+  return expect.consistency == Consistency::kLinearizable ||
+         (expect.consistency != Consistency::kNone && (may & kLin) == 0);
+}
+
+// Returns the isolation level that transactions must satisfy. Returns nullopt
+// if neither the scenario nor the design promises one.
+std::optional<reports::TxnLevel> TxnLevelOf(const Scenario& scenario,
+                                            std::uint8_t may) {
+  const ExpectSpec& expect = scenario.expect;
+  const bool linear = expect.consistency == Consistency::kLinearizable ||
+                      (!expect.consistency && (may & kLin) == 0);
+  if (!PromisesOrder(expect, may) && !expect.isolation) return std::nullopt;
+  switch (expect.isolation.value_or(scenario.workload.levels.isolation)) {
+    case txn::Isolation::kSerializable:
+      return linear ? reports::TxnLevel::kStrict
+                    : reports::TxnLevel::kSerializable;
+    case txn::Isolation::kSnapshot:
+      return reports::TxnLevel::kSnapshot;
+    case txn::Isolation::kReadCommitted:
+      break;
+  }
+  return reports::TxnLevel::kReadCommitted;
+}
+
+// When a fault first stopped a clock or changed its rate; nullopt: never.
+std::optional<Nanos> ClocksWrongFrom(const RunResult& result) {
+  std::optional<Nanos> first;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    const bool wrong = entry.fault.kind == FaultKind::kClockDrift ||
+                       entry.fault.kind == FaultKind::kClockFreeze;
+    if (!wrong || !entry.fired) continue;
+    first = std::min(first.value_or(entry.fired_at), entry.fired_at);
+  }
+  return first;
+}
+
+// The maximum staleness of reads; nullopt if none is promised. A bounded read
+// is measured by the clock of the answering node, so the bound allows for
+// drift. The bound holds only until a fault stops a clock or changes its rate,
+// unless the scenario sets expect.staleness.
+std::optional<Nanos> StalenessBound(const Scenario& scenario,
+                                    std::uint8_t may) {
+  constexpr std::int64_t kRates = 1'000;  // ppm
+  const ExpectSpec& expect = scenario.expect;
+  const ReadLevelSpec& read = scenario.workload.levels.read;
+  if (expect.staleness || expect.consistency) return expect.staleness;
+  const bool promised = read.kind == ReadLevelSpec::Kind::kBounded &&
+                        (may & (kLin | kDur)) == 0 &&
+                        scenario.clocks.drift.low >= -kRates &&
+                        scenario.clocks.drift.high <= kRates;
+  if (!promised) return std::nullopt;
+  return read.staleness + 2 * kRates * read.staleness / 1'000'000;
+}
+
+// The guarantees about the order of one client's operations that must hold.
+// Reads of the level `session` promise two of them, as long as no committed log
+// entry can be lost or undone.
+SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
+  SessionGuarantees sessions = scenario.expect.sessions;
+  const WorkloadSpec& workload = scenario.workload;
+  const WriteLevelSpec& write = workload.levels.write;
+  const bool weak_writes =
+      AsksForMemory(write) || write.kind == WriteLevelSpec::Kind::kLocal;
+  if (workload.levels.read.kind == ReadLevelSpec::Kind::kSession &&
+      DesignOf(scenario).facts().has_log && !weak_writes &&
+      (may & (kLin | kDur)) == 0 &&
+      scenario.expect.consistency != Consistency::kNone) {
+    sessions.read_your_writes = sessions.monotonic_reads = true;
+  }
+  return sessions;
+}
+
+// Sets `promised` separately for the check of each session guarantee.
+void PromiseSessions(const SessionGuarantees& asked,
+                     std::vector<CheckResult>* checks) {
+  const std::pair<const char*, bool> guarantees[] = {
+      {"read-your-writes", asked.read_your_writes},
+      {"monotonic-reads", asked.monotonic_reads},
+      {"monotonic-writes", asked.monotonic_writes},
+      {"writes-follow-reads", asked.writes_follow_reads}};
+  for (CheckResult& check : *checks) {
+    for (const auto& [id, is_asked] : guarantees) {
+      if (check.id == id) check.promised = is_asked;
+    }
+  }
+}
+
+// What the run must satisfy: what its scenario states, or else what its design
+// promises under the faults that had an effect.
+reports::CheckOptions Promises(const Scenario& scenario,
+                               const RunResult& result, std::uint8_t may) {
+  const ExpectSpec& expect = scenario.expect;
+  reports::CheckOptions options;
+  options.only_claimed = true;
+  const bool seen_early =
+      DesignOf(scenario).ShowsUnacknowledgedWrites(scenario);
+  options.may_stay_apart = (may & kConv) != 0;
+  options.weak_quorums = DesignOf(scenario).HasWeakQuorums(scenario);
+  options.effects_may_be_undone = (may & kDur) != 0 || seen_early;
+  options.checks = {Check::kLinearizable, Check::kLostAcks,   Check::kPhantoms,
+                    Check::kConvergence,  Check::kAtMostOnce, Check::kSessions};
+  options.promised = {Check::kPhantoms};
+  const auto promise = [&](Check check) { options.promised.push_back(check); };
+  const bool eventual = expect.consistency == Consistency::kEventual ||
+                        expect.consistency == Consistency::kNone;
+  const bool states_linear = expect.consistency == Consistency::kLinearizable;
+  if (states_linear) options.only_claimed = false;
+  if (states_linear || (!expect.consistency && (may & kLin) == 0)) {
+    promise(Check::kLinearizable);
+  }
+  if (PromisesOrder(expect, may)) promise(Check::kScans);
+  if (!result.history.scans().empty()) options.checks.push_back(Check::kScans);
+  if (expect.consistency == Consistency::kRegular) {
+    options.checks.push_back(Check::kRegular);
+    promise(Check::kRegular);
+  }
+  const bool lost_matter = expect.lost_acks.has_value()
+                               ? *expect.lost_acks == 0
+                               : (may & kDur) == 0 && !eventual;
+  if (lost_matter) promise(Check::kLostAcks);
+  // A write that was seen and then undone may be applied a second time.
+  const bool undone = seen_early && (may & kLin) != 0;
+  if ((may & kDur) == 0 && !undone && !eventual) promise(Check::kAtMostOnce);
+  const bool must_agree = expect.consistency == Consistency::kEventual ||
+                          expect.converges.has_value();
+  const bool agree =
+      (may & kConv) == 0 && expect.consistency != Consistency::kNone;
+  // Replicas that are still changing fail with liveness/stuck instead.
+  if ((must_agree || agree) && result.history.final_state().at_rest) {
+    promise(Check::kConvergence);
+  }
+  const std::optional<Nanos> bound = StalenessBound(scenario, may);
+  if (bound && (expect.staleness || !ClocksWrongFrom(result))) {
+    options.checks.push_back(Check::kStaleness);
+    options.staleness.ns = *bound;
+    promise(Check::kStaleness);
+  }
+  return options;
+}
+
+// The checks judge a read by the level that its answer names. So they do not
+// notice if a strong read was answered at a weak level.
+bool LowersReads(const reports::History& history) {
+  const auto lowered = [](const auto& read) {
+    using reports::ReadLevel;
+    return read.read_asked >= ReadLevel::kLeader &&
+           read.read_given != ReadLevel::kNone &&
+           read.read_given < ReadLevel::kLeader;
+  };
+  return absl::c_any_of(history.ops(), lowered) ||
+         absl::c_any_of(history.scans(), lowered);
+}
+
+RuleStatus StatusOf(const CheckResult& check) {
+  switch (check.status) {
+    case CheckStatus::kHolds:
+      return RuleStatus::kHeld;
+    case CheckStatus::kViolated:
+      return RuleStatus::kViolated;
+    case CheckStatus::kInconclusive:
+      return RuleStatus::kUndecided;
+    case CheckStatus::kNotApplicable:
+      break;
+  }
+  return RuleStatus::kUntested;
+}
+
+class SafetyRules {
+ public:
+  SafetyRules(const Scenario& scenario, const RunResult& result,
+              Verdict* verdict)
+      : scenario_(scenario), result_(result), verdict_(*verdict) {}
+
+  void Judge() {
+    verdict_.may = HazardsFelt(scenario_, result_);
+    verdict_.may_always = MayViolate(scenario_, {});
+    RunCheckers();
+    JudgeDefects();
+    JudgeOracles();
+    JudgeChecks();
+    JudgeConflicts();
+  }
+
+ private:
+  void RunCheckers() {
+    std::vector<CheckResult>& checks = verdict_.checks;
+    checks = reports::CheckHistory(result_.history,
+                                   Promises(scenario_, result_, verdict_.may));
+    PromiseSessions(SessionsOf(scenario_, verdict_.may), &checks);
+    const auto level = TxnLevelOf(scenario_, verdict_.may);
+    reports::AddTransactionChecks(result_.history, level, &checks);
+    if (scenario_.workload.ttl > 0) {
+      checks.push_back(
+          CheckExpiry(scenario_, result_, level == reports::TxnLevel::kStrict));
+      checks.back().promised = true;
+    }
+    CountLostWrites(scenario_, result_, &checks);
+    JudgeUnexplained();
+    if (result_.lost_by_logs) ExplainByLogs(result_, &checks);
+    if (verdict_.stopped) return;
+    JudgeRefusing(scenario_.expect, result_, &checks);
+    MarkUntested(scenario_.expect, result_, &checks);
+  }
+
+  // Checks all answers that no fault excuses against the promises that the
+  // design makes without faults. `always`, here and below, holds the Hazard
+  // bits that the design may violate even without faults.
+  void JudgeUnexplained() {
+    const ExpectSpec& expect = scenario_.expect;
+    if (expect.violation) return;
+    const std::uint8_t always = verdict_.may_always;
+    verdict_.excused_from = ExcusedFrom(scenario_, result_);
+    const bool by_design = (always & (kLin | kDur)) != 0;
+    Coverage coverage = CoverageOf(result_.history, !by_design);
+    if (verdict_.excused_from && coverage.judged > 0) {
+      const Nanos from = *verdict_.excused_from;
+      JudgeRest(ForksExplain(result_) ? WithoutExcused(from, result_, &coverage)
+                                      : Before(from, result_, &coverage),
+                always);
+    }
+    if (result_.term_reused) ExcusePhantoms();
+    if (verdict_.excused_from) JudgeBefore(*verdict_.excused_from, always);
+    JudgeEarlyStaleness(always);
+    // In a leaderless group, OverlapOracle has compared each answer with the
+    // values that the owners held, even if faults excuse it. So use its counts.
+    const auto& copies = result_.copies;
+    if (copies && coverage.judged < coverage.answers) {
+      coverage = {.answers = copies->answers, .judged = copies->judged};
+    }
+    // Report no coverage if the scenario states its own expectations, because
+    // `coverage` counts only the answers judged by the promises of the design.
+    if (!expect.consistency && !expect.lost_acks) verdict_.coverage = coverage;
+  }
+
+  // If a term began twice, replicas may have different entries at one position.
+  // One replica may then execute a write that the leader has refused. So excuse
+  // phantoms: values that are seen although no accepted write produced them.
+  void ExcusePhantoms() {
+    for (CheckResult& check : verdict_.checks) {
+      const bool violated = check.status == CheckStatus::kViolated;
+      if (violated && check.id == "phantoms") check.promised = false;
+    }
+  }
+
+  void JudgeRest(const reports::History& rest, std::uint8_t always) {
+    reports::CheckOptions options = Promises(scenario_, result_, always);
+    options.checks = {Check::kLinearizable, Check::kLostAcks,
+                      Check::kAtMostOnce};
+    std::vector<CheckResult> checks = reports::CheckHistory(rest, options);
+    if (ForksExplain(result_) && !result_.term_reused)
+      AddLostByLogs(rest, UnexplainedLosses(result_), &checks);
+    KeepViolated(std::move(checks));
+  }
+
+  // Checks transactions, scans, sessions and phantoms before `until`.
+  void JudgeBefore(Nanos until, std::uint8_t always) {
+    const reports::History& all = result_.history;
+    const SessionGuarantees sessions = SessionsOf(scenario_, always);
+    const bool excused = sessions != SessionsOf(scenario_, verdict_.may);
+    const bool plain = all.transactions().empty() && all.scans().empty();
+    if (!excused && plain && !result_.term_reused) return;
+    reports::History before = all;
+    before.CutAt(until);
+    reports::CheckOptions options = Promises(scenario_, result_, always);
+    options.checks = {Check::kScans, Check::kPhantoms};
+    if (excused) options.checks.push_back(Check::kSessions);
+    std::vector<CheckResult> checks = reports::CheckHistory(before, options);
+    PromiseSessions(sessions, &checks);
+    reports::AddTransactionChecks(before, TxnLevelOf(scenario_, always),
+                                  &checks);
+    KeepViolated(std::move(checks));
+  }
+
+  // If a fault has ended the promise of bounded reads, checks the reads before
+  // that fault.
+  void JudgeEarlyStaleness(std::uint8_t always) {
+    const std::optional<Nanos> bound = StalenessBound(scenario_, always);
+    const bool judged = absl::c_any_of(
+        verdict_.checks,
+        [](const CheckResult& check) { return check.id == "staleness"; });
+    if (!bound || judged) return;
+    reports::History before = result_.history;
+    before.CutAt(
+        std::min(verdict_.excused_from.value_or(reports::kNeverNs),
+                 ClocksWrongFrom(result_).value_or(reports::kNeverNs)));
+    reports::CheckOptions options;
+    options.checks = options.promised = {Check::kStaleness};
+    options.staleness.ns = *bound;
+    CheckResult check = std::move(reports::CheckHistory(before, options)[0]);
+    if (check.status != CheckStatus::kViolated) return;
+    verdict_.checks.push_back(std::move(check));
+  }
+
+  // `checks` have judged the part of the history that no fault excuses. If one
+  // of them shows a broken promise, it replaces the excused result of the same
+  // check for the whole history.
+  void KeepViolated(std::vector<CheckResult> checks) {
+    for (CheckResult& check : checks) {
+      if (!check.promised || check.status != CheckStatus::kViolated) continue;
+      for (CheckResult& whole : verdict_.checks) {
+        const bool excused = whole.id == check.id && !whole.promised;
+        if (excused) whole = std::move(check);
+      }
+    }
+  }
+
+  void JudgeDefects() {
+    if (result_.defects.empty() && !LowersReads(result_.history)) return;
+    verdict_.rules.push_back({Rule::kNoDefect, RuleStatus::kViolated});
+  }
+
+  void JudgeOracles() {
+    for (std::size_t i = 0; i < result_.findings.size(); ++i) {
+      const auto rule = FindRule(RuleKind::kOracle, result_.findings[i].rule);
+      WR_CHECK_MSG(rule.has_value(), result_.findings[i].rule);
+      if (verdict_.Find(*rule) != nullptr) continue;
+      verdict_.rules.push_back({*rule, RuleStatus::kViolated, {}, i});
+    }
+    for (std::size_t i = 0; i < kRuleCount; ++i) {
+      const OracleUse& use = result_.oracle_uses[i];
+      if ((!use.checked && !use.off) || verdict_.Find(Rule(i))) continue;
+      verdict_.rules.push_back(
+          {Rule(i), use.off ? RuleStatus::kUntested : RuleStatus::kHeld,
+           use.off});
+    }
+  }
+
+  // Why a check is not guaranteed. `hazard`: the bit that stands for it.
+  Waiver WaiverOf(std::uint8_t hazard) const {
+    if ((verdict_.may & ~verdict_.may_always & hazard) != 0) {
+      return (verdict_.may & kAnyHazard) == kAnyHazard &&
+                     !result_.silent_losers.empty()
+                 ? Waiver::kSilentLoss
+                 : Waiver::kBeyondDesign;
+    }
+    return (verdict_.may & hazard) != 0 || !scenario_.expect.consistency
+               ? Waiver::kWeakDesign
+               : Waiver::kScenario;
+  }
+
+  static std::uint8_t HazardOf(Rule rule) {
+    if (rule == Rule::kConvergence) return kConv;
+    if (rule == Rule::kLostAcks || rule == Rule::kAtMostOnce) return kDur;
+    const bool of_session =
+        rule >= Rule::kReadYourWrites && rule <= Rule::kWritesFollowReads;
+    return of_session ? kSessions : kLin;
+  }
+
+  // A check that is not guaranteed stays in the verdict only if it is violated
+  // or undecided. If only faults took its guarantee away, its rule is untested.
+  void JudgeChecks() {
+    std::vector<CheckResult> all = std::exchange(verdict_.checks, {});
+    for (CheckResult& check : all) {
+      const auto rule = FindRule(RuleKind::kChecker, check.id);
+      WR_CHECK_MSG(rule.has_value(), check.id);
+      RuleResult result{*rule, StatusOf(check), {}, verdict_.checks.size()};
+      const auto most = scenario_.expect.lost_acks;
+      const bool tolerated = rule == Rule::kLostAcks && most > 0u;
+      check.promised |= tolerated && check.violations > *most;
+      if (!check.promised) {
+        result.waiver =
+            tolerated ? Waiver::kScenario : WaiverOf(HazardOf(*rule));
+      }
+      const bool quiet = result.status == RuleStatus::kHeld ||
+                         result.status == RuleStatus::kUntested;
+      if (check.promised || !quiet) {
+        verdict_.rules.push_back(result);
+        verdict_.checks.push_back(std::move(check));
+      } else if (result.waiver == Waiver::kBeyondDesign ||
+                 result.waiver == Waiver::kSilentLoss) {
+        verdict_.rules.push_back({*rule, RuleStatus::kUntested, result.waiver});
+      }
+    }
+  }
+
+  // Lost writes are excused if a disk failed, because writes that a region had
+  // not replicated yet are lost with its disk. Values that a store dropped
+  // (`conflicts.dropped`) are not excused by that.
+  void JudgeConflicts() {
+    if (!result_.conflicts) return;
+    const WriteConflicts& conflicts = *result_.conflicts;
+    const auto& faults = result_.ledger.entries();
+    const CopyPromises promises =
+        DesignOf(scenario_).PromisesOfCopies(scenario_);
+    const bool disks_failed =
+        absl::c_any_of(faults, [&](const LedgerEntry& entry) {
+          const std::optional<FaultKind> kind = Felt(entry);
+          if (!kind) return false;
+          return DamagesDisk(*kind) ||
+                 (InfoOf(*kind).breaks == FaultClass::kPowerLoss &&
+                  !promises.synced);
+        });
+    const bool merges =
+        scenario_.replication.quorum.versions == VersionScheme::kMerge;
+    const bool broken = conflicts.lost + conflicts.revived > 0 ||
+                        (merges && conflicts.changes_wrong() > 0);
+    RuleResult result{Rule::kConflict};
+    if (broken || conflicts.dropped > 0) result.status = RuleStatus::kViolated;
+    if (!promises.keeps_concurrent) {
+      result.waiver = Waiver::kWeakDesign;
+    } else if (disks_failed && conflicts.dropped == 0) {
+      result.waiver = Waiver::kBeyondDesign;
+    }
+    verdict_.rules.push_back(result);
+  }
+
+  const Scenario& scenario_;
+  const RunResult& result_;
+  Verdict& verdict_;
+};
+
+}  // namespace
+
+void JudgeSafety(const Scenario& scenario, const RunResult& result,
+                 Verdict* verdict) {
+  SafetyRules(scenario, result, verdict).Judge();
+}
+
+std::string ViolationIdOf(const CheckResult& check) {
+  if (check.id == ShortName(Rule::kLostAcks)) return std::string(kLostAckId);
+  return absl::StrCat("safety/", check.id);
+}
+
+std::vector<CheckResult> MeasureGuarantees(const Scenario& scenario,
+                                           const RunResult& result) {
+  Scenario plain = scenario;
+  plain.expect = {};
+  reports::CheckOptions options =
+      Promises(plain, result, HazardsFelt(plain, result));
+  options.only_claimed = false;
+  std::vector<CheckResult> checks =
+      reports::CheckHistory(result.history, options);
+  CountLostWrites(plain, result, &checks);
+  reports::AddTransactionChecks(result.history, /*level=*/std::nullopt,
+                                &checks);
+  MarkUntested(plain.expect, result, &checks);
+  return checks;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,38 @@
+// Judges whether anything was wrong: the history, by the checkers; the nodes,
+// by the findings of the oracles. A rule must hold if the scenario states it,
+// or else if the design guarantees it under the faults that had an effect.
+#ifndef WR_SIM_VERDICT_SAFETY_RULES_H_
+#define WR_SIM_VERDICT_SAFETY_RULES_H_
+
+#include <string>
+#include <vector>
+
+#include "sim/run/run.h"
+#include "sim/scenario/scenario.h"
+#include "sim/verdict/verdict.h"
+
+namespace wringer::sim {
+
+inline constexpr Slice kLostAckId = "safety/lost-ack";
+
+// Adds the results of the checkers, the oracles and Rule::kNoDefect, and fills
+// in the verdict's evidence for them.
+void JudgeSafety(const Scenario& scenario, const RunResult& result,
+                 Verdict* verdict);
+
+// True if RuleResult::evidence is an index into Verdict::checks.
+inline bool IsOfCheck(const RuleResult& result) {
+  return Info(result.rule).kind == RuleKind::kChecker &&
+         result.rule != Rule::kConflict;
+}
+// The violation id for a violated check that has no findings.
+std::string ViolationIdOf(const reports::CheckResult& check);
+
+// Runs every checker on every answer, whatever the design guarantees and the
+// levels claim. This decides no verdict; it measures what a design delivers.
+std::vector<reports::CheckResult> MeasureGuarantees(const Scenario& scenario,
+                                                    const RunResult& result);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_VERDICT_SAFETY_RULES_H_

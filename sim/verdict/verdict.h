@@ -1,0 +1,122 @@
+// The verdict on a run, as data: one result for each rule that applied to it
+// (sim/rules), and the violations among them. It has no sentences of its own;
+// sim/explain makes them afterwards.
+#ifndef WR_SIM_VERDICT_VERDICT_H_
+#define WR_SIM_VERDICT_VERDICT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "reports/check/check_result.h"
+#include "sim/rules/rules.h"
+#include "sim/verdict/excuses.h"
+#include "sim/verdict/service_level.h"
+
+namespace wringer::sim {
+
+enum class RuleStatus : std::uint8_t {
+  kHeld,      // it could have been broken, and was not
+  kViolated,  // with a waiver, this does not fail the run
+  kUntested,  // nothing in the run could have broken it, or it was turned off
+  kUndecided,
+};
+// "held", "violated", "untested", "undecided".
+Slice RuleStatusName(RuleStatus status);
+
+struct RuleResult {
+  Rule rule;
+  RuleStatus status = RuleStatus::kHeld;
+  std::optional<Waiver> waiver{};  // why it need not hold
+  // An index into the list that has the rule's evidence: Verdict::checks,
+  // ExpectSpec::marks, or the findings, defects, halts, mutants, ledger,
+  // outages, unanswered requests or unfinished work of the RunResult.
+  std::size_t evidence = 0;
+
+  // True if a violation would have failed the run.
+  bool tested() const {
+    return !waiver &&
+           (status == RuleStatus::kHeld || status == RuleStatus::kViolated);
+  }
+};
+
+struct Violation {
+  std::string id;  // "safety/lost-ack"
+  RuleResult result;
+  // For a checker: an index into CheckResult::findings, if it has any.
+  std::optional<std::size_t> finding{};
+  // It does not fail the run: the scenario expects it, or the design does not
+  // guarantee the rule.
+  bool excused = false;
+};
+
+// The result of the liveness phase.
+enum class Recovery : std::uint8_t {
+  kNotTested,  // the run ended before it
+  kRecovered,
+  kNotRequired,  // the cluster did not serve, and has a waiver
+  kOverloaded,   // it does not carry this load, even without faults
+  kFailed,
+};
+// "not tested", "recovered", "not required", "overloaded", "failed".
+Slice RecoveryName(Recovery recovery);
+
+struct Verdict {
+  // A rule has several results if it has several pieces of evidence.
+  std::vector<RuleResult> rules;
+  // The violation that explains the others comes first, excused ones come last.
+  std::vector<Violation> violations;
+  Recovery recovery = Recovery::kNotTested;
+
+  // ---- evidence that is not in the RunResult ----
+  std::vector<reports::CheckResult> checks;
+  ServiceLevel service_level;
+  // The guarantees that the design may violate under the faults of the run, and
+  // without any fault, as bits of Hazard (sim/design/expectation.h).
+  std::uint8_t may = 0;
+  std::uint8_t may_always = 0;
+  // Time of the first fault that can excuse a violation (excuses.h). Unset if
+  // there was none.
+  std::optional<Nanos> excused_from;
+  // How many answers were judged, which means that an unexplained loss or a
+  // wrong result would have failed the run. Unset if the scenario sets
+  // expect.violation, expect.consistency or expect.lost_acks.
+  std::optional<Coverage> coverage;
+
+  bool inconclusive = false;
+  // True if the run tested nothing: no planned fault had an effect, a planted
+  // bug was not reached, or no check had anything to check. (With random faults
+  // or expect.violation, it is enough that a fault fired.) A single run is then
+  // inconclusive; a sweep may still pass because of its other runs.
+  bool untested = false;
+  // The run was told to stop early. Only violations up to that time are judged;
+  // expectations about the end of the run are not.
+  bool stopped = false;
+  // Set if the scenario says that a violation must appear.
+  std::string expected;
+  bool expected_seen = false;
+  // Which rule the first violation broke, the role of the node that broke it,
+  // and the phase the node was in; see signature.h.
+  std::string rule;
+  std::string role;
+  std::string phase;
+
+  // The first violation that fails the run; null if none does.
+  const Violation* failing() const;
+  bool passed() const;
+  // Neither passed nor failed.
+  bool undecided() const {
+    return failing() == nullptr && (inconclusive || untested);
+  }
+  // The first violation's class and name; empty if none.
+  std::string id() const { return violations.empty() ? "" : violations[0].id; }
+  bool Shows(Slice id) const;
+  // The first result of the rule; null if it did not apply.
+  const RuleResult* Find(Rule wanted) const;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_VERDICT_VERDICT_H_

@@ -1,0 +1,144 @@
+// The verdict on each thing that the liveness experiments may observe.
+#include <string>
+
+#include "gtest/gtest.h"
+#include "sim/explain/verdict_words.h"
+#include "sim/verdict/judge.h"
+#include "tests/reports/sketch.h"
+
+namespace wringer::sim {
+namespace {
+
+// A Raft cluster that has recovered after 40 s of load.
+class LivenessRulesTest : public testing::Test {
+ protected:
+  LivenessRulesTest() {
+    scenario_.replication.model = ReplicationModel::kRaft;
+    result_.load_ended = facts_.clients_stopped = 40 * kSecond;
+    result_.converged_after = 10 * kMillisecond;
+    result_.metrics.operations.called = result_.metrics.operations.ok = 2;
+    facts_.probed = true;
+    facts_.recovery_time = 5 * kSecond;
+    facts_.longest_required = 40 * kSecond;
+    reports::Sketch sketch;
+    sketch.Get("x", sketch.TagOf(sketch.Put("x", 1, 2)), 3, 4);
+    result_.history = sketch.history;
+    result_.history.Seal();
+  }
+
+  void AddOutage(bool open, std::optional<Waiver> waiver = {}) {
+    facts_.outages.push_back({.stream = {},
+                              .time = {10 * kSecond, 20 * kSecond},
+                              .calls = {0, 100},
+                              .waiver = waiver,
+                              .open = open});
+  }
+  void AddFault(FaultKind kind, NodeId node, Nanos at) {
+    LedgerEntry& entry = result_.ledger.entries().emplace_back();
+    entry.fault.kind = kind;
+    entry.nodes = {node};
+    entry.fired = true;
+    entry.fired_at = entry.ended_at = at;
+    entry.effect.count = 1;
+  }
+  Verdict Judged() const { return Judge(scenario_, result_); }
+  // The id of the violation, or else "pass" or "inconclusive".
+  std::string Outcome() const {
+    const Verdict verdict = Judged();
+    // Every verdict must have words.
+    EXPECT_FALSE(LinesOf({scenario_, result_, verdict}).empty());
+    if (verdict.failing() != nullptr) return verdict.failing()->id;
+    return verdict.passed() ? "pass" : "inconclusive";
+  }
+
+  Scenario scenario_;
+  RunResult result_;
+  LivenessFacts& facts_ = result_.liveness;
+};
+
+TEST_F(LivenessRulesTest, AClusterThatServesHasRecovered) {
+  EXPECT_EQ(Outcome(), "pass");
+  EXPECT_EQ(Judged().recovery, Recovery::kRecovered);
+  EXPECT_TRUE(Judged().Find(Rule::kAvailable)->tested());
+}
+
+TEST_F(LivenessRulesTest, AvailabilityIsUntestedWithoutALongCalm) {
+  facts_.longest_required = 4 * kSecond;
+  EXPECT_EQ(Outcome(), "pass");
+  EXPECT_EQ(Judged().Find(Rule::kAvailable)->status, RuleStatus::kUntested);
+}
+
+TEST_F(LivenessRulesTest, TheControlRunTellsOverloadFromAMetastableFailure) {
+  AddOutage(/*open=*/true);
+  facts_.served_without_faults = true;
+  EXPECT_EQ(Outcome(), "liveness/metastable");
+  EXPECT_EQ(Judged().recovery, Recovery::kFailed);
+  facts_.served_without_faults = false;
+  EXPECT_EQ(Outcome(), "inconclusive");
+  EXPECT_EQ(Judged().recovery, Recovery::kOverloaded);
+}
+
+TEST_F(LivenessRulesTest, AnOutageThatEndedFailsIfTheDesignHadItsNodes) {
+  AddOutage(/*open=*/false, Waiver::kNoMajority);
+  EXPECT_EQ(Outcome(), "pass");
+  AddOutage(/*open=*/false);
+  facts_.served_without_faults = true;
+  EXPECT_EQ(Outcome(), "liveness/unavailable");
+  EXPECT_EQ(Judged().recovery, Recovery::kRecovered);
+}
+
+TEST_F(LivenessRulesTest, OneOutageIsOneViolation) {
+  AddOutage(/*open=*/false);
+  AddOutage(/*open=*/true);
+  facts_.unanswered.emplace_back();
+  EXPECT_EQ(Outcome(), "liveness/unserved");
+  EXPECT_EQ(Judged().violations.size(), 1u);
+}
+
+TEST_F(LivenessRulesTest, ADeadClusterPassesOnlyIfTheScenarioAllowsIt) {
+  facts_.unanswered.push_back({.stream = {}, .waived = {{Waiver::kNoCopy}}});
+  EXPECT_EQ(Outcome(), "liveness/dead");
+  scenario_.expect.survives = false;
+  EXPECT_EQ(Outcome(), "pass");
+  EXPECT_EQ(Judged().recovery, Recovery::kNotRequired);
+}
+
+TEST_F(LivenessRulesTest, PermanentFaultsMayBeMoreThanTheDesignServesUnder) {
+  AddOutage(/*open=*/true, Waiver::kNeedsNodes);
+  EXPECT_EQ(Outcome(), "pass");
+  EXPECT_EQ(Judged().recovery, Recovery::kNotRequired);
+}
+
+TEST_F(LivenessRulesTest, OnlyAnEarlierFaultOfItsDiskLetsANodeHalt) {
+  result_.halts.push_back({.node = NodeId(2), .at = 5 * kSecond});
+  AddFault(FaultKind::kPowerLoss, NodeId(2), kSecond);
+  AddFault(FaultKind::kIoError, NodeId(1), kSecond);
+  AddFault(FaultKind::kIoError, NodeId(2), 6 * kSecond);
+  EXPECT_EQ(Outcome(), "liveness/halt");
+  AddFault(FaultKind::kIoError, NodeId(2), 4 * kSecond);
+  EXPECT_EQ(Outcome(), "pass");
+}
+
+TEST_F(LivenessRulesTest, BackgroundWorkMustEnd) {
+  facts_.work_seen = {Rule::kUpgradeEnds};
+  EXPECT_TRUE(Judged().Find(Rule::kUpgradeEnds)->tested());
+  EXPECT_EQ(Judged().Find(Rule::kIndexEnds), nullptr);
+  facts_.unfinished = {{Rule::kUpgradeEnds, 0, NodeId(1)}};
+  EXPECT_EQ(Outcome(), "liveness/upgrade");
+  facts_.unfinished[0].waiver = Waiver::kOldNodes;
+  EXPECT_EQ(Outcome(), "pass");
+  EXPECT_FALSE(Judged().Find(Rule::kUpgradeEnds)->tested());
+}
+
+TEST_F(LivenessRulesTest, AnOracleThatWasTurnedOffGetsNoTick) {
+  result_.oracle_uses[std::size_t(Rule::kCommit)] = {true, {}};
+  EXPECT_TRUE(Judged().Find(Rule::kCommit)->tested());
+  result_.oracle_uses[std::size_t(Rule::kCommit)].off = Waiver::kUnsyncedLoss;
+  const Verdict verdict = Judged();
+  EXPECT_FALSE(verdict.Find(Rule::kCommit)->tested());
+  EXPECT_EQ(LinesOf({scenario_, result_, verdict}).back().name,
+            "oracles turned off");
+}
+
+}  // namespace
+}  // namespace wringer::sim
