@@ -343,8 +343,11 @@ void Client::OnReply(NodeId from, ClientReply reply) {
   if (it == pending_.end() || it->second.client != reply.client) return;
   Pending& request = it->second;
   if (reply.outcome != Outcome::kOk) return OnRefused(it, from, reply);
-  token_.index = std::max(token_.index, reply.token.index);
-  token_.version = std::max(token_.version, reply.token.version);
+  // After a failover that lost entries, a newer token has a lower index.
+  if (std::pair(token_.version, token_.index) <
+      std::pair(reply.token.version, reply.token.index)) {
+    token_ = reply.token;
+  }
   if (request.operation.since.value() > 1 &&
       reply.read_level.kind == wire::ReadLevelKind::kStrong &&
       wire::IsRead(request.operation.kind)) {

@@ -137,7 +137,7 @@ ClientReply Answers::ReplyOf(const session::Result& result,
   reply.is_record = result.is_record;
   reply.write_level = delivered;
   reply.position = result.position;
-  reply.token.index = result.position.index;
+  reply.token = {result.position.index, result.position.term.value()};
   return reply;
 }
 
@@ -150,7 +150,7 @@ ClientReply Answers::ReplyOf(const ReadAnswer& answer,
   reply.is_record = answer.is_record;
   reply.read_level = delivered;
   reply.position = answer.position;
-  reply.token.index = answer.position.index;
+  reply.token = {answer.position.index, answer.position.term.value()};
   return reply;
 }
 

@@ -18,6 +18,19 @@ namespace wringer::replication::primary_backup {
 
 using wire::ReadLevelKind;
 
+namespace {
+
+// The entry that a session read waits for. If a failover has lost the token's
+// entry, then the first entry of a newer epoch follows all that is left.
+LogIndex IndexFor(const wire::SessionToken& token, const LogView& log) {
+  const Term epoch{token.version};
+  if (epoch == Term{} || epoch >= log.last().term) return token.index;
+  return std::min(token.index,
+                  log.LastAtOrBelow(epoch, token.index).index.next());
+}
+
+}  // namespace
+
 void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
   const wire::ReadLevel level = submit.request.read_level;
   if (!absl::c_linear_search(capabilities_.read_levels, level.kind)) {
@@ -35,7 +48,7 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
       return;
     case ReadLevelKind::kSession:
       ready.reads.push_back(
-          {submit.ticket, submit.request.token.index, level, false});
+          {submit.ticket, IndexFor(submit.request.token, log_), level, false});
       return;
     case ReadLevelKind::kBounded:
       if (leads()) break;
