@@ -21,10 +21,6 @@ using sim::Tally;
 
 constexpr std::size_t kNamesShown = 3;
 constexpr std::int64_t kSecond = 1'000'000'000;
-// The target speed on one core: 8 runs per real second, each of 60 simulated
-// seconds with about 100 operations per simulated second.
-constexpr std::int64_t kGoalSimulatedSeconds = 60;
-constexpr int kGoalRuns = 8;
 
 std::uint64_t Per(std::uint64_t n, std::int64_t ns, std::int64_t unit) {
   const unsigned __int128 product =
@@ -55,16 +51,9 @@ std::string CountsLine(const SweepOutcome& o) {
 
 std::string SpeedLines(const SweepOutcome& o) {
   const Tally& t = *o.tally;
-  const auto simulated = static_cast<std::uint64_t>(t.simulated_ns);
-  const std::uint64_t load = Per(t.operations, t.simulated_ns, kSecond);
-  const std::uint64_t tenths =
-      Per(simulated * 10 / kGoalSimulatedSeconds, t.cpu_ns, 1);
-  return absl::StrFormat(
-      " speed    %s; %s operations a simulated s\n"
-      " goal     %d runs of %d simulated s a core and second, at 100 "
-      "operations a simulated s; here %d.%d at %d\n",
-      SweepSpeed(o), CountText(load), kGoalRuns, kGoalSimulatedSeconds,
-      tenths / 10, tenths % 10, load);
+  return absl::StrFormat(" speed    %s; %s operations a simulated s\n",
+                         SweepSpeed(o),
+                         CountText(Per(t.operations, t.simulated_ns, kSecond)));
 }
 
 std::string FaultsLine(const SweepOutcome& o) {

@@ -70,8 +70,7 @@ class Results(InScratch):
     def test_the_summary_says_how_fast_it_was(self):
         done = self.sweep(self.tiny, "--seeds", "1..4")
         self.assertEqual(done.returncode, 0, done.stderr)
-        for words in ("runs/s", "events/s", "x real time", "marks", "faults",
-                      "goal"):
+        for words in ("runs/s", "events/s", "x real time", "marks", "faults"):
             self.assertIn(words, done.stdout)
 
     def test_runs_are_counted_and_numbers_of_runs_are_kept_to(self):
