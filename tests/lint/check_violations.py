@@ -1,22 +1,31 @@
 """A scenario may name a violation only if something can find it.
 
 `expect.violation` of a name that nothing produces could never come true, and
-would be refused too late. So the list in sim/scenario/names.cc is compared
-with the code that finds violations, in both directions:
+would be refused too late. So the names in sim/scenario/names.cc and
+sim/rules/rules.def are compared with the code that finds violations, in both
+directions:
 
-* every name of the list is written somewhere as what is found;
-* every kind of finding that the checkers and oracles write is in the list.
+* every name is written somewhere as what is found, or its rule is judged;
+* every kind of finding that the checkers and oracles write has a name.
 
-Comments do not count, and neither does the list itself.
+Comments do not count, and neither do the lists themselves. ARCHITECTURE.md must
+name every waiver, and every rule of liveness.
 """
 import re
 
 import house
 
 NAMES = "sim/scenario/names.cc"
+RULES = "sim/rules/rules.def"
+WAIVERS = "sim/rules/waivers.def"
+GUIDE = "ARCHITECTURE.md"
+ROW = re.compile(r'WR_RULE\((\w+), (\w+), "([^"]+)"')
+WAIVER = re.compile(r'WR_WAIVER\(\w+, "([^"]+)"')
 LISTED = re.compile(r'"((?:safety|engine|liveness|expectation|crash)/[a-z-]+)"')
 # These folders write whole ids, such as "safety/lost-ack".
 WHOLE_FOLDERS = ("sim/cli", "sim/explore", "sim/verdict")
+# These name a rule by its enumerator.
+JUDGE_FOLDERS = ("sim/run", "sim/verdict")
 # The text before an id that the code reports, and does not only compare with.
 MADE = re.compile(r"(?:\bAdd\(|[^=!<>]=|\?|:)\s*$")
 # Kinds of findings, to which sim/verdict/judge.cc puts "safety/": as
@@ -26,18 +35,34 @@ KIND = re.compile(r'\bkind\s*=\s*"([a-z-]+)"|return\s*\{\s*"([a-z-]+)",'
                   r'|\bDamage\s+\w+\{\s*"([a-z-]+)"')
 KIND_TABLE = re.compile(r'\{"[^"]+",\s*"[a-z-]+",\s*"([a-z-]+)",\s*"Rule')
 RULE = re.compile(r'\bAdd(?:\(|At\(\s*[\w.]+,)\s*[\w.]+,\s*"([a-z-]+)"')
-# sim/verdict/service_level.cc passes the second half of an id to AddLine.
-EXPECTATION = re.compile(r'AddLine\(\s*"([a-z]+)"')
+
+
+def matches(root, name, pattern):
+    """(match, (file, line)) for each match in the file, if that exists."""
+    path = root / name
+    text = house.strip_comments(house.read(path)) if path.exists() else ""
+    return [(match, (path, house.line_of(text, match.start())))
+            for match in pattern.finditer(text)]
 
 
 def listed(root):
-    """name -> line of the list."""
-    text = house.strip_comments(house.read(root / NAMES))
-    return {match[1]: house.line_of(text, match.start())
-            for match in LISTED.finditer(text)}
+    """name -> (file, line) of its list."""
+    names = {match[1]: place for match, place in matches(root, NAMES, LISTED)}
+    names.update((row[3], place) for row, place in matches(root, RULES, ROW)
+                 if row[2] not in ("kChecker", "kValidity"))
+    return names
 
 
-def produced(root):
+def unexplained(root):
+    """(name, place) of the waivers and liveness rules that the guide lacks."""
+    guide = house.read(root / GUIDE) if (root / GUIDE).exists() else ""
+    names = [(row[1], place) for row, place in matches(root, WAIVERS, WAIVER)]
+    names += [(row[3], place) for row, place in matches(root, RULES, ROW)
+              if row[2] == "kLiveness"]
+    return [(name, place) for name, place in names if f"`{name}`" not in guide]
+
+
+def produced(root, names):
     """id -> (file, line), of everything that the code writes as found."""
     found = {}
 
@@ -49,8 +74,13 @@ def produced(root):
         for match in LISTED.finditer(text):
             if MADE.search(text[max(0, match.start() - 40):match.start()]):
                 note(match[1], path, text, match)
-        for match in EXPECTATION.finditer(text):
-            note("expectation/" + match[1], path, text, match)
+    judged = {row[1]: row[3] for row, _ in matches(root, RULES, ROW)
+              if row[2] not in ("kOracle", "kValidity")}
+    for path in house.code_files(root, JUDGE_FOLDERS):
+        text = house.strip_comments(house.read(path))
+        for match in re.finditer(r"\bRule::(\w+)", text):
+            if judged.get(match[1]) in names:
+                note(judged[match[1]], path, text, match)
     for path in house.code_files(root, KIND_FOLDERS):
         text = house.strip_comments(house.read(path))
         patterns = [KIND, KIND_TABLE]
@@ -68,18 +98,21 @@ def main():
     findings = house.Findings(arguments.root)
     if not (arguments.root / NAMES).exists():
         return findings.finish("no list of violations here")
-    names, made = listed(arguments.root), produced(arguments.root)
+    names = listed(arguments.root)
+    made = produced(arguments.root, names)
     if not names:
         findings.add(arguments.root / NAMES, 0, "no list of violations found")
-    for name, line in names.items():
+    for name, place in unexplained(arguments.root):
+        findings.add(*place, f"{GUIDE} does not explain {name}")
+    for name, place in names.items():
         if name not in made:
-            findings.add(arguments.root / NAMES, line,
+            findings.add(*place,
                          f"nothing finds {name}; a scenario that expects it "
                          "could never pass")
     for name, (path, line) in made.items():
         if name not in names and name != "expectation/not-seen":
-            findings.add(path, line, f"{name} is not in {NAMES}, so no "
-                         "scenario can expect it")
+            findings.add(path, line, f"{name} is not in {NAMES} or {RULES}, "
+                         "so no scenario can expect it")
     return findings.finish(f"{len(names)} violations, each one found somewhere")
 
 

@@ -490,11 +490,21 @@ class Violations(LintTest):
         for path, text in (
                 ("reports/check/more.cc", 'finding.kind = "phantom";\n'),
                 ("sim/oracle/view_oracle.cc", 'log_->Add(node, "view", "x");\n'),
-                ("sim/cli/more.cc", 'AddLine("latency", text, held, v);\n')):
+                ("sim/cli/more.cc", 'id = "expectation/latency";\n')):
             with self.subTest(path):
                 self.tree.write(path, text)
                 self.expect_finding("violations", path + ":1")
                 self.tree.write(path, "")
+
+    def test_a_rule_must_be_judged_and_explained(self):
+        self.tree.write("sim/rules/rules.def",
+                        'WR_RULE(kHalt, kLiveness, "liveness/halt", "x")\n')
+        self.tree.write("ARCHITECTURE.md", "`liveness/halt`\n")
+        self.expect_finding("violations", "rules.def:1", "nothing finds")
+        self.tree.write("sim/verdict/halts.cc", "Add(Rule::kHalt, kHeld);\n")
+        self.expect_clean("violations")
+        self.tree.write("ARCHITECTURE.md", "")
+        self.expect_finding("violations", "rules.def:1", "does not explain")
 
     def test_a_list_that_cannot_be_read_is_no_list(self):
         self.tree.write("sim/scenario/names.cc", "// moved away\n")
