@@ -7,6 +7,7 @@ wringer_library(
     index_runner.cc
     options.cc
     query_runner.cc
+    retry_budget.cc
     router.cc
     routing_keys.cc
     sharded_client.cc

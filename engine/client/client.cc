@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
+#include "engine/txn/step.h"
 
 namespace wringer::client {
 
@@ -13,6 +14,7 @@ using env::Component;
 using wire::ClientReply;
 using wire::OpKind;
 using wire::Outcome;
+using Trouble = RetryBudget::Trouble;
 
 namespace {
 
@@ -38,6 +40,18 @@ ClientId MakeClientId(const env::Env& env, const ClientOptions& options,
       RandomKey(env.entropy, Purpose("client.session"), env.self.value(),
                 life << 32 | std::uint64_t{options.lane} << 28 | generation);
   return ClientId{key >> 9 | 1};
+}
+
+// False for requests that release locks or move shards. Other requests wait for
+// them, so refusing them would make an overload worse.
+bool MayBeShed(const Operation& operation) {
+  if (operation.kind != OpKind::kTxn) return operation.kind != OpKind::kShard;
+  return txn::IsForIndexes(operation.value) ||
+         operation.value.starts_with(char(txn::Step::Kind::kPrepare));
+}
+
+RetryBudget::Service ServiceAt(NodeId node, const Operation& operation) {
+  return {.node = node, .reads = wire::IsRead(operation.kind)};
 }
 
 }  // namespace
@@ -176,10 +190,17 @@ void Client::LaunchQueued() {
   }
 }
 
+// If a full queue sent only operations that are about to expire, none of them
+// would succeed.
+Nanos Client::QueueTimeout() const {
+  const bool full = pending_.size() >= options_.max_outstanding;
+  return options_.overload_protection && full ? options_.deadline / 2
+                                              : options_.deadline;
+}
+
 void Client::ExpireQueued() {
   const Nanos now = env_->clock->Monotonic();
-  while (!queued_.empty() &&
-         queued_.front().called + options_.deadline <= now) {
+  while (!queued_.empty() && queued_.front().called + QueueTimeout() <= now) {
     Queued queued = std::move(queued_.front());
     queued_.pop_front();
     Completion completion;
@@ -200,7 +221,7 @@ void Client::ExpireQueued() {
 void Client::ArmQueueTimer() {
   if (queued_.empty() || queue_timer_.value() != 0) return;
   const Nanos left =
-      queued_.front().called + options_.deadline - env_->clock->Monotonic();
+      queued_.front().called + QueueTimeout() - env_->clock->Monotonic();
   queue_timer_ =
       env_->fibers->ArmTimer(std::max<Nanos>(0, left), this, kQueueTimer);
 }
@@ -219,15 +240,51 @@ void Client::Launch(Queued&& queued, Nanos pause) {
           ? request.operation.node
           : router_.First(request.operation, env_->clock->Monotonic());
   request.search.asked = request.target;
-  if (pause == 0) return SendAttempt(seq, request);
+  if (pause == 0) return Attempt(seq, request);
   request.waiting = true;
   Rearm(seq, request, pause);
+}
+
+void Client::Attempt(RequestSeq seq, Pending& request) {
+  const Nanos now = env_->clock->Monotonic();
+  const auto service = ServiceAt(request.target, request.operation);
+  const Trouble trouble = budget_.TroubleOf(service, now);
+  const bool exempt =
+      trouble == Trouble::kOverloaded && !MayBeShed(request.operation);
+  if (exempt || budget_.Spend(service, now)) {
+    return SendAttempt(seq, request);
+  }
+  WR_MARK(kClientThrottled);
+  ++request.withheld;
+  request.withheld_for = trouble;
+  request.waiting = true;
+  if (trouble == Trouble::kSilent) {
+    return Rearm(seq, request, AttemptTimeout(request));
+  }
+  request.last_refusal = Outcome::kOverloaded;
+  Rearm(seq, request, Pause(request));
+}
+
+void Client::AfterWithheld(Requests::iterator it) {
+  Pending& request = it->second;
+  if (!HasAttemptsLeft(request)) return GiveUp(it);
+  const Nanos now = env_->clock->Monotonic();
+  const auto service = ServiceAt(request.target, request.operation);
+  if (budget_.TroubleOf(service, now) == Trouble::kSilent) {
+    request.target = router_.Next(request.operation, request.target, kNoNode,
+                                  now, &request.search);
+  } else if (request.operation.node == kNoNode) {
+    request.target = router_.First(request.operation, now);
+  }
+  it = Renumber(it);
+  Attempt(it->first, it->second);
 }
 
 void Client::SendAttempt(RequestSeq seq, Pending& request) {
   const Operation& operation = request.operation;
   ++request.attempts;
   request.waiting = false;
+  request.withheld_for = Trouble::kNone;
   request.open.push_back(request.attempts);
   request_.command.client = request.client;
   request_.command.seq = seq;
@@ -254,19 +311,30 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
   request_.boot = request.boot = BootOf(request.target, operation.kind);
   body_.clear();
   wire::EncodeRequest(request_, &body_);
+  const Nanos wait = AttemptTimeout(request);
+  // If the request will not be sent again, the client waits to the end.
+  const bool last = !MaySendAgain(request) && HasAttemptsLeft(request);
+  const Nanos timeout = std::max<Nanos>(1, last ? Left(request) : wait);
+  const bool timed = options_.overload_protection && MayBeShed(operation);
   std::string frame = env_->bus->AcquireBuffer();
   wire::EncodeFrame({.kind = wire::FrameKind::kClientRequest,
                      .cluster = options_.cluster,
                      .incarnation = options_.incarnation,
-                     .group = options_.group},
+                     .group = options_.group,
+                     .timeout = timed ? timeout : 0},
                     body_, &frame);
   env_->bus->Send(request.target, std::move(frame));
-  // Wait longer for a large write, because it is slower and each retry would
-  // add it to the log again. But leave time to ask other nodes.
+  Rearm(seq, request, wait);
+}
+
+// Wait longer for a large write, because it is slower and each retry would
+// add it to the log again. But leave time to ask other nodes.
+Nanos Client::AttemptTimeout(const Pending& request) const {
   const Nanos usual = options_.attempt_timeout;
-  const Nanos by_size = usual * Nanos(1 + operation.value.size() / (256 << 10));
+  const Nanos by_size =
+      usual * Nanos(1 + request.operation.value.size() / (256 << 10));
   const Nanos wait = std::max(usual, std::min(by_size, options_.deadline / 3));
-  Rearm(seq, request, std::min(wait, Left(request)));
+  return std::min(wait, Left(request));
 }
 
 std::uint32_t Client::BootOf(NodeId node, OpKind kind) const {
@@ -300,6 +368,17 @@ Nanos Client::Backoff(std::uint32_t attempts) {
   return backoff_.Between(bound / 4, bound);
 }
 
+// The queue of an overloaded node needs time to drain, even if the options ask
+// for no backoff.
+Nanos Client::Pause(const Pending& request) {
+  Nanos pause = Backoff(request.attempts + request.withheld);
+  if (request.last_refusal == Outcome::kOverloaded) {
+    const Nanos bound = options_.attempt_timeout / 4;
+    pause = std::max(pause, backoff_.Between(bound / 2, bound));
+  }
+  return std::min(pause, Left(request));
+}
+
 void Client::OnTimer(std::uint64_t cookie) {
   if (cookie == kQueueTimer) {
     queue_timer_ = env::TimerId{};
@@ -310,12 +389,19 @@ void Client::OnTimer(std::uint64_t cookie) {
   Pending& request = it->second;
   request.timer = env::TimerId{};
   if (Left(request) == 0) return GiveUp(it);
+  if (request.withheld_for != Trouble::kNone) return AfterWithheld(it);
   if (request.waiting) {
-    const auto next = request.locked > 0 ? Renumber(it) : it;
-    return SendAttempt(next->first, next->second);
+    const bool overtaken =
+        request.locked > 0 || request.last_refusal == Outcome::kOverloaded;
+    const auto next = overtaken ? Renumber(it) : it;
+    return Attempt(next->first, next->second);
   }
   // The attempt stays open: it may still be executed.
   router_.OnSilence(request.target);
+  if (options_.overload_protection) {
+    budget_.OnTimeout(ServiceAt(request.target, request.operation),
+                      env_->clock->Monotonic());
+  }
   boots_.erase(request.target);  // the node may be restarting
   const NodeId next = router_.Next(request.operation, request.target, kNoNode,
                                    env_->clock->Monotonic(), &request.search);
@@ -338,10 +424,13 @@ void Client::OnMessage(NodeId from, Slice bytes) {
 
 void Client::OnReply(NodeId from, ClientReply reply) {
   router_.OnHeard(from);
+  budget_.OnHeard(from);
   if (reply.outcome == Outcome::kOtherBoot) boots_[from] = reply.boot;
   const auto it = pending_.find(reply.seq);
   if (it == pending_.end() || it->second.client != reply.client) return;
   Pending& request = it->second;
+  budget_.OnOutcome(ServiceAt(from, request.operation), reply.outcome,
+                    env_->clock->Monotonic());
   if (reply.outcome != Outcome::kOk) return OnRefused(it, from, reply);
   // After a failover that lost entries, a newer token has a lower index.
   if (std::pair(token_.version, token_.index) <
@@ -401,19 +490,25 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
   if (request.waiting || reply.attempt != request.attempts) return;
   if (outcome == Outcome::kLocked) return AwaitUnlock(it);
   if (outcome == Outcome::kOtherBoot) return SendToOtherBoot(it);
-  const NodeId next = router_.Next(request.operation, from, reply.hint,
-                                   env_->clock->Monotonic(), &request.search);
+  const bool overloaded = outcome == Outcome::kOverloaded;
+  // No other node can do the work of an overloaded leader.
+  const bool stays = overloaded && reply.hint == from &&
+                     !router_.AnyNodeAnswers(request.operation);
+  const NodeId next =
+      stays ? from
+            : router_.Next(request.operation, from, reply.hint,
+                           env_->clock->Monotonic(), &request.search);
   // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
-  const bool prompt =
-      next == reply.hint && ++request.redirects <= options_.prompt_redirects;
+  const bool prompt = !overloaded && next == reply.hint &&
+                      ++request.redirects <= options_.prompt_redirects;
   Retry(it, next, prompt);
 }
 
 // A session keeps only the results of its newest requests, and refuses a
-// request with an older number. So a request that has waited long for a lock
-// gets a new number. That is safe only if all its attempts were certainly not
-// executed and never will be.
+// request with an older number. So a request that has waited long for a lock or
+// an overloaded node gets a new number. That is safe only if all its attempts
+// were certainly not executed and never will be.
 Client::Requests::iterator Client::Renumber(Requests::iterator it) {
   constexpr std::uint64_t kMostOvertaken = 128;
   if (!it->second.open.empty() || it->second.client != client_ ||
@@ -454,7 +549,7 @@ bool Client::MaySendAgain(const Pending& request) const {
 
 bool Client::HasAttemptsLeft(const Pending& request) const {
   const std::uint32_t free = request.locked + request.other_boot;
-  return request.attempts - free < options_.max_attempts;
+  return request.attempts + request.withheld - free < options_.max_attempts;
 }
 
 void Client::Retry(Requests::iterator it, NodeId next, bool prompt) {
@@ -464,9 +559,9 @@ void Client::Retry(Requests::iterator it, NodeId next, bool prompt) {
     return Rearm(it->first, request, Left(request));
   }
   request.target = next;
-  if (prompt) return SendAttempt(it->first, request);
+  if (prompt) return Attempt(it->first, request);
   request.waiting = true;
-  Rearm(it->first, request, std::min(Backoff(request.attempts), Left(request)));
+  Rearm(it->first, request, Pause(request));
 }
 
 // ---- completion ----

@@ -17,6 +17,12 @@
 //     The client merges all tokens and sends the result with every request.
 //     So a read of level `session` never returns an older state, and a
 //     leaderless coordinator gives each write a higher version than the last.
+//  6. An attempt says how long the client waits for it, so that the node can
+//     drop or refuse it (engine/replica/admission.h). Requests that release
+//     locks or move shards do not: they are useful even if nobody waits.
+//  7. An attempt that the retry budget does not allow is withheld. It counts
+//     toward max_attempts and is never open. The client goes on as if the node
+//     had done what it did last: refused as overloaded, or not answered.
 //
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence
@@ -39,6 +45,7 @@
 #include "engine/base/types.h"
 #include "engine/client/operation.h"
 #include "engine/client/options.h"
+#include "engine/client/retry_budget.h"
 #include "engine/client/router.h"
 #include "engine/env/env.h"
 #include "engine/wire/messages.h"
@@ -73,6 +80,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     ClientId client;  // the session in which it is executed
     Nanos called = 0;
     std::uint32_t attempts = 0;
+    std::uint32_t withheld = 0;  // attempts that were not sent (rule 7)
     std::uint32_t redirects = 0;
     std::uint32_t locked = 0;      // attempts refused because of a lock
     std::uint32_t boot = 0;        // boot number in the latest attempt
@@ -82,6 +90,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     // Attempts that may have been executed or may still be.
     absl::InlinedVector<std::uint32_t, 4> open;
     bool waiting = false;  // pausing before the next attempt
+    // Why the latest attempt was withheld; kNone if it was sent.
+    RetryBudget::Trouble withheld_for = RetryBudget::Trouble::kNone;
     wire::Outcome last_refusal = wire::Outcome::kUnknown;
     env::TimerId timer;
   };
@@ -113,7 +123,14 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // the next deadline.
   void ExpireQueued();
   void ArmQueueTimer();
+  // How long an operation may stay in the queue.
+  Nanos QueueTimeout() const;
+  // Sends the next attempt to request.target, or withholds it.
+  void Attempt(RequestSeq seq, Pending& request);
   void SendAttempt(RequestSeq seq, Pending& request);
+  void AfterWithheld(Requests::iterator it);
+  // How long to wait for the answer to the next attempt.
+  Nanos AttemptTimeout(const Pending& request) const;
   // The boot number to put into a request to `node`; 0 if unknown or not
   // needed.
   std::uint32_t BootOf(NodeId node, wire::OpKind kind) const;
@@ -137,6 +154,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
               wire::ClientReply* reply);
   void Rearm(RequestSeq seq, Pending& request, Nanos after);
   Nanos Backoff(std::uint32_t attempts);
+  // The pause before the next attempt of `request`.
+  Nanos Pause(const Pending& request);
   // Returns the highest sequence number up to which all requests were answered
   // or given up.
   RequestSeq Acknowledged() const;
@@ -146,6 +165,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   CompletionSink* const sink_;
   RandomStream backoff_;
   Router router_;
+  RetryBudget budget_;
 
   ClientId client_;
   std::uint32_t generation_ = 0;  // number of client ids used so far

@@ -58,6 +58,9 @@ struct ClientOptions {
   // prove that the second copy was not executed, so a refused write usually has
   // an unknown outcome.
   bool links_duplicate = false;
+  // Whether requests carry their deadline and the client has a retry budget
+  // (rules 6 and 7 in client.h).
+  bool overload_protection = true;
 
   Nanos attempt_timeout = 300 * kMillisecond;
   Nanos deadline = 3 * kSecond;  // of an operation, including all its attempts
@@ -75,7 +78,8 @@ struct ClientOptions {
   // like any retry.
   std::uint32_t prompt_redirects = 3;
   // Limit of operations sent and not yet answered. Further operations wait in
-  // the client's queue.
+  // the client's queue; with overload_protection, for at most half of
+  // `deadline`.
   std::size_t max_outstanding = 256;
 };
 

@@ -122,6 +122,7 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
   resolver.register_level =
       replication::ModelCapabilities(first.replication)->default_write;
   resolver.incarnation = incarnation;
+  resolver.overload_protection = first.overload_protection;
   // The TxnResolver, which ends abandoned transactions, must keep trying while
   // a group is down. So its limits are high.
   resolver.deadline = 600 * kSecond;

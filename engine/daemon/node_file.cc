@@ -92,7 +92,8 @@ const Table& NodeTable() {
        SubTable<&S::tls>("tls", TlsTable),
        SubTable<&S::storage>("storage", settings::StorageTable),
        SubTable<&S::wal>("wal", settings::WalTable),
-       SubTable<&S::replication>("replication", settings::ReplicationTable)});
+       SubTable<&S::replication>("replication", settings::ReplicationTable),
+       SubTable<&S::overload>("overload", settings::OverloadTable)});
   return kTable;
 }
 

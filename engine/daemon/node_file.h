@@ -1,5 +1,5 @@
-// node.toml: the settings of one real node. The tables [storage], [wal] and
-// [replication] are the same as in scenario files:
+// node.toml: the settings of one real node. The tables [storage], [wal],
+// [replication] and [overload] are the same as in scenario files:
 //
 //   listen.clients = "127.0.0.1:6379"
 //
@@ -57,6 +57,7 @@ struct NodeFile {
   settings::StorageSpec storage;
   wal::WalOptions wal;
   settings::ReplicationSpec replication;
+  settings::OverloadSpec overload;
 
   std::string model() const;  // the replication model: "raft" or "quorum"
   bool operator==(const NodeFile&) const = default;

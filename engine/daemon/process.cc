@@ -181,6 +181,7 @@ void Process::StartGateway() {
   client.read_routing = client::ReadRouting::kHome;
   client.reads_before_session = true;
   client.home = self_;
+  client.overload_protection = options_.overload.protection;
   // Each lane detects a dead leader through this timeout.
   client.attempt_timeout = members_.size() == 1 ? kSecond : 300 * kMillisecond;
   client.leaderless = !capabilities.has_leader;

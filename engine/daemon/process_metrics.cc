@@ -55,6 +55,18 @@ void AddRequests(const gateway::GatewayStats& stats, MetricsText& text) {
   }
 }
 
+void AddOverload(const node::Node& node, MetricsText& text) {
+  text.Counter("overload_total",
+               "Requests that a group refused as overloaded, or dropped "
+               "because their deadline had passed");
+  for (const auto& replica : node.replicas()) {
+    const std::string group = LabelOf(*replica);
+    text.Add(group + ",action=\"refused\"", replica->counters().requests_shed);
+    text.Add(group + ",action=\"dropped\"",
+             replica->counters().requests_expired);
+  }
+}
+
 }  // namespace
 
 void Process::AddReplica(MetricsText& text) const {
@@ -104,6 +116,7 @@ void Process::AddReplica(MetricsText& text) const {
   text.Gauge("restored_copy",
              "1 if this process found files that were copied from elsewhere")
       .Add(kGroup, folder_->copied() && members_.size() > 1 ? 1 : 0);
+  AddOverload(*node_, text);
   if (!replica_->capabilities().has_log) return;
   gauge("log_index", "Last entry of the log",
         [&](const replica::Replica& replica, Slice group) {

@@ -151,6 +151,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.checkpoint_entries = file.replication.raft.snapshot_every;
   options.scrub = file.storage.scrub;
   options.keep_log = file.replication.keep_log;
+  options.overload_protection = file.overload.protection;
   options.keeps_digest = false;
   options.limits.backlog_entries = 16'384;
   // Entries are large, because commands that a client sends together share one

@@ -45,6 +45,10 @@ class MessageBus {
   // Sets the receiver of messages; null drops them. `receiver` must stay valid
   // until it is replaced.
   virtual void SetReceiver(MessageReceiver* receiver) = 0;
+  // How long the message that is being delivered has waited at this machine,
+  // because the process was busy or paused. It may be too low, down to 0.
+  // REQUIRES: called from MessageReceiver::OnMessage.
+  virtual Nanos Waited() const { return 0; }
 };
 
 }  // namespace wringer::env

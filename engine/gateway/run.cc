@@ -83,6 +83,8 @@ std::string FailureText(const Gateway& gateway, const Completion& completion) {
     case wire::Outcome::kNoSpace:
       return "MISCONF not executed: a disk of the cluster is almost full; "
              "deletions and reads still work";
+    case wire::Outcome::kOverloaded:
+      return "TRYAGAIN not executed: the cluster is overloaded";
     case wire::Outcome::kLocked:
       return absl::StrCat(
           "TRYAGAIN not executed: transactions have locked a key for ", waited,

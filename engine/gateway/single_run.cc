@@ -151,6 +151,7 @@ class SingleRun final : public ClusterTask {
              "\"keep\" or \"merge\"";
     }
     if (completion.reason == wire::Outcome::kNoSpace ||
+        completion.reason == wire::Outcome::kOverloaded ||
         completion.reason == wire::Outcome::kUnsupported) {
       return FailureText(*gateway_, completion);
     }

@@ -133,7 +133,7 @@ void Loop::Poll(Nanos max_wait) {
   std::array<epoll_event, 256> events;
   const int count =
       WaitForEvents(epoll_, events.data(), int(events.size()), max_wait);
-  const Nanos began = Monotonic();
+  woke_ = Monotonic();
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[std::size_t(i)];
     // The watcher may have been removed by the handler of an earlier event.
@@ -141,7 +141,7 @@ void Loop::Poll(Nanos max_wait) {
     if (watcher != nullptr) watcher->OnReady(event.events);
   }
   polled_ = Monotonic();
-  NoteWork(polled_ - began);
+  NoteWork(polled_ - woke_);
 }
 
 void Loop::Post(absl::AnyInvocable<void()> handler) {

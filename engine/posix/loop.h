@@ -91,6 +91,8 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
   bool is_idle() const { return ready_.empty() && watched_ <= 1; }
   // A read buffer shared by all sockets, for one read at a time.
   std::string& scratch() { return scratch_; }
+  // When the loop last learned which descriptors are ready.
+  Nanos woke() const { return woke_; }
   const LoopStats& stats() const { return stats_; }
 
   // env::Clock. The monotonic clock continues while the machine is suspended.
@@ -145,6 +147,7 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
 
   const int epoll_;
   bool stopped_ = false;
+  Nanos woke_ = 0;
   Nanos polled_ = 0;   // when Poll last returned
   bool dead_ = false;  // UnwindFibers was called
   std::deque<Ready> ready_;

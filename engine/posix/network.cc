@@ -36,6 +36,9 @@ class PosixBus final : public env::MessageBus {
   void SetReceiver(env::MessageReceiver* receiver) override {
     network_->parties_[party_] = receiver;
   }
+  Nanos Waited() const override {
+    return network_->loop_->Monotonic() - network_->arrived_;
+  }
 
  private:
   Network* const network_;
@@ -91,7 +94,7 @@ void Network::Send(NodeId from, NodeId to, std::string bytes) {
   ++stats_.sent;
   if (HostOf(to) == options_.self) {
     if (local_.empty()) loop_->Post([this] { DeliverLocal(); });
-    local_.push_back({from, to, std::move(bytes)});
+    local_.push_back({from, to, std::move(bytes), loop_->Monotonic()});
     return;
   }
   const auto link = links_.find(HostOf(to));
@@ -108,18 +111,19 @@ void Network::DeliverLocal() {
   std::deque<LocalMessage> messages;
   messages.swap(local_);
   for (LocalMessage& message : messages) {
-    Deliver(message.from, message.to, message.bytes);
+    Deliver(message.from, message.to, message.bytes, message.sent);
     KeepBuffer(std::move(message.bytes));
   }
 }
 
-void Network::Deliver(NodeId from, NodeId to, Slice bytes) {
+void Network::Deliver(NodeId from, NodeId to, Slice bytes, Nanos arrived) {
   const auto party = parties_.find(to);
   if (party == parties_.end() || party->second == nullptr) {
     ++stats_.dropped;
     return;
   }
   ++stats_.received;
+  arrived_ = arrived;
   party->second->OnMessage(from, bytes);
 }
 

@@ -109,13 +109,15 @@ class Network {
     NodeId from;
     NodeId to;
     std::string bytes;
+    Nanos sent = 0;
   };
 
   Network(const NetworkOptions& options, Loop* loop, DiskPool* pool,
           env::Trace* trace);
   void Send(NodeId from, NodeId to, std::string bytes);
   void DeliverLocal();
-  void Deliver(NodeId from, NodeId to, Slice bytes);
+  // `arrived`: the message has been at this machine at least since then.
+  void Deliver(NodeId from, NodeId to, Slice bytes, Nanos arrived);
   std::string TakeBuffer();
   void KeepBuffer(std::string buffer);
   Socket::Tls TlsFor(TlsStream::Role role) const {
@@ -135,6 +137,7 @@ class Network {
   DiskPool* const pool_;
   env::Trace* const trace_;
   NetworkStats stats_;
+  Nanos arrived_ = 0;  // of the message that is being delivered
   std::map<NodeId, env::MessageReceiver*> parties_;
   std::deque<LocalMessage> local_;  // between parties of this process
   std::vector<std::string> buffers_;

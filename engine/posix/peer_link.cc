@@ -281,7 +281,8 @@ bool IncomingLink::TakeMessage(std::size_t* at) {
   }
   if (rest.size() - kHeaderBytes < size) return false;
   *at += kHeaderBytes + size;
-  network_->Deliver(from, to, rest.substr(kHeaderBytes, size));
+  network_->Deliver(from, to, rest.substr(kHeaderBytes, size),
+                    network_->loop_->woke());
   return true;
 }
 

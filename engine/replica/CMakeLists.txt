@@ -1,6 +1,7 @@
 wringer_library(
   engine_replica
   SOURCES
+    admission.cc
     answers.cc
     contract/options.cc
     damaged_copy.cc

@@ -13,7 +13,8 @@ using wire::ClientReply;
 using wire::ClientRequest;
 using wire::Outcome;
 
-Ticket Answers::Open(NodeId from, const ClientRequest& request) {
+Ticket Answers::Open(NodeId from, const ClientRequest& request,
+                     const Admission::Admitted& admitted) {
   Ticket ticket;
   OpenRequest& open = tickets_.Open(&ticket);
   open.from = from;
@@ -28,6 +29,7 @@ Ticket Answers::Open(NodeId from, const ClientRequest& request) {
   }
   open.epoch = request.command.epoch;
   open.write_asked = request.write_level;
+  open.admitted = admitted;
   open.reserves = LockWaiters::KeysOf(request);
   return ticket;
 }
@@ -39,6 +41,8 @@ void Answers::Answer(Ticket ticket, ClientReply reply) {
   reply.seq = open->seq;
   reply.attempt = open->attempt;
   const NodeId to = open->from;
+  admission_->OnAnswered(open->admitted, reply.outcome == Outcome::kOk ||
+                                             reply.outcome == Outcome::kLocked);
   tickets_.Close(ticket);
   Send(to, reply);
 }
@@ -51,13 +55,14 @@ void Answers::Answer(Ticket ticket, Outcome outcome, NodeId hint) {
 }
 
 void Answers::Refuse(NodeId from, const ClientRequest& request, Outcome outcome,
-                     std::uint32_t boot) {
+                     std::uint32_t boot, NodeId hint) {
   ClientReply reply;
   reply.client = request.command.client;
   reply.seq = request.command.seq;
   reply.attempt = request.attempt;
   reply.outcome = outcome;
   reply.boot = boot;
+  reply.hint = hint;
   Send(from, reply);
 }
 

@@ -25,8 +25,8 @@ namespace wringer::replica {
 
 class Answers {
  public:
-  Answers(Outbox* outbox, ReplicaCounters* counters)
-      : outbox_(outbox), counters_(counters) {}
+  Answers(Outbox* outbox, ReplicaCounters* counters, Admission* admission)
+      : outbox_(outbox), counters_(counters), admission_(admission) {}
 
   // Replies to requests that this node made itself go to `hook`, not to the
   // bus.
@@ -37,7 +37,8 @@ class Answers {
   }
 
   // A request from kNoNode gets no reply.
-  replication::Ticket Open(NodeId from, const wire::ClientRequest& request);
+  replication::Ticket Open(NodeId from, const wire::ClientRequest& request,
+                           const Admission::Admitted& admitted = {});
   OpenRequest* Find(replication::Ticket ticket) {
     return tickets_.Find(ticket);
   }
@@ -50,7 +51,8 @@ class Answers {
   // Answers a request that has no ticket. If `outcome` is kOtherBoot, the
   // answer includes `boot`, the number of this node's current boot.
   void Refuse(NodeId from, const wire::ClientRequest& request,
-              wire::Outcome outcome, std::uint32_t boot = 0);
+              wire::Outcome outcome, std::uint32_t boot = 0,
+              NodeId hint = kNoNode);
   // Answers all tickets with kUnknown, or kUnavailable for reads. Call it when
   // this replica will never learn their outcome.
   void FailAll();
@@ -85,6 +87,7 @@ class Answers {
 
   Outbox* const outbox_;
   ReplicaCounters* const counters_;
+  Admission* const admission_;
   NodeId self_;
   std::function<void(const wire::ClientReply&)> own_;
   Tickets tickets_;

@@ -21,7 +21,8 @@ using wire::Outcome;
 
 Driver::Driver(Parts* parts)
     : parts_(parts),
-      answers_(parts->outbox.get(), &parts->counters),
+      admission_(parts->env->clock),
+      answers_(parts->outbox.get(), &parts->counters, &admission_),
       lock_waiters_(parts->env->clock),
       promises_(parts->log.get()) {}
 
@@ -67,8 +68,9 @@ void Driver::Take(const replication::Input& input) {
   if (parts_->state_lost) NoticeRestored();
 }
 
-void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload) {
-  const replication::Ticket ticket = answers_.Open(from, request);
+void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload,
+                    const Admission::Admitted& admitted) {
+  const replication::Ticket ticket = answers_.Open(from, request, admitted);
   std::string overruled;
   if (lock_waiters_.Overrule(&request.command)) {
     wire::EncodeCommand(request.command, &overruled);
@@ -388,6 +390,15 @@ void Driver::StartRead(const replication::Read& read) {
   if (const auto ticket = parts_->reader->DropFurthest(most)) {
     answers_.Answer(*ticket, Outcome::kUnavailable);
   }
+}
+
+bool Driver::DropIfExpired(replication::Ticket ticket) {
+  const OpenRequest* open = answers_.Find(ticket);
+  if (open == nullptr || !admission_.Expired(open->admitted)) return false;
+  WR_MARK(kRequestExpired);
+  ++parts_->counters.requests_expired;
+  answers_.Answer(ticket, Outcome::kOverloaded);
+  return true;
 }
 
 void Driver::OnRead(replication::Ticket ticket,

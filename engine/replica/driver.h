@@ -35,7 +35,8 @@ class Driver final : public Host,
   // Gives the model its first input. REQUIRES: all parts are built and loaded.
   void Start(replication::Start start);
   // Gives the model a request that passed the node's limits.
-  void Submit(NodeId from, wire::ClientRequest request, Slice payload);
+  void Submit(NodeId from, wire::ClientRequest request, Slice payload,
+              const Admission::Admitted& admitted = {});
   // Refuses a request with `outcome`, or with kNoSpace if the node has halted
   // because its disk is full.
   void Refuse(NodeId from, const wire::ClientRequest& request,
@@ -46,6 +47,7 @@ class Driver final : public Host,
     if (!halted_) StopParts();
   }
 
+  Admission& admission() { return admission_; }
   Answers& answers() { return answers_; }
 
   bool started() const { return started_; }
@@ -74,6 +76,7 @@ class Driver final : public Host,
   void OnSnapshotDamaged(const absl::Status& why) override;
   void OnScrubbed() override;
   void OnLogRestarting() override;
+  bool DropIfExpired(replication::Ticket ticket) override;
   void OnRead(replication::Ticket ticket,
               absl::StatusOr<ReadAnswer> answer) override;
   void OnMerged(replication::StoreOp op,
@@ -153,6 +156,7 @@ class Driver final : public Host,
   bool stepped_ = false;  // the model may have new outputs in `collecting_`
   std::uint64_t changes_ = 0;
 
+  Admission admission_;
   Answers answers_;
   LockWaiters lock_waiters_;
   Promises promises_;

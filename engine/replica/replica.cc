@@ -235,7 +235,7 @@ void Replica::OnFrame(NodeId from, const wire::FrameHeader& header,
   ReplicaCounters& counters = parts_.counters;
   switch (header.kind) {
     case FrameKind::kClientRequest:
-      return OnClientRequest(from, body);
+      return OnClientRequest(from, header.timeout, body);
     case FrameKind::kReplication:
       return driver_->Give(replication::Receive{.from = from, .body = body});
     case FrameKind::kConfigReply:
@@ -270,7 +270,7 @@ void Replica::OnFrame(NodeId from, const wire::FrameHeader& header,
   }
 }
 
-void Replica::OnClientRequest(NodeId from, Slice body) {
+void Replica::OnClientRequest(NodeId from, Nanos timeout, Slice body) {
   wire::ClientRequest request;
   Slice command;
   if (!wire::DecodeRequest(body, &request, &command).ok()) {
@@ -278,20 +278,34 @@ void Replica::OnClientRequest(NodeId from, Slice body) {
     return;
   }
   ++parts_.counters.requests;
+  Admission& admission = driver_->admission();
+  const Admission::Request work = ForAdmission(request.command.kind, timeout);
+  const Admission::Decision decision = admission.Decide(work);
+  if (decision == Admission::Decision::kDrop) {
+    WR_MARK(kRequestExpired);
+    ++parts_.counters.requests_expired;
+    return;
+  }
   if (!parts_.has_log() && !IsFirstCopy(from, request)) return;
   if (parts_.config_member != nullptr) {  // stores no client data
     return driver_->Refuse(from, request, wire::Outcome::kUnsupported);
   }
-  if (driver_->halted() ||
-      driver_->open_requests() >= parts_.options.limits.open_requests) {
+  if (driver_->halted()) {
     return driver_->Refuse(from, request, wire::Outcome::kUnavailable);
+  }
+  if (driver_->open_requests() >= parts_.options.limits.open_requests) {
+    return Shed(from, request, /*stuck=*/!admission.Serves(work));
   }
   if (!Offers(request.command.kind) || !WithinLimits(request)) {
     return driver_->Refuse(from, request, wire::Outcome::kUnsupported);
   }
-  if (Overloaded() && !wire::IsRead(request.command.kind)) {
+  if (decision == Admission::Decision::kRefuse) {
+    WR_MARK(kRequestShed);
+    return Shed(from, request, /*stuck=*/false);
+  }
+  if (BacklogIsFull() && !wire::IsRead(request.command.kind)) {
     WR_MARK(kWriteShed);
-    return driver_->Refuse(from, request, wire::Outcome::kUnavailable);
+    return Shed(from, request, /*stuck=*/!admission.Serves(work));
   }
   if (!wire::IsRead(request.command.kind) && LacksSpace(request.command)) {
     // Start the work that frees space. Usually an executed write starts it, but
@@ -304,7 +318,38 @@ void Replica::OnClientRequest(NodeId from, Slice body) {
   if (request.command.kind == wire::OpKind::kTxn && parts_.expirer != nullptr) {
     parts_.expirer->BeforeStep(request.command.value);
   }
-  driver_->Submit(from, std::move(request), command);
+  driver_->Submit(from, std::move(request), command, admission.Admit(work));
+}
+
+Admission::Request Replica::ForAdmission(wire::OpKind kind,
+                                         Nanos timeout) const {
+  if (!parts_.options.overload_protection) return {};
+  Admission::Request work{.timeout = timeout,
+                          .waited = parts_.env->bus->Waited()};
+  const bool read = wire::IsRead(kind);
+  if (read) {
+    const bool scans =
+        kind == wire::OpKind::kQuery || kind == wire::OpKind::kMeasure;
+    work.work = scans ? Admission::Work::kQuery : Admission::Work::kRead;
+  }
+  if (parts_.has_log()) {
+    const NodeId leader = parts_.replicator->status().leader;
+    work.redirected = !leads() && (!read || leader == kNoNode);
+  } else {
+    work.model_timeout = parts_.options.replication.quorum.request_timeout;
+    if (!read) work.store_delay = parts_.merge_applier->delay();
+  }
+  return work;
+}
+
+void Replica::Shed(NodeId from, const wire::ClientRequest& request,
+                   bool stuck) {
+  ++parts_.counters.requests_shed;
+  if (stuck) return driver_->Refuse(from, request, wire::Outcome::kUnavailable);
+  const NodeId leader = leads() ? parts_.options.replication.self
+                                : parts_.replicator->status().leader;
+  driver_->answers().Refuse(from, request, wire::Outcome::kOverloaded,
+                            /*boot=*/0, leader);
 }
 
 // A part of a transaction counts as one request for its first key.
@@ -358,7 +403,7 @@ bool Replica::Offers(wire::OpKind kind) const {
   return absl::c_linear_search(capabilities().operations, kind);
 }
 
-bool Replica::Overloaded() const {
+bool Replica::BacklogIsFull() const {
   if (parts_.applier == nullptr) return false;
   // Other replicas do not refuse: they redirect the client to the leader.
   const replication::Status& status = parts_.replicator->status();

@@ -143,7 +143,11 @@ class Replica {
   // Proposes an internal command, which clients may not send.
   void Order(wire::OpKind kind, std::string value);
   void RunBoot();
-  void OnClientRequest(NodeId from, Slice body);
+  void OnClientRequest(NodeId from, Nanos timeout, Slice body);
+  Admission::Request ForAdmission(wire::OpKind kind, Nanos timeout) const;
+  // Refuses a request for which the replica has no capacity. If it is `stuck`,
+  // its client is told to try another node.
+  void Shed(NodeId from, const wire::ClientRequest& request, bool stuck);
   void Meter(const wire::Command& command);
   // For leaderless models. False if the request must not be executed, because a
   // duplicate of it may have been executed already.
@@ -151,7 +155,7 @@ class Replica {
   bool Offers(wire::OpKind kind) const;
   // True if this replica leads, and so many log entries wait to be executed
   // that it must refuse writes.
-  bool Overloaded() const;
+  bool BacklogIsFull() const;
   bool WithinLimits(const wire::ClientRequest& request) const;
   // True if the disk has too little free space for this request. Some space is
   // reserved for the log and the storage engine, which would halt without it.

@@ -11,6 +11,7 @@
 
 #include "engine/base/containers/flat_queue.h"
 #include "engine/base/types.h"
+#include "engine/replica/admission.h"
 #include "engine/replication/replicator.h"
 #include "engine/wire/messages.h"
 
@@ -27,6 +28,7 @@ struct OpenRequest {
   std::string read;  // kRead, kQuery, kMeasure: the encoded request
   ShardEpoch epoch;  // epoch of the client's shard table
   wire::WriteLevel write_asked;
+  Admission::Admitted admitted;
   // The keys to reserve for the request if it meets a lock (lock_waiters.h).
   std::vector<std::string> reserves;
   // Reads: the level that the reply claims, and whether the model must confirm

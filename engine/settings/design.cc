@@ -1,4 +1,4 @@
-// The schema of [storage], [wal] and [replication].
+// The schema of [storage], [wal], [replication] and [overload].
 #include "engine/settings/design.h"
 
 #include "engine/settings/codecs.h"
@@ -355,6 +355,17 @@ const Table& ReplicationTable() {
        SubTable<&S::raft>("raft", RaftTable),
        SubTable<&S::quorum>("quorum", QuorumTable),
        SubTable<&S::detector>("detector", DetectorTable)});
+  return kTable;
+}
+
+const Table& OverloadTable() {
+  using S = OverloadSpec;
+  static const Table kTable = Section<S>(
+      "What nodes and clients do if there is more work than the nodes can do.",
+      {Value<FlagCodec, &S::protection>(
+          "protection",
+          "requests carry their deadline, nodes drop or refuse what they "
+          "cannot answer in time, and clients have a retry budget")});
   return kTable;
 }
 

@@ -60,6 +60,12 @@ struct ReplicationSpec {
   bool operator==(const ReplicationSpec&) const = default;
 };
 
+struct OverloadSpec {
+  // See engine/replica/admission.h and engine/client/retry_budget.h.
+  bool protection = true;
+  bool operator==(const OverloadSpec&) const = default;
+};
+
 // Builds all options of the engine except its directory and `journal`.
 storage::EngineOptions EngineOptionsOf(const StorageSpec& storage,
                                        const wal::WalOptions& wal);
@@ -68,6 +74,7 @@ struct Table;
 const Table& StorageTable();
 const Table& WalTable();
 const Table& ReplicationTable();
+const Table& OverloadTable();
 
 }  // namespace wringer::settings
 

@@ -1,5 +1,6 @@
 #include "engine/wire/messages.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
 #include <limits>
@@ -16,6 +17,8 @@ constexpr std::uint32_t kFrameMagic = 0x31465257;  // "WRF1", little-endian
 constexpr std::uint8_t kFrameVersion = 2;
 constexpr std::size_t kHeaderBytes = 4 + 1 + 1 + 8 + 4 + 4;
 constexpr std::size_t kTrailerBytes = 4;
+// Set in the field for the incarnation if it holds a timeout (README.md).
+constexpr std::uint32_t kIsTimeout = 1u << 31;
 
 absl::Status Malformed(Slice what) {
   return absl::InvalidArgumentError(absl::StrCat("malformed ", what));
@@ -76,12 +79,18 @@ void DecodeAttempt(Reader& in, std::uint32_t* attempt, std::uint32_t* boot) {
   *boot = static_cast<std::uint32_t>(both >> 32);
 }
 
+std::uint64_t IncarnationOrTimeout(const FrameHeader& header) {
+  if (header.timeout <= 0) return header.incarnation.value();
+  const auto micros = std::uint64_t((header.timeout - 1) / kMicrosecond + 1);
+  return kIsTimeout | std::min<std::uint64_t>(micros, kIsTimeout - 1);
+}
+
 }  // namespace
 
 void EncodeFrame(const FrameHeader& header, Slice body, std::string* out) {
   // Build the header from whole words. The checksum reads words, and the
   // processor would stall on words that were just written byte by byte.
-  const std::uint64_t incarnation = header.incarnation.value();
+  const std::uint64_t incarnation = IncarnationOrTimeout(header);
   const std::uint64_t group = header.group.value();
   const std::uint64_t words[] = {
       kFrameMagic | std::uint64_t{kFrameVersion} << 32 |
@@ -115,7 +124,11 @@ absl::Status DecodeFrame(Slice bytes, FrameHeader* header, Slice* body) {
   header->kind = in.Enum(FrameKind::kFormat);
   if (header->kind < FrameKind::kClientRequest) return Malformed("frame: kind");
   header->cluster = in.U64();
-  header->incarnation = Incarnation{in.U32()};
+  const std::uint32_t field = in.U32();
+  const bool timed =
+      header->kind == FrameKind::kClientRequest && field > kIsTimeout;
+  header->incarnation = Incarnation{timed ? 0 : field};
+  header->timeout = timed ? Nanos{field - kIsTimeout} * kMicrosecond : 0;
   header->group = GroupId{in.U32()};
   *body = covered.substr(kHeaderBytes);
   return absl::OkStatus();
@@ -225,7 +238,7 @@ void EncodeReply(const ClientReply& reply, std::string* out) {
 
 absl::Status DecodeReply(Slice body, ClientReply* reply) {
   Reader in(body);
-  reply->outcome = in.Enum(Outcome::kOtherBoot);
+  reply->outcome = in.Enum(Outcome::kOverloaded);
   reply->client = in.As<ClientId>();
   reply->seq = in.As<RequestSeq>();
   DecodeAttempt(in, &reply->attempt, &reply->boot);
@@ -269,6 +282,8 @@ const char* OutcomeName(Outcome outcome) {
       return "locked";
     case Outcome::kOtherBoot:
       return "other_boot";
+    case Outcome::kOverloaded:
+      return "overloaded";
   }
   return "?";
 }

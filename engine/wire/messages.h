@@ -45,6 +45,10 @@ struct FrameHeader {
   // The group whose replica gets the message. In a reply to a client, the group
   // that answers.
   GroupId group = kFirstDataGroup;
+  // Only in a client request, where it replaces `incarnation`: how long the
+  // client waits for the answer. It is sent in whole microseconds, rounded up,
+  // and at most 35 minutes. 0: the request has no deadline.
+  Nanos timeout = 0;
 };
 
 // Appends a frame to `*out` (usually MessageBus::AcquireBuffer()).
@@ -169,6 +173,10 @@ enum class Outcome : std::uint8_t {
   // current one is ClientReply::boot. The write may be a delayed duplicate of
   // one that was executed before the restart, and the node cannot detect that.
   kOtherBoot = 9,
+  // Not executed, and never will be: the node has too much work. `hint` is the
+  // leader, which may be this node. Only a request with a timeout gets this
+  // answer, because older programs do not know it.
+  kOverloaded = 10,
 };
 
 struct ClientReply {

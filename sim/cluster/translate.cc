@@ -222,6 +222,7 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
   // With a replicated log the engine needs no journal of its own.
   options.engine.journal = !DesignOf(scenario).facts().has_log;
   options.scrub = scenario.storage.scrub;
+  options.overload_protection = scenario.overload.protection;
   options.keep_log = scenario.replication.keep_log;
   if (scenario.cluster.upgrade) options.born_format = kFirstFormat;
   options.checkpoint_bytes = std::max(options.checkpoint_bytes,
@@ -309,6 +310,7 @@ client::ClientOptions ClientOptionsOf(
   options.sessions = capabilities.has_log;
   // Opening a session is a write. The model's default level is enough for it.
   options.register_level = capabilities.default_write;
+  options.overload_protection = scenario.overload.protection;
   options.attempt_timeout = spec.timeout;
   options.max_attempts = spec.retries + 1;
   options.deadline = (spec.timeout + spec.backoff.high) *

@@ -38,4 +38,10 @@ void SimBus::SetReceiver(env::MessageReceiver* receiver) {
   if (!fenced_) receiver_ = receiver;
 }
 
+// The node measures the time with its own clock, which may drift.
+Nanos SimBus::Waited() const {
+  const Nanos waited = runtime_->world()->now() - arrived_;
+  return waited + waited / kMicrosecond * runtime_->drift() / 1'000'000;
+}
+
 }  // namespace wringer::sim

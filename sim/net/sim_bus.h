@@ -31,6 +31,7 @@ class SimBus final : public env::MessageBus {
   std::string AcquireBuffer() override;
   void Send(NodeId to, std::string bytes) override;
   void SetReceiver(env::MessageReceiver* receiver) override;
+  Nanos Waited() const override;
 
  private:
   friend class SimNetwork;
@@ -40,6 +41,7 @@ class SimBus final : public env::MessageBus {
   std::uint32_t party_ = 0;
   Incarnation incarnation_;
   env::MessageReceiver* receiver_ = nullptr;
+  Nanos arrived_ = 0;  // true time, of the message that is being delivered
   bool fenced_ = false;
 };
 

@@ -339,6 +339,7 @@ inline void SimNetwork::Deliver(Message* message) {
   link.in_flight.Remove(message);
   // Free the message last: the receiver reads its bytes in place, and may send.
   if (env::MessageReceiver* target = receiver.bus->receiver_) {
+    receiver.bus->arrived_ = message->arrives;
     target->OnMessage(link.from, message->bytes);
   }
   pool_.Free(message);

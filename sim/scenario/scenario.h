@@ -75,6 +75,7 @@ struct Scenario {
   StorageSpec storage;
   WalOptions wal = DefaultWal();
   ReplicationSpec replication;
+  OverloadSpec overload;
   NetworkSpec network;
   DiskSpec disk;
   ClockSpec clocks;

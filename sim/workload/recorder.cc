@@ -98,6 +98,8 @@ Slice ErrorText(wire::Outcome reason) {
       return "locked";
     case wire::Outcome::kOtherBoot:
       return "node restarted";
+    case wire::Outcome::kOverloaded:
+      return "overloaded";
   }
   return "";
 }

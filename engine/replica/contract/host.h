@@ -49,6 +49,8 @@ class Host {
   // The log is about to be reset: it loses all entries and its start position.
   virtual void OnLogRestarting() = 0;
 
+  // Ends the read of `ticket` and returns true, if its client no longer waits.
+  virtual bool DropIfExpired(replication::Ticket) { return false; }
   // The result of the read that `ticket` asked for.
   virtual void OnRead(replication::Ticket ticket,
                       absl::StatusOr<ReadAnswer> answer) = 0;

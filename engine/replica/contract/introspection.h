@@ -25,6 +25,8 @@ enum class ReplicaState : std::uint8_t {
 struct ReplicaCounters {
   std::uint64_t frames_malformed = 0;  // dropped as invalid
   std::uint64_t requests = 0;
+  std::uint64_t requests_shed = 0;     // refused because of overload
+  std::uint64_t requests_expired = 0;  // dropped: their deadline had passed
   std::uint64_t retries_answered = 0;  // from the session table
   std::uint64_t entries_applied = 0;
 };

@@ -34,9 +34,9 @@ struct CpuCosts {
 struct ReplicaLimits {
   std::size_t key_bytes = 4 << 10;
   std::size_t value_bytes = 1 << 20;
-  std::size_t open_requests = 10'000;  // more are refused as unavailable
+  std::size_t open_requests = 10'000;  // more are refused
   // How many log entries may wait to be executed. Above this, writes are
-  // refused as unavailable. Without a limit, the queue could grow until no
+  // refused. Without a limit, the queue could grow until no
   // client gets an answer in time (etcd: "too many requests").
   std::size_t backlog_entries = 512;
   std::size_t apply_page_bytes = 256 << 10;
@@ -108,6 +108,9 @@ struct ReplicaOptions {
   // Bytes per second that the scrub reads to find damage in rarely read parts
   // of the storage engine's files. 0: no scrub.
   std::uint64_t scrub = 0;
+  // If false, the deadlines of requests are ignored (../admission.h), and only
+  // `limits` bounds the queues.
+  bool overload_protection = true;
   CpuCosts cpu;
   ReplicaLimits limits;
 };

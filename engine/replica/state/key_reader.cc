@@ -75,6 +75,8 @@ void KeyReader::OnApplied(LogIndex applied) {
 void KeyReader::Run() {
   while (!stopped_) {
     const ReadJob job = ready_.Pop();
+    // A late answer may still be of use, unless it delays other reads.
+    if (!ready_.empty() && host_->DropIfExpired(job.ticket)) continue;
     env_->cpu->Charge(options_.cpu.per_read);
     host_->OnRead(job.ticket, Answer(job));
   }

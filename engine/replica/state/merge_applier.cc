@@ -69,7 +69,14 @@ void MergeApplier::Start() {
   env_->fibers->Spawn("store scanner", [this] { RunScanner(); });
 }
 
+Nanos MergeApplier::delay() const {
+  if (writing_.empty() && waiting_.empty()) return 0;
+  return env_->clock->Monotonic() -
+         (writing_.empty() ? waiting_since_ : writing_since_);
+}
+
 void MergeApplier::Submit(Merge merge) {
+  if (waiting_.empty()) waiting_since_ = env_->clock->Monotonic();
   waiting_.push_back(std::move(merge));
   writer_work_.WakeOne();
 }
@@ -99,6 +106,7 @@ void MergeApplier::RunWriter() {
     }
     group.clear();
     group.swap(waiting_);
+    writing_since_ = waiting_since_;
     const absl::Status status = WriteGroup(group);
     EndGroup(status.ok());
     // On a full disk nothing was applied. The acknowledgements of the merges

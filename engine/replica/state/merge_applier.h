@@ -47,6 +47,8 @@ class MergeApplier {
   void Submit(replication::StoreScan scan);
   void Stop() { stopped_ = true; }
 
+  // How long the oldest merge that is not yet stored has waited; 0 if none.
+  Nanos delay() const;
   std::uint64_t state_digest() const { return summary_.digest.value(); }
   // Greatest time of any version that was ever stored.
   std::uint64_t newest() const { return summary_.newest; }
@@ -92,6 +94,9 @@ class MergeApplier {
   bool stopped_ = false;
 
   std::vector<replication::Merge> waiting_;
+  // When the first merge of `waiting_`, and of `writing_`, was submitted.
+  Nanos waiting_since_ = 0;
+  Nanos writing_since_ = 0;
   env::WaitQueue writer_work_;
   // The group being written, by stored key.
   StringMap<Pending> writing_;

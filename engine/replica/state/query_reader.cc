@@ -100,6 +100,7 @@ void QueryReader::Run() {
   while (!stopped_ && !waiting_.empty()) {
     const QueryJob job = std::move(waiting_.front());
     waiting_.pop_front();
+    if (!waiting_.empty() && host_->DropIfExpired(job.ticket)) continue;
     env_->cpu->Charge(options_.cpu.per_read);
     host_->OnRead(job.ticket, Answer(job));
   }

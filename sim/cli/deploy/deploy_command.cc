@@ -92,6 +92,7 @@ daemon::NodeFile SettingsOf(const sim::Scenario& scenario,
   file.wal.delay = scenario.wal.delay;
   const settings::ReplicationSpec server = file.replication;
   file.replication = scenario.replication;
+  file.overload = scenario.overload;
   const settings::DocEntry* replication = written.Find("replication");
   if (replication == nullptr || !replication->value.Find("keep_log")) {
     file.replication.keep_log = server.keep_log;

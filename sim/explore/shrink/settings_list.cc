@@ -12,9 +12,9 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::string_view kSections[] = {"cluster",     "storage", "wal",
-                                          "replication", "network", "disk",
-                                          "clocks",      "cpu",     "workload"};
+constexpr std::string_view kSections[] = {
+    "cluster", "storage", "wal",    "replication", "overload",
+    "network", "disk",    "clocks", "cpu",         "workload"};
 // Settings that have shrinking passes of their own, or must not change.
 constexpr std::string_view kKept[] = {
     "replication.model",  "cluster.nodes",       "workload.clients",

@@ -488,6 +488,7 @@ const Table& ScenarioTable() {
        SubTable<&S::storage>("storage", StorageTable),
        SubTable<&S::wal>("wal", WalTable),
        SubTable<&S::replication>("replication", ReplicationTable),
+       SubTable<&S::overload>("overload", OverloadTable),
        SubTable<&S::network>("network", NetworkTable),
        SubTable<&S::disk>("disk", DiskTable),
        SubTable<&S::clocks>("clocks", ClocksTable),

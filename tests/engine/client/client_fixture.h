@@ -23,6 +23,7 @@ class ClientTest : public ::testing::Test,
   struct Sent {
     NodeId to;
     wire::ClientRequest request;
+    Nanos timeout = 0;
   };
 
   ClientTest() : node_(nullptr) {
@@ -47,7 +48,7 @@ class ClientTest : public ::testing::Test,
     Slice body;
     ASSERT_TRUE(wire::DecodeFrame(bytes, &header, &body).ok());
     EXPECT_EQ(header.cluster, 5u);
-    Sent sent{.to = to, .request = {}};
+    Sent sent{.to = to, .request = {}, .timeout = header.timeout};
     ASSERT_TRUE(wire::DecodeRequest(body, &sent.request).ok());
     sent_.push_back(std::move(sent));
   }

@@ -33,7 +33,8 @@ class LateAnswerTest : public ::testing::Test {
   }
 
   ReplicaCounters counters_;
-  Answers answers_{/*outbox=*/nullptr, &counters_};
+  Admission admission_{/*clock=*/nullptr};
+  Answers answers_{/*outbox=*/nullptr, &counters_, &admission_};
   const Ticket ticket_;
 };
 

@@ -25,6 +25,30 @@ TEST(Frame, RoundTrips) {
   EXPECT_EQ(body, "body");
 }
 
+// An older program reads the timeout as an incarnation, and ignores it.
+TEST(Frame, ARequestHasItsTimeoutInPlaceOfTheIncarnation) {
+  const auto sent = [](FrameHeader header) {
+    std::string bytes;
+    EncodeFrame(header, "", &bytes);
+    return bytes;
+  };
+  const auto received = [&](Nanos timeout) {
+    FrameHeader header{.kind = FrameKind::kClientRequest,
+                       .incarnation = Incarnation{7},
+                       .timeout = timeout};
+    Slice body;
+    EXPECT_TRUE(DecodeFrame(sent(header), &header, &body).ok());
+    return header.timeout;
+  };
+  EXPECT_EQ(sent({.kind = FrameKind::kClientRequest, .timeout = 5'000}),
+            sent({.kind = FrameKind::kClientRequest,
+                  .incarnation = Incarnation{0x8000'0005}}));
+  EXPECT_EQ(received(0), 0);
+  EXPECT_EQ(received(1), kMicrosecond);
+  EXPECT_EQ(received(kSecond), kSecond);
+  EXPECT_EQ(received(3600 * kSecond), 0x7fff'ffff * kMicrosecond);
+}
+
 TEST(Frame, HasTheDocumentedLayout) {
   std::string bytes;
   EncodeFrame({.kind = FrameKind::kClientReply,

@@ -53,7 +53,7 @@ inline std::vector<ClientRequest> SampleRequests() {
 
 inline std::vector<ClientReply> SampleReplies() {
   std::vector<ClientReply> samples;
-  for (int outcome = 0; outcome <= int(Outcome::kOtherBoot); ++outcome) {
+  for (int outcome = 0; outcome <= int(Outcome::kOverloaded); ++outcome) {
     ClientReply r;
     r.client = ClientId{10002};
     r.seq = RequestSeq{9};

@@ -36,13 +36,17 @@ TEST(RunTest, AnOverloadedPrimaryRefusesWhatItCannotDo) {
   scenario.disk.device = DiskDevice::kHdd7200;
   scenario.workload.pace.kind = PaceSpec::Kind::kOpen;
   scenario.workload.pace.per_second = 400;
-  const RunResult result = MustRun(scenario);
-  ExpectHealthy(result);
-  std::uint64_t shed = 0;
-  for (const auto& [mark, count] : result.marks) {
-    if (mark == Mark::kWriteShed) shed = count;
+  for (const bool protection : {false, true}) {
+    scenario.overload.protection = protection;
+    const RunResult result = MustRun(scenario);
+    ExpectHealthy(result);
+    const Mark refusal = protection ? Mark::kRequestShed : Mark::kWriteShed;
+    std::uint64_t shed = 0;
+    for (const auto& [mark, count] : result.marks) {
+      if (mark == refusal) shed = count;
+    }
+    EXPECT_GT(shed, 0u);
   }
-  EXPECT_GT(shed, 0u);
 }
 
 TEST(RunTest, EveryCallHasItsReturnAndTheTagOfWhatItSaw) {

@@ -1,0 +1,64 @@
+// Limits what a client sends to a node that is overloaded or does not answer.
+// Without a limit, retries multiply the load just when the node can bear it
+// least, and can keep it overloaded after the cause is gone (Bronson et al.,
+// "Metastable Failures in Distributed Systems", 2021).
+//
+// Attempts at a healthy node are free, so the search for a new leader is not
+// slowed down. Each attempt at a node in trouble costs a token. This holds for
+// first attempts too, because a refusal costs the node CPU time as well. Each
+// success earns a little more than one token, so the client sends a little more
+// than the node serves (Beyer et al., "Site Reliability Engineering", chapter
+// 21). A few tokens come with time, to find out whether the node is back.
+#ifndef WR_ENGINE_CLIENT_RETRY_BUDGET_H_
+#define WR_ENGINE_CLIENT_RETRY_BUDGET_H_
+
+#include <compare>
+#include <cstdint>
+#include <map>
+
+#include "engine/base/types.h"
+#include "engine/wire/messages.h"
+
+namespace wringer::client {
+
+// In all calls, `now` is the client's monotonic clock.
+class RetryBudget {
+ public:
+  enum class Trouble : std::uint8_t {
+    kNone,
+    kSilent,      // an attempt has timed out, and no reply has come since
+    kOverloaded,  // the node has recently refused a request as overloaded
+  };
+
+  // Reads and writes have separate budgets: a disk that is too slow for the
+  // writes need not delay the reads.
+  struct Service {
+    NodeId node;
+    bool reads = false;
+    auto operator<=>(const Service&) const = default;
+  };
+
+  Trouble TroubleOf(Service service, Nanos now) const;
+  // Pays for one attempt. Returns false if it must not be sent.
+  bool Spend(Service service, Nanos now);
+  void OnTimeout(Service service, Nanos now);
+  // Call for every reply, and then OnOutcome if its request is still known.
+  void OnHeard(NodeId node);
+  void OnOutcome(Service service, wire::Outcome outcome, Nanos now);
+
+ private:
+  struct Account {
+    Nanos balance = 0;  // in the time that it takes to earn it by waiting
+    Nanos refilled_at = 0;
+    bool silent = false;
+    Nanos overloaded_until = 0;
+  };
+
+  Account& AccountOf(Service service, Nanos now);
+
+  std::map<Service, Account> accounts_;  // of those that were ever in trouble
+};
+
+}  // namespace wringer::client
+
+#endif  // WR_ENGINE_CLIENT_RETRY_BUDGET_H_

@@ -1,0 +1,135 @@
+#include "engine/replica/admission.h"
+
+#include <algorithm>
+
+namespace wringer::replica {
+namespace {
+
+// No request is refused while fewer than this many of its kind are open.
+constexpr std::size_t kAlwaysAdmitted = 4;
+// A delay counts after this time, and is over if it has not been seen for
+// kOver.
+constexpr Nanos kLasting = 100 * kMillisecond;
+constexpr Nanos kOver = 500 * kMillisecond;
+// A write waits for the CPU about four times: as a request, and after the disk,
+// the other replicas and the applier. Together that may take half its timeout.
+constexpr Nanos kCpuShare = 8;
+// Well below the usual election timeouts.
+constexpr Nanos kMostCpuDelay = 40 * kMillisecond;
+
+void Smooth(Nanos sample, Nanos* average) {
+  *average += *average == 0 ? sample : (sample - *average) / 4;
+}
+
+Nanos TimeLeft(const Admission::Request& request) {
+  const Nanos left = request.timeout - request.waited;
+  return request.model_timeout == 0 ? left
+                                    : std::min(left, request.model_timeout);
+}
+
+}  // namespace
+
+void Admission::Delay::Note(Nanos now) {
+  if (now - last_ > kOver) first_ = now;
+  last_ = now;
+}
+
+bool Admission::Delay::Lasts(Nanos now) const {
+  return last_ - first_ >= kLasting && now - last_ <= kOver;
+}
+
+// Some requests are never answered, such as a write for all replicas while one
+// is down. They must not keep others out for ever. But an expired request
+// that only waits for its turn still delays those behind it.
+void Admission::Queue::ForgetStuck(Nanos now, bool serves) {
+  for (; !deadlines.empty() && deadlines.front() <= now; ++first) {
+    if (deadlines.front() != 0) {
+      if (serves && first > newest_served) return;
+      --open;
+    }
+    deadlines.pop_front();
+  }
+}
+
+// The queue may use half of the time that the request itself does not need.
+Nanos Admission::Queue::Target(Nanos timeout) const {
+  return base_latency +
+         std::max((timeout - base_latency) / 2, base_latency / 4);
+}
+
+Admission::Decision Admission::Decide(const Request& request) {
+  if (request.timeout == 0) return Decision::kAdmit;
+  const Nanos now = clock_->Monotonic();
+  const bool cpu_late =
+      request.waited > std::min(request.timeout / kCpuShare, kMostCpuDelay);
+  if (cpu_late) cpu_.Note(now);
+  if (request.waited >= request.timeout) return Decision::kDrop;
+
+  Queue& queue = queues_[std::size_t(request.work)];
+  const bool serves = Serves(request);
+  queue.ForgetStuck(now, serves);
+  const Nanos target = queue.Target(TimeLeft(request));
+  const bool store_late = request.store_delay > target;
+  if (store_late) store_.Note(now);
+  if (queue.open < kAlwaysAdmitted && !request.redirected) {
+    return Decision::kAdmit;
+  }
+  if ((cpu_late && cpu_.Lasts(now)) || (store_late && store_.Lasts(now))) {
+    return Decision::kRefuse;
+  }
+  if (request.redirected || !queue.late.Lasts(now) || !serves ||
+      Nanos(queue.open) * queue.pace <= target) {
+    return Decision::kAdmit;
+  }
+  queue.late.Note(now);  // answers are in time only because of the refusals
+  return Decision::kRefuse;
+}
+
+Admission::Admitted Admission::Admit(const Request& request) {
+  if (request.timeout == 0) return {};
+  const Nanos now = clock_->Monotonic();
+  Queue& queue = queues_[std::size_t(request.work)];
+  const Admitted admitted{.work = request.work,
+                          .at = now,
+                          .deadline = now + TimeLeft(request),
+                          .number = queue.first + queue.deadlines.size(),
+                          .served_before = queue.served,
+                          .unqueued = queue.open < kAlwaysAdmitted};
+  queue.deadlines.push_back(admitted.deadline);
+  ++queue.open;
+  return admitted;
+}
+
+void Admission::OnAnswered(const Admitted& admitted, bool served) {
+  if (admitted.deadline == 0) return;
+  Queue& queue = queues_[std::size_t(admitted.work)];
+  if (admitted.number >= queue.first) {
+    queue.deadlines.begin()[std::ptrdiff_t(admitted.number - queue.first)] = 0;
+    --queue.open;
+  }
+  if (!served) return;
+  const Nanos now = clock_->Monotonic();
+  const Nanos latency = now - admitted.at;
+  ++queue.served;
+  queue.newest_served = std::max(queue.newest_served, admitted.number);
+  queue.served_at = now;
+  Smooth(latency / Nanos(queue.served - admitted.served_before), &queue.pace);
+  if (admitted.unqueued || latency < queue.base_latency) {
+    Smooth(latency, &queue.base_latency);
+  }
+  if (latency > queue.Target(admitted.deadline - admitted.at)) {
+    queue.late.Note(now);
+  }
+}
+
+bool Admission::Expired(const Admitted& admitted) const {
+  return admitted.deadline != 0 && admitted.deadline <= clock_->Monotonic();
+}
+
+bool Admission::Serves(const Request& request) const {
+  const Queue& queue = queues_[std::size_t(request.work)];
+  return queue.served > 0 &&
+         clock_->Monotonic() - queue.served_at < 2 * request.timeout;
+}
+
+}  // namespace wringer::replica

@@ -1,0 +1,116 @@
+// Admission control: decides which requests of clients a replica takes on, so
+// that it answers those in time even if more arrive than it can execute.
+//
+// A request says how long its client waits (wire::FrameHeader::timeout). The
+// replica counts that time from the arrival at its own machine, so no clock is
+// compared with another.
+//
+//  1. A request whose timeout has passed is dropped. An answer would cost CPU
+//     time, and nobody waits for it.
+//  2. A request is refused while requests wait long for the CPU. The limit is
+//     low, because heartbeats wait in the same queue.
+//  3. A request is refused while answers are late, if the open requests before
+//     it would make it late too. By Little's law, they need their number
+//     divided by the rate of answers. This covers every queue behind the CPU:
+//     the log, the network, other replicas and the storage engine.
+//  4. A leaderless write is refused while this node's own store is late. Rule 3
+//     cannot see that queue once the coordinator times out all writes.
+//
+// Only a delay that has lasted for some time counts, because a burst or a pause
+// leaves a queue that soon drains (Nichols and Jacobson, "Controlling Queue
+// Delay", 2012). A few requests are always admitted, so a replica that is slow
+// for another reason still serves. A request without a timeout is always
+// admitted. Nothing here yields.
+#ifndef WR_ENGINE_REPLICA_ADMISSION_H_
+#define WR_ENGINE_REPLICA_ADMISSION_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+
+#include "engine/base/types.h"
+#include "engine/env/clock.h"
+
+namespace wringer::replica {
+
+class Admission {
+ public:
+  // Each kind of work has its own queue and its own usual latency.
+  enum class Work : std::uint8_t { kWrite, kRead, kQuery };
+  enum class Decision : std::uint8_t { kAdmit, kDrop, kRefuse };
+
+  struct Request {
+    Work work = Work::kWrite;
+    Nanos timeout = 0;  // 0: none
+    Nanos waited = 0;   // for the CPU, since it reached this machine
+    // The model gives up on a request after this time; 0: never.
+    Nanos model_timeout = 0;
+    Nanos store_delay = 0;    // for rule 4
+    bool redirected = false;  // this replica would only name the leader
+  };
+
+  // What is remembered of an admitted request until it is answered.
+  struct Admitted {
+    Work work = Work::kWrite;
+    Nanos at = 0;
+    Nanos deadline = 0;  // by the monotonic clock; 0: none
+    std::uint64_t number = 0;
+    std::uint64_t served_before = 0;
+    bool unqueued = false;  // few requests were before it
+  };
+
+  explicit Admission(const env::Clock* clock) : clock_(clock) {}
+
+  Decision Decide(const Request& request);
+  Admitted Admit(const Request& request);
+  // Call once for each result of Admit. `served`: the request was executed.
+  void OnAnswered(const Admitted& admitted, bool served);
+
+  // True if the client of this request no longer waits.
+  bool Expired(const Admitted& admitted) const;
+  // True if such a request was executed within twice the timeout of this one. A
+  // replica that executes nothing is not overloaded but stuck, and its clients
+  // should look for another leader.
+  bool Serves(const Request& request) const;
+
+ private:
+  // Tells a lasting delay from a short one.
+  class Delay {
+   public:
+    void Note(Nanos now);
+    bool Lasts(Nanos now) const;
+
+   private:
+    Nanos first_ = 0;
+    Nanos last_ = 0;
+  };
+
+  struct Queue {
+    // Of the admitted requests from number `first` on; 0 after the answer.
+    std::deque<Nanos> deadlines;
+    std::uint64_t first = 0;
+    std::size_t open = 0;
+    std::uint64_t served = 0;
+    std::uint64_t newest_served = 0;  // its number
+    Nanos served_at = 0;
+    // Moving averages: the latency without a queue, and the time between two
+    // answers.
+    Nanos base_latency = 0;
+    Nanos pace = 0;
+    Delay late;
+
+    void ForgetStuck(Nanos now, bool serves);
+    // The latency above which an answer counts as late.
+    Nanos Target(Nanos timeout) const;
+  };
+
+  const env::Clock* const clock_;
+  Delay cpu_;
+  Delay store_;
+  std::array<Queue, 3> queues_;  // by Work
+};
+
+}  // namespace wringer::replica
+
+#endif  // WR_ENGINE_REPLICA_ADMISSION_H_

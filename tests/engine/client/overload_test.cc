@@ -1,0 +1,140 @@
+// What a client does about nodes that are overloaded or silent.
+#include "tests/engine/client/client_fixture.h"
+
+namespace wringer::client {
+namespace {
+
+using wire::Outcome;
+
+class OverloadTest : public ClientTest {
+ protected:
+  // Refuses every attempt until `length` has passed. Returns their number.
+  std::size_t RefuseFor(Nanos length) {
+    std::size_t attempts = 0;
+    for (Nanos passed = 0; passed < length; passed += kMillisecond) {
+      for (; !sent_.empty(); ++attempts) {
+        const Sent sent = Take();
+        Answer(sent, Outcome::kOverloaded, sent.to);
+      }
+      Wait(kMillisecond);
+    }
+    return attempts;
+  }
+  void SubmitMany(std::uint64_t count) {
+    for (std::uint64_t i = 0; i < count; ++i) Submit(++last_op_);
+  }
+
+  std::uint64_t last_op_ = 0;
+};
+
+TEST_F(OverloadTest, AnAttemptSaysHowLongTheClientWaits) {
+  options_.deadline = options_.attempt_timeout + 50 * kMillisecond;
+  Start();
+  Submit(1);
+  EXPECT_EQ(Take().timeout, options_.attempt_timeout);
+  Wait(options_.attempt_timeout + kMillisecond);
+  EXPECT_EQ(Take().timeout, 50 * kMillisecond);
+}
+
+TEST_F(OverloadTest, AWriteThatIsSentOnlyOnceCarriesTheWholeDeadline) {
+  options_.sessions = false;
+  Start();
+  Submit(1);
+  EXPECT_EQ(Take().timeout, options_.deadline);
+}
+
+TEST_F(OverloadTest, ARefusalIsADefiniteFailureAndTheClientKeepsItsLeader) {
+  options_.max_attempts = 2;
+  Start();
+  Submit(1);
+  const Sent first = Take();
+  Answer(first, Outcome::kOverloaded, first.to);
+  EXPECT_TRUE(sent_.empty()) << "it pauses";
+  Wait(options_.attempt_timeout / 2);
+  const Sent second = Take();
+  EXPECT_EQ(second.to, first.to);
+  Answer(second, Outcome::kOverloaded, second.to);
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].fate, Fate::kFailed);
+  EXPECT_EQ(done_[0].reason, Outcome::kOverloaded);
+}
+
+TEST_F(OverloadTest, ARefusalSaysNothingAboutAnEarlierAttempt) {
+  Start();
+  Submit(1);
+  Take();
+  RefuseFor(options_.deadline + kMillisecond);
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].fate, Fate::kUnknown);
+}
+
+TEST_F(OverloadTest, TheBudgetLimitsRetriesAndFirstAttempts) {
+  Start();
+  SubmitMany(100);
+  EXPECT_LE(RefuseFor(kSecond), 100u + 12);
+  SubmitMany(100);
+  EXPECT_LE(RefuseFor(options_.deadline + kMillisecond), 7u);
+  ASSERT_EQ(done_.size(), 200u);
+  for (const Completion& done : done_) EXPECT_EQ(done.fate, Fate::kFailed);
+}
+
+TEST_F(OverloadTest, AllOperationsGoOnOnceTheNodeServesAgain) {
+  Start();
+  SubmitMany(100);
+  RefuseFor(kSecond);
+  for (int i = 0; i < 1500; ++i) {
+    while (!sent_.empty()) Answer(Take());
+    Wait(kMillisecond);
+  }
+  ASSERT_EQ(done_.size(), 100u);
+  for (const Completion& done : done_) EXPECT_EQ(done.fate, Fate::kOk);
+}
+
+TEST_F(OverloadTest, ASilentNodeGetsFewRetries) {
+  options_.nodes = {NodeId{1}};
+  Start();
+  SubmitMany(100);
+  Wait(options_.deadline);
+  EXPECT_LE(sent_.size(), 100u + 16);
+}
+
+TEST_F(OverloadTest, WithoutProtectionThereIsNoDeadlineAndNoBudget) {
+  options_.nodes = {NodeId{1}};
+  options_.overload_protection = false;
+  Start();
+  SubmitMany(100);
+  Wait(options_.deadline);
+  EXPECT_EQ(sent_.size(), 1000u);
+  EXPECT_EQ(Take().timeout, 0);
+}
+
+TEST_F(OverloadTest, RefusedWritesDoNotHoldBackReads) {
+  Start();
+  SubmitMany(100);
+  RefuseFor(options_.attempt_timeout);
+  sent_.clear();
+  for (int i = 0; i < 50; ++i) Submit(++last_op_, wire::OpKind::kGet);
+  EXPECT_EQ(sent_.size(), 50u);
+}
+
+TEST_F(OverloadTest, AShardMoveIsNeverShed) {
+  Start();
+  SubmitMany(100);
+  RefuseFor(options_.attempt_timeout);
+  sent_.clear();
+  Submit(1000, wire::OpKind::kShard);
+  EXPECT_EQ(Take().timeout, 0);
+}
+
+TEST_F(OverloadTest, AFullQueueSendsNothingThatIsAboutToExpire) {
+  options_.max_outstanding = 1;
+  Start();
+  SubmitMany(2);
+  Wait(options_.deadline / 2 + kMillisecond);
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].op, OpId{2});
+  EXPECT_EQ(done_[0].fate, Fate::kFailed);
+}
+
+}  // namespace
+}  // namespace wringer::client

@@ -1,0 +1,111 @@
+// Admission control, in front of a server that is modelled here.
+#include "engine/replica/admission.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+namespace wringer::replica {
+namespace {
+
+using Decision = Admission::Decision;
+
+constexpr Nanos kTimeout = 400 * kMillisecond;
+
+class AdmissionTest : public ::testing::Test, public env::Clock {
+ protected:
+  struct Counts {
+    int in_time = 0;
+    int refused = 0;
+  };
+
+  Nanos Monotonic() const override { return now_; }
+  Nanos Wall() const override { return 0; }
+  env::Instant Now() const override { return {now_, 0}; }
+
+  // For one second, a request arrives every millisecond. The server needs
+  // `work` for each, one after another; the answer then takes `travel`.
+  Counts Second(Nanos work, Nanos travel = 0) {
+    Counts counts;
+    for (int i = 0; i < 1000; ++i, now_ += kMillisecond) {
+      for (; !open_.empty() && open_.front().first <= now_; open_.pop_front()) {
+        counts.in_time += !admission_.Expired(open_.front().second);
+        admission_.OnAnswered(open_.front().second, /*served=*/true);
+      }
+      if (admission_.Decide(request_) != Decision::kAdmit) {
+        ++counts.refused;
+        continue;
+      }
+      free_at_ = std::max(free_at_, now_) + work;
+      open_.emplace_back(free_at_ + travel, admission_.Admit(request_));
+    }
+    return counts;
+  }
+
+  Nanos now_ = kSecond;
+  Admission admission_{this};
+  Admission::Request request_{.timeout = kTimeout};
+  Nanos free_at_ = 0;
+  std::deque<std::pair<Nanos, Admission::Admitted>> open_;
+};
+
+TEST_F(AdmissionTest, AServerWithTooMuchWorkAnswersItsCapacityInTime) {
+  for (int i = 0; i < 3; ++i) Second(4 * kMillisecond);
+  for (int i = 0; i < 3; ++i) EXPECT_GE(Second(4 * kMillisecond).in_time, 245);
+  Second(kMillisecond / 2);
+  EXPECT_EQ(Second(kMillisecond / 2).refused, 0) << "the overload is over";
+}
+
+TEST_F(AdmissionTest, LatencyWithoutAQueueIsNoOverload) {
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_EQ(Second(kMicrosecond, kTimeout * 9 / 10).refused, 0);
+  }
+}
+
+TEST_F(AdmissionTest, ItLearnsThatTheLatencyHasRisen) {
+  Second(kMicrosecond);
+  for (int i = 0; i < 40; ++i) Second(kMicrosecond, kTimeout * 3 / 4);
+  EXPECT_EQ(Second(kMicrosecond, kTimeout * 3 / 4).refused, 0);
+}
+
+TEST_F(AdmissionTest, AStallIsNoOverload) {
+  Second(kMicrosecond);
+  free_at_ = now_ + 900 * kMillisecond;
+  EXPECT_EQ(Second(kMicrosecond).refused, 0);
+  EXPECT_EQ(Second(kMicrosecond).refused, 0);
+}
+
+TEST_F(AdmissionTest, AStuckServerDoesNotServe) {
+  Second(kMicrosecond);
+  EXPECT_TRUE(admission_.Serves(request_));
+  now_ += 2 * kTimeout;
+  EXPECT_FALSE(admission_.Serves(request_));
+}
+
+TEST_F(AdmissionTest, OnlyARequestWithADeadlineIsDropped) {
+  request_.waited = kTimeout;
+  EXPECT_EQ(admission_.Decide(request_), Decision::kDrop);
+  request_.timeout = 0;
+  EXPECT_EQ(admission_.Decide(request_), Decision::kAdmit);
+}
+
+TEST_F(AdmissionTest, ALastingWaitForTheCpuLeavesRoomForAFewRequests) {
+  request_.waited = kTimeout / 4;
+  const Counts first = Second(kMicrosecond, 100 * kMillisecond);
+  EXPECT_GE(first.in_time, 100) << "a burst is admitted";
+  const Counts later = Second(kMicrosecond, 100 * kMillisecond);
+  EXPECT_GT(later.refused, 900);
+  EXPECT_GT(later.in_time, 0);
+}
+
+TEST_F(AdmissionTest, RequestsThatAreNeverAnsweredKeepNoOthersOut) {
+  request_.store_delay = kTimeout;
+  const Counts counts = Second(kMicrosecond, 3600 * kSecond);
+  EXPECT_GT(counts.refused, 800);
+  EXPECT_LT(Second(kMicrosecond, 3600 * kSecond).refused, 1000);
+}
+
+}  // namespace
+}  // namespace wringer::replica
