@@ -4,9 +4,11 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/settings/units.h"
 #include "sim/cli/terminal.h"
 #include "sim/design/design.h"
+#include "sim/explore/swarm/features.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::cli {
@@ -137,6 +139,7 @@ void AddScore(CommandLine* line) {
   app->add_option("--first-seed", score->first_seed, "First seed (1)");
   AddDuration(app, "--for", &score->real_ns, "Real time to spend");
   AddCount(app, "-j", &score->workers, "Workers (one per core)");
+  AddFeature(app, &score->feature);
   AddSettings(app, &score->settings);
   line->AddCommon(app);
 }
@@ -237,6 +240,18 @@ void AddSwarm(CLI::App* app, SwarmFlags* flags) {
   app->add_option("--model", flags->model, "Draw only this replication model")
       ->check(CLI::IsMember(ModelNames()))
       ->needs(swarm);
+  AddFeature(app, &flags->feature)->needs(swarm);
+}
+
+CLI::Option* AddFeature(CLI::App* app, std::string* feature) {
+  std::vector<std::string> names;
+  for (const sim::Feature& one : sim::AllFeatures())
+    names.emplace_back(one.name);
+  return app
+      ->add_option("--feature", *feature,
+                   absl::StrCat("Give all runs of the swarm to one feature: ",
+                                absl::StrJoin(names, ", ")))
+      ->check(CLI::IsMember(names).description(""));
 }
 
 void AddSeed(CLI::App* app, std::optional<std::uint64_t>* seed,

@@ -32,8 +32,9 @@ void AddSettings(CLI::App* app, std::vector<std::string>* settings);
 // --runner, --shards, --sshlogin, --shard.
 void AddShards(CLI::App* app, ShardFlags* flags);
 
-// --swarm, --beyond, --model.
+// --swarm, --beyond, --model, --feature.
 void AddSwarm(CLI::App* app, SwarmFlags* flags);
+CLI::Option* AddFeature(CLI::App* app, std::string* feature);
 
 // --seed S.
 void AddSeed(CLI::App* app, std::optional<std::uint64_t>* seed,

@@ -37,9 +37,10 @@ struct CommonOptions {
 
 // For commands that can draw their scenario from the seed.
 struct SwarmFlags {
-  bool on = false;      // --swarm
-  bool beyond = false;  // --beyond: also more faults than the design survives
-  std::string model;    // --model: draw only this replication model
+  bool on = false;        // --swarm
+  bool beyond = false;    // --beyond: also more faults than the design survives
+  std::string model;      // --model: draw only this replication model
+  std::string feature{};  // --feature: give all runs to this feature
   bool operator==(const SwarmFlags&) const = default;
 };
 
@@ -124,6 +125,7 @@ struct ScoreOptions {
   std::uint64_t first_seed = 1;
   int workers = 0;                    // 0: one for each core
   std::vector<std::string> settings;  // for every run
+  std::string feature;                // as in SwarmFlags
 };
 
 struct DoctorOptions {

@@ -7,6 +7,7 @@
 #include "engine/settings/units.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
+#include "sim/explore/swarm/features.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/names.h"
@@ -64,6 +65,7 @@ sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
   sim::SwarmOptions options;
   options.beyond = flags.beyond;
   options.model = settings::FindName<sim::ReplicationModel>(flags.model);
+  options.feature = sim::FindFeature(flags.feature);
   if (!settings.empty()) {
     options.adjust = [&settings](sim::Scenario* s) { Apply(settings, s); };
   }
@@ -117,7 +119,9 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
 std::string SwarmWords(const SwarmFlags& flags) {
   if (!flags.on) return "";
   return absl::StrCat(" --swarm", flags.beyond ? " --beyond" : "",
-                      flags.model.empty() ? "" : " --model ", flags.model);
+                      flags.model.empty() ? "" : " --model ", flags.model,
+                      flags.feature.empty() ? "" : " --feature ",
+                      flags.feature);
 }
 
 std::string RunLine(Slice command, const SwarmFlags& swarm,
@@ -160,6 +164,8 @@ bool ReadRunWords(const std::vector<std::string>& words, SwarmFlags* flags,
       flags->beyond = true;
     } else if (words[i] == "--model" && more) {
       flags->model = words[++i];
+    } else if (words[i] == "--feature" && more) {
+      flags->feature = words[++i];
     } else if (words[i] == "--set" && more) {
       settings->push_back(words[++i]);
     } else {

@@ -37,9 +37,13 @@ wringer_library(
     swarm/draw_shards.cc
     swarm/draw_situations.cc
     swarm/draw_world.cc
+    swarm/features.cc
+    swarm/fit_load.cc
     swarm/reconcile.cc
     swarm/reconcile_faults.cc
     swarm/seed_guide.cc
+    swarm/stage_long_faults.cc
+    swarm/stage_races.cc
     swarm/swarm.cc
     tally.cc
     worker_pool.cc

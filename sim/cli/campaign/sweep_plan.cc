@@ -210,6 +210,7 @@ std::string InvocationJson(const SweepOptions& options,
   json.Field("beyond", options.swarm.beyond);
   json.Field("guided", options.guided);
   json.Field("model", options.swarm.model);
+  json.Field("feature", options.swarm.feature);
   json.Field("baseline", options.baseline);
   const auto absolute = [](const std::string& path) {
     return path.empty() ? path : std::filesystem::absolute(path).string();
@@ -265,6 +266,7 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
     if (value != nullptr && option->empty()) *option = value->text;
   };
   fill("model", &options->swarm.model);
+  fill("feature", &options->swarm.feature);
   fill("corpus", &options->corpus);
   // The remaining options are for the summary, which a shard does not write.
   if (!options->shards.shard.empty()) return absl::OkStatus();

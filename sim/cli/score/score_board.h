@@ -57,10 +57,12 @@ struct Effort {
 
 class ScoreBoard {
  public:
-  explicit ScoreBoard(std::vector<Mutant> mutants)
-      : mutants_(std::move(mutants)) {}
+  // `feature` is that of --feature; empty if the runs draw all features.
+  explicit ScoreBoard(std::vector<Mutant> mutants, std::string feature = "")
+      : mutants_(std::move(mutants)), feature_(std::move(feature)) {}
 
   const std::vector<Mutant>& mutants() const { return mutants_; }
+  const std::string& feature() const { return feature_; }
   void AddClean(const std::string& model, std::uint64_t seed,
                 sim::RunRecord record);
   void Add(std::size_t mutant, std::uint64_t seed, sim::RunRecord record);
@@ -84,6 +86,7 @@ class ScoreBoard {
   void NoteDetection(std::size_t mutant, std::uint64_t seed);
 
   std::vector<Mutant> mutants_;
+  std::string feature_;
   std::set<std::size_t> detected_;
   std::map<std::string, std::map<std::uint64_t, sim::RunRecord>> clean_;
   std::map<std::size_t, std::map<std::uint64_t, sim::RunRecord>> runs_;

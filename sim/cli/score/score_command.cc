@@ -67,7 +67,7 @@ class Score {
       : common_(common),
         options_(options),
         base_(base),
-        board_(std::move(mutants)),
+        board_(std::move(mutants), options.feature),
         status_(common, StatusLine::kEveryHalfMinute) {
     PlanJobs();
   }
@@ -140,6 +140,7 @@ class Score {
     SwarmFlags flags;
     flags.on = true;
     flags.model = job.model;
+    flags.feature = options_.feature;
     sim::Scenario scenario =
         ScenarioOfSeed(flags, base_, options_.settings, job.seed);
     scenario.mutants.clear();

@@ -53,7 +53,8 @@ std::string CleanText(const ScoreBoard& board,
   }
   absl::StrAppend(&text, "\n");
   for (const sim::RunRecord& alarm : alarms) {
-    const SwarmFlags swarm{.on = true, .model = alarm.scenario};
+    const SwarmFlags swarm{
+        .on = true, .model = alarm.scenario, .feature = board.feature()};
     absl::StrAppend(&text, "    ", alarm.violation, "  ",
                     RunLine("run", swarm, "", alarm.seed, settings), "\n");
   }

@@ -143,9 +143,12 @@ constexpr ReplicationModel kModels[] = {
     ReplicationModel::kQuorum,        ReplicationModel::kQuorum,
     ReplicationModel::kQuorum,        ReplicationModel::kSingle};
 
-ReplicationModel DrawModel(std::uint64_t seed) {
+ReplicationModel DrawModel(std::uint64_t seed, const Feature& feature) {
   Draw draw(seed, SwarmGroup::kModel);
-  return draw.Of(kModels);
+  while (true) {
+    const ReplicationModel model = draw.Of(kModels);
+    if (feature.is_in(DesignOf(model).facts())) return model;
+  }
 }
 
 void DrawReplication(std::uint64_t seed, ReplicationSpec* replication) {

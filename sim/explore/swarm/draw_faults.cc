@@ -382,17 +382,11 @@ void DrawGrants(std::uint64_t seed, Scenario* s) {
   }
 }
 
-void ClearFaults(Scenario* s) {
-  for (const auto& [kind, fault] : RandomKindsOf(&*s->faults.random)) {
-    fault->weight = 0;
-  }
-  s->faults.timeline.clear();
-}
-
 // In some runs, removes all faults except disk damage. Some designs survive a
 // lost or damaged disk only if nothing else fails. Almost every run draws other
 // faults too, so these designs would otherwise never be tested with damage.
-void DrawDamageAlone(std::uint64_t seed, Scenario* s) {
+void DrawDamageAlone(std::uint64_t seed, const FaultOrigins& origins,
+                     Scenario* s) {
   Draw draw(seed, SwarmGroup::kDamage, 105);
   const Design& design = DesignOf(*s);
   Scenario fitted = *s;
@@ -403,45 +397,25 @@ void DrawDamageAlone(std::uint64_t seed, Scenario* s) {
     return;
   }
   std::vector<FaultSpec> damage = s->faults.timeline;
-  std::erase_if(damage, [](const FaultSpec& fault) {
-    return GroupOf(fault) != SwarmGroup::kDamage;
+  std::erase_if(damage, [&](const FaultSpec& fault) {
+    const Origin origin = origins.Of(fault);
+    return origin != Origin::kDamage && origin != Origin::kLostWrites;
   });
   if (damage.empty()) return;
-  ClearFaults(s);
+  SilenceNemesis(s);
   s->faults.timeline = std::move(damage);
-}
-
-// Flips bits in old data that requests rarely read, so that only a scrub finds
-// the damage. The run has no other faults.
-void DrawRotUnderScrub(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kDamage, 104);
-  const bool on = draw.Percent(5);
-  const std::uint64_t rate = draw.Doubling(4 * kMiB, 32 * kMiB);
-  const std::uint64_t keys = draw.Count(64, 199);
-  const std::uint32_t places = draw.Count(1, 4);
-  const NodeId node = OneNode(&draw, *s);
-  if (!on) return;
-  s->storage.engine = "lsm";
-  s->storage.scrub = rate;
-  s->workload.preload = true;
-  s->workload.keys.count = keys;
-  s->workload.mix = {.get = 50, .put = 1};
-  s->workload.pace = {.think = {50 * kMillisecond, 300 * kMillisecond}};
-  ClearFaults(s);
-  for (std::uint32_t i = 1; i <= places; ++i) {
-    FaultSpec fault = At(absl::StrCat("swarm-old-rot-", i), FaultKind::kBitRot,
-                         node, draw.Moment(s->run.length / 2));
-    fault.files = FileClass::kStorage;
-    const std::uint32_t bits = draw.Count(1, 8);
-    fault.bits = {bits, bits};
-    s->faults.timeline.push_back(std::move(fault));
-  }
 }
 
 }  // namespace
 
-void DrawFaults(std::uint64_t seed, const SwarmOptions& options,
-                Scenario* scenario) {
+void SilenceNemesis(Scenario* s) {
+  for (const auto& [kind, fault] : RandomKindsOf(&*s->faults.random)) {
+    fault->weight = 0;
+  }
+}
+
+FaultOrigins DrawFaults(std::uint64_t seed, const SwarmOptions& options,
+                        const Feature& feature, Scenario* scenario) {
   RandomFaultsSpec random;
   DrawPace(seed, options, &random);
   DrawProcess(seed, &random);
@@ -451,15 +425,26 @@ void DrawFaults(std::uint64_t seed, const SwarmOptions& options,
   DrawDiskFaults(seed, &random);
   if (options.beyond) DrawRandomDamage(seed, &random);
   scenario->faults.random = random;
-  DrawDamage(seed, scenario);
-  if (options.beyond) DrawLostWrites(seed, scenario);
+  FaultOrigins origins;
+  // The user may have chosen a model or a cluster that lacks the feature.
+  if (feature.stage_faults != nullptr && scenario->cluster.nodes >= 3 &&
+      feature.is_in(DesignOf(*scenario).facts())) {
+    feature.stage_faults(seed, scenario);
+    return origins;
+  }
+  origins.Track(Origin::kDamage, *scenario,
+                [&] { DrawDamage(seed, scenario); });
+  if (options.beyond) {
+    origins.Track(Origin::kLostWrites, *scenario,
+                  [&] { DrawLostWrites(seed, scenario); });
+  }
   DrawMembership(seed, scenario);
   DrawJointChanges(seed, scenario);
   DrawGrants(seed, scenario);
-  DrawMoments(seed, scenario);
-  DrawShards(seed, scenario);
-  DrawDamageAlone(seed, scenario);
-  DrawRotUnderScrub(seed, scenario);
+  DrawMoments(seed, scenario, &origins);
+  DrawShards(seed, scenario, &origins);
+  DrawDamageAlone(seed, origins, scenario);
+  return origins;
 }
 
 }  // namespace wringer::sim::swarm

@@ -16,8 +16,6 @@
 namespace wringer::sim::swarm {
 namespace {
 
-constexpr char kBlackoutId[] = "swarm-blackout";
-
 std::string NameOfMoment(std::uint32_t i) {
   return absl::StrCat(kMomentPrefix, i);
 }
@@ -25,11 +23,6 @@ std::string NameOfMoment(std::uint32_t i) {
 // Whether the design can choose a new leader after a fault.
 bool LeaderChanges(const Scenario& s) {
   return DesignOf(s).facts().leader_changes;
-}
-
-bool HitsConfig(const FaultSpec& fault) {
-  return !fault.nodes.empty() &&
-         fault.nodes.front() == Target::Of(Role::kConfigLeader);
 }
 
 // Returns a partition that isolates `victim`, or splits the nodes at random.
@@ -185,7 +178,7 @@ void DrawBlackout(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kMoments, kStream);
   const bool on = draw.Percent(15);
   FaultSpec fault;
-  fault.id = kBlackoutId;
+  fault.id = "swarm-blackout";
   fault.kind = FaultKind::kPowerLoss;
   fault.nodes = {Target::Of(Role::kAll)};
   fault.trigger.at = draw.Moment(s->run.length - 1);
@@ -248,17 +241,8 @@ FaultSpec FailureBehind(Draw* draw, const std::string& id, const Scenario& s) {
   return fault;
 }
 
-SwarmGroup GroupOf(const FaultSpec& fault) {
-  const bool change = fault.kind == FaultKind::kMembership ||
-                      fault.kind == FaultKind::kConfig ||
-                      IsShardFault(fault.kind) || HitsConfig(fault);
-  if (change) return SwarmGroup::kMembership;
-  const bool moment =
-      fault.id.starts_with(kMomentPrefix) || fault.id == kBlackoutId;
-  return moment ? SwarmGroup::kMoments : SwarmGroup::kDamage;
-}
-
-void DrawMoments(std::uint64_t seed, Scenario* scenario) {
+void DrawMoments(std::uint64_t seed, Scenario* scenario,
+                 FaultOrigins* origins) {
   Draw draw(seed, SwarmGroup::kMoments);
   const bool on = draw.Percent(60);
   const std::uint32_t count = draw.Count(1, 8);
@@ -267,7 +251,7 @@ void DrawMoments(std::uint64_t seed, Scenario* scenario) {
   }
   DrawBlackout(seed, scenario);
   DrawTornWrites(seed, scenario);
-  DrawSituations(seed, scenario);
+  DrawSituations(seed, scenario, origins);
 }
 
 }  // namespace wringer::sim::swarm

@@ -88,7 +88,7 @@ FaultSpec Absence(Draw* draw, std::uint32_t round, const Scenario& s) {
   constexpr FaultKind kKinds[] = {FaultKind::kCrash, FaultKind::kCrash,
                                   FaultKind::kPowerLoss, FaultKind::kPause};
   FaultSpec fault;
-  fault.id = absl::StrCat(kAbsencePrefix, round);
+  fault.id = absl::StrCat(kMomentPrefix, "absent-", round);
   fault.kind = draw->Of(kKinds);
   fault.trigger.at = draw->Moment(s.run.length / 2);
   fault.nodes = {Target::Node(NodeId(draw->Count(1, s.cluster.nodes)))};
@@ -112,9 +112,10 @@ void DrawAbsences(std::uint64_t seed, Scenario* s) {
 
 }  // namespace
 
-void DrawGroups(std::uint64_t seed, ClusterSpec* cluster) {
+void DrawGroups(std::uint64_t seed, std::uint32_t percent,
+                ClusterSpec* cluster) {
   Draw draw(seed, SwarmGroup::kCluster, 2);
-  const bool on = draw.Percent(40);
+  const bool on = draw.Percent(percent);
   const std::uint32_t groups = draw.Count(2, 4);
   constexpr std::uint32_t kCopies[] = {3, 3, 3, 4, 5};
   const std::uint32_t copies = draw.Of(kCopies);
@@ -167,7 +168,7 @@ void FitGroups(Scenario* s) {
       std::max<std::uint64_t>(keys, std::max(cluster.groups, cluster.shards));
 }
 
-void DrawShards(std::uint64_t seed, Scenario* scenario) {
+void DrawShards(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins) {
   if (scenario->cluster.groups == 1) return;
   // Draw transactions more often, because only runs with several groups test
   // cross-group transactions.
@@ -191,7 +192,8 @@ void DrawShards(std::uint64_t seed, Scenario* scenario) {
     Draw round(seed, SwarmGroup::kMembership, kVoters + i);
     timeline.push_back(VotersOfGroup(&round, i, *scenario));
   }
-  DrawAbsences(seed, scenario);
+  origins->Track(Origin::kAbsence, *scenario,
+                 [&] { DrawAbsences(seed, scenario); });
 }
 
 }  // namespace wringer::sim::swarm

@@ -47,23 +47,28 @@
 #include "sim/explore/swarm/draws.h"
 
 namespace wringer::sim::swarm {
-namespace {
 
-FaultSpec Fault(std::string name, FaultKind kind, Nanos length) {
+FaultSpec Instant(const std::string& name, FaultKind kind) {
   FaultSpec fault;
   fault.id = absl::StrCat(kMomentPrefix, name);
   fault.kind = kind;
+  return fault;
+}
+
+FaultSpec Fault(const std::string& name, FaultKind kind, Nanos length) {
+  FaultSpec fault = Instant(name, kind);
   fault.duration = NanosRange{length, length};
   return fault;
 }
 
-// Triggers `fault` when `first` fires (kFault) or ends (kEnd), plus `after`.
 void Follows(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
              FaultSpec* fault) {
   fault->trigger.kind = kind;
   fault->trigger.fault = first.id;
   fault->trigger.after = after;
 }
+
+namespace {
 
 void DrawLateAnswers(Draw draw, Scenario* s) {
   const bool on = draw.Percent(25);
@@ -82,8 +87,7 @@ void DrawLateAnswers(Draw draw, Scenario* s) {
   Follows(late, FaultTrigger::Kind::kEnd, 0, &deposed);
   const bool raft = DesignOf(*s).facts().votes;
   FaultSpec back =
-      Fault("late-back", raft ? FaultKind::kMembership : FaultKind::kConfig, 0);
-  back.duration.reset();
+      Instant("late-back", raft ? FaultKind::kMembership : FaultKind::kConfig);
   if (raft) back.membership = MembershipAction::kTransferLeader;
   back.nodes = {Target::Of(Role::kOldLeader)};
   Follows(deposed, FaultTrigger::Kind::kEnd,
@@ -328,8 +332,7 @@ void DrawDeafMoves(Draw draw, Scenario* s) {
     deaf.link.to = {Target::Of(Role::kClients)};
     deaf.link.loss = 1'000'000;
     FaultSpec move =
-        Fault(absl::StrCat("deaf-move-", i), FaultKind::kMoveShard, 0);
-    move.duration.reset();
+        Instant(absl::StrCat("deaf-move-", i), FaultKind::kMoveShard);
     move.key = absl::StrCat(
         "k", draw.Between(0, std::int64_t(s->workload.keys.count) - 1));
     move.group = draw.Count(2, s->cluster.groups + 1);
@@ -484,28 +487,32 @@ struct Situation {
   void (*draw)(Draw, Scenario*);
   // The number of its random stream. draw_moments.cc uses the lower numbers.
   std::uint64_t stream;
+  Origin origin = Origin::kOther;
 };
 
 // The order matters, because a situation sees what earlier ones have changed.
 constexpr Situation kSituations[] = {
     {DrawLateAnswers, 2000},     {DrawClientPauses, 2001},
     {DrawQuietPhase, 2002},      {DrawBridgeRestart, 2003},
-    {DrawUpgrade, 2011},         {DrawRollingFailures, 2004},
+    {DrawUpgrade, 2011},         {DrawRollingFailures, 2004, Origin::kRolling},
     {DrawSlowWork, 2005},        {DrawSlowCpu, 2019},
-    {DrawSuspect, 2020},         {DrawReturn, 2006},
+    {DrawSuspect, 2020},         {DrawReturn, 2006, Origin::kReturn},
     {DrawOutrun, 2007},          {DrawAmnesia, 2008},
     {DrawChanges, 2009},         {DrawDeafMoves, 2016},
     {DrawLateCopies, 2017},      {DrawLateParts, 2018},
-    {DrawTableErrors, 2010},     {DrawLeftOut, 2012},
+    {DrawTableErrors, 2010},     {DrawLeftOut, 2012, Origin::kLeftOut},
     {DrawTightLeases, 2013},     {DrawSmallSegments, 2014},
     {DrawRollbackJournal, 2015}, {DrawLongLease, 2021}};
 
 }  // namespace
 
-void DrawSituations(std::uint64_t seed, Scenario* scenario) {
+void DrawSituations(std::uint64_t seed, Scenario* scenario,
+                    FaultOrigins* origins) {
   for (const Situation& situation : kSituations) {
-    situation.draw(Draw(seed, SwarmGroup::kMoments, situation.stream),
-                   scenario);
+    origins->Track(situation.origin, *scenario, [&] {
+      situation.draw(Draw(seed, SwarmGroup::kMoments, situation.stream),
+                     scenario);
+    });
   }
 }
 

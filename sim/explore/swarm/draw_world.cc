@@ -25,9 +25,12 @@ void DrawPace(Draw* draw, PaceSpec* pace) {
   if (open) pace->per_second = rate;
 }
 
-void DrawIndex(std::uint64_t seed, WorkloadSpec* workload) {
+}  // namespace
+
+void DrawIndex(std::uint64_t seed, std::uint32_t percent,
+               WorkloadSpec* workload) {
   Draw draw(seed, SwarmGroup::kWorkload, 3);
-  const bool on = draw.Percent(50);
+  const bool on = draw.Percent(percent);
   const Nanos at = draw.Between(1, 20) * 100 * kMillisecond;
   const std::uint32_t scan = draw.Count(5, 20);
   // With many keys, building the index takes several steps
@@ -42,8 +45,6 @@ void DrawIndex(std::uint64_t seed, WorkloadSpec* workload) {
   workload->values = {16, 256};
   workload->preload = true;
 }
-
-}  // namespace
 
 void DrawTransactions(std::uint64_t seed, std::uint32_t percent,
                       WorkloadSpec* workload) {
@@ -101,7 +102,7 @@ void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload) {
   const bool resp = draw.Percent(15);
   workload->through = resp ? ClientPath::kResp : ClientPath::kLibrary;
   DrawTransactions(seed, /*percent=*/25, workload);
-  DrawIndex(seed, workload);
+  DrawIndex(seed, /*percent=*/50, workload);
 }
 
 void DrawLargeState(std::uint64_t seed, WorkloadSpec* workload) {

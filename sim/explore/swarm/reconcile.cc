@@ -106,7 +106,8 @@ void FitHardDisk(Scenario* s) {
   s->storage.btree.direct_io = false;
 }
 
-void Reconcile(const SwarmOptions& options, Scenario* scenario) {
+void Reconcile(const SwarmOptions& options, const FaultOrigins& origins,
+               Scenario* scenario) {
   if (!options.beyond) {
     for (const ReplicationModel model : AllModels()) {
       DesignOf(model).LeaveOutGaps(&scenario->replication);
@@ -122,7 +123,7 @@ void Reconcile(const SwarmOptions& options, Scenario* scenario) {
   }
   FitSessions(scenario);
   if (!CanLoseNodes(*scenario)) scenario->run.core = CoreRule::kAll;
-  ReconcileFaults(options, scenario);
+  ReconcileFaults(options, origins, scenario);
 }
 
 }  // namespace wringer::sim::swarm

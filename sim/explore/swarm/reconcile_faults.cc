@@ -8,8 +8,6 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
 #include "sim/design/design.h"
 #include "sim/design/expectation.h"
 #include "sim/explore/swarm/draws.h"
@@ -19,8 +17,15 @@
 namespace wringer::sim::swarm {
 namespace {
 
-bool IsLostWrite(const FaultSpec& fault) {
-  return fault.kind == FaultKind::kLostWrite || fault.id == "swarm-unplugged";
+bool IsLostWrite(const FaultOrigins& origins, const FaultSpec& fault) {
+  return fault.kind == FaultKind::kLostWrite ||
+         origins.Of(fault) == Origin::kLostWrites;
+}
+
+void DropLostWrites(const FaultOrigins& origins,
+                    std::vector<FaultSpec>* timeline) {
+  std::erase_if(*timeline,
+                [&](const FaultSpec& f) { return IsLostWrite(origins, f); });
 }
 
 // True if the fault makes the node lose all or the latest data of its disk.
@@ -28,16 +33,19 @@ bool LosesDisk(const FaultSpec& fault) {
   return fault.kind == FaultKind::kWipe || fault.kind == FaultKind::kOldDisk;
 }
 
-bool IsDamage(const FaultSpec& fault) {
+bool IsDamage(const FaultOrigins& origins, const FaultSpec& fault) {
   return LosesDisk(fault) || fault.kind == FaultKind::kBitRot ||
          fault.kind == FaultKind::kBadSector ||
-         fault.id.starts_with("swarm-reboot") || IsLostWrite(fault);
+         origins.Of(fault) == Origin::kDamage || IsLostWrite(origins, fault);
 }
 
-bool HasOtherThanDamage(const std::vector<FaultSpec>& timeline) {
-  return absl::c_any_of(timeline, [](const FaultSpec& f) {
-    return GroupOf(f) != SwarmGroup::kDamage;
-  });
+// True for an operator's command, and for a fault that hits the leader of the
+// config service.
+bool IsChange(const FaultSpec& fault) {
+  return fault.kind == FaultKind::kMembership ||
+         fault.kind == FaultKind::kConfig || IsShardFault(fault.kind) ||
+         (!fault.nodes.empty() &&
+          fault.nodes.front() == Target::Of(Role::kConfigLeader));
 }
 
 // A single node has no links, so crashes are the main fault left.
@@ -155,8 +163,8 @@ void FitLinks(Scenario* s) {
 // gets the last node instead, or is removed if that would change its meaning.
 void FitTimeline(bool beyond, Scenario* s) {
   std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
-    const bool change = GroupOf(fault) == SwarmGroup::kMembership;
-    return (change && !CanChange(fault, *s)) || NamesMissingNode(fault, *s) ||
+    return (IsChange(fault) && !CanChange(fault, *s)) ||
+           NamesMissingNode(fault, *s) ||
            (s->cluster.groups == 1 && WaitsForShard(fault));
   });
   DropDependents(&s->faults.timeline);
@@ -189,46 +197,46 @@ void WidenDriftBound(Scenario* s) {
 
 // The faults "rolling" (draw_situations.cc) stop one node after another. If a
 // node loses its disk, removes them, because only one node may be down at once.
-void OneNodeDown(std::vector<FaultSpec>* timeline) {
+void OneNodeDown(const FaultOrigins& origins,
+                 std::vector<FaultSpec>* timeline) {
   if (absl::c_none_of(*timeline, LosesDisk)) return;
-  std::erase_if(*timeline, [](const FaultSpec& fault) {
-    return absl::StartsWith(fault.id, absl::StrCat(kMomentPrefix, "rolling"));
-  });
+  origins.Drop(Origin::kRolling, timeline);
 }
 
 // Partitions at fixed times may overlap, but the limits allow only one at a
 // time. If there are several, removes the faults "return" and "left-out"
 // (draw_situations.cc).
-void OnePartition(std::vector<FaultSpec>* timeline) {
+void OnePartition(const FaultOrigins& origins,
+                  std::vector<FaultSpec>* timeline) {
   const auto cuts = absl::c_count_if(*timeline, [](const FaultSpec& fault) {
     return fault.kind == FaultKind::kPartition &&
            fault.trigger.kind == FaultTrigger::Kind::kAt;
   });
   if (cuts < 2) return;
-  std::erase_if(*timeline, [](const FaultSpec& fault) {
-    return absl::StartsWith(fault.id, absl::StrCat(kMomentPrefix, "return")) ||
-           fault.id == absl::StrCat(kMomentPrefix, "left-out");
-  });
+  origins.Drop(Origin::kReturn, timeline);
+  origins.Drop(Origin::kLeftOut, timeline);
 }
 
 // Removes disk damage if an acknowledged write may exist on only one disk.
 // Damage to this disk would lose the write.
-void OneDamageOnly(Scenario* s) {
+void OneDamageOnly(const FaultOrigins& origins, Scenario* s) {
   const RandomFaultsSpec& random = *s->faults.random;
+  const auto damage = [&](const FaultSpec& f) { return IsDamage(origins, f); };
   const bool others_fail =
       random.crash.weight > 0 || random.power_loss.weight > 0 ||
       random.os_crash.weight > 0 || random.pause.weight > 0 ||
       random.partition.weight > 0 || random.link.weight > 0 ||
       random.io_error.weight > 0 || random.io_hang.weight > 0 ||
-      random.disk_full.weight > 0 || HasOtherThanDamage(s->faults.timeline);
+      random.disk_full.weight > 0 ||
+      !absl::c_all_of(s->faults.timeline, damage);
   if (DesignOf(*s).MayRestOnOneDisk(*s, others_fail)) {
-    std::erase_if(s->faults.timeline, IsDamage);
+    std::erase_if(s->faults.timeline, damage);
   }
 }
 
 // Removes lost writes if the storage engine cannot detect them. The checks
 // would otherwise report a failure that the engine cannot prevent.
-void LoseNoUnnoticedPages(Scenario* s) {
+void LoseNoUnnoticedPages(const FaultOrigins& origins, Scenario* s) {
   if (NoticesLostWrites(s->storage)) return;
   if (s->faults.random) {
     s->faults.random->lost_write.weight = 0;
@@ -239,26 +247,28 @@ void LoseNoUnnoticedPages(Scenario* s) {
     return f.kind == FaultKind::kLostWrite &&
            (f.files == FileClass::kStorage || f.files == FileClass::kAny);
   });
-  if (loses) std::erase_if(s->faults.timeline, IsLostWrite);
+  if (loses) DropLostWrites(origins, &s->faults.timeline);
 }
 
 // Removes lost writes if there is other damage, so that only one disk is hit.
-void OneDamagedDisk(std::vector<FaultSpec>* timeline) {
-  const bool damaged = absl::c_any_of(*timeline, [](const FaultSpec& f) {
-    return IsDamage(f) && !IsLostWrite(f);
+void OneDamagedDisk(const FaultOrigins& origins,
+                    std::vector<FaultSpec>* timeline) {
+  const bool damaged = absl::c_any_of(*timeline, [&](const FaultSpec& f) {
+    return IsDamage(origins, f) && !IsLostWrite(origins, f);
   });
-  if (damaged) std::erase_if(*timeline, IsLostWrite);
+  if (damaged) DropLostWrites(origins, timeline);
 }
 
 // If a node loses writes, it later loses power at a fixed time. Only one node
 // at a time may be down. So this removes the faults that stop a node for long,
 // and those that stop one node after another.
-void FailAlone(std::vector<FaultSpec>* timeline) {
-  if (absl::c_none_of(*timeline, IsLostWrite)) return;
-  std::erase_if(*timeline, [](const FaultSpec& fault) {
-    return absl::StartsWith(fault.id, kAbsencePrefix) ||
-           absl::StartsWith(fault.id, absl::StrCat(kMomentPrefix, "rolling"));
-  });
+void FailAlone(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
+  const auto loses = [&](const FaultSpec& f) {
+    return IsLostWrite(origins, f);
+  };
+  if (absl::c_none_of(*timeline, loses)) return;
+  origins.Drop(Origin::kAbsence, timeline);
+  origins.Drop(Origin::kRolling, timeline);
 }
 
 // If a log gets damaged, removes frozen clocks and failing disks. Recovery
@@ -290,11 +300,11 @@ void LetMarkersBeWritten(Scenario* s) {
 
 // Leaves out faults after which a correct design can end in a state that the
 // checks report as a bug. Only --beyond draws these faults.
-void LeaveOutRefusals(Scenario* s) {
+void LeaveOutRefusals(const FaultOrigins& origins, Scenario* s) {
   // Without syncs, recovery cannot distinguish damage from a torn write.
   if (!SyncsBeforeAck(s->wal)) {
-    std::erase_if(s->faults.timeline, [](const FaultSpec& fault) {
-      return IsDamage(fault) && !LosesDisk(fault);
+    std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
+      return IsDamage(origins, fault) && !LosesDisk(fault);
     });
   }
   // With kSticky, all later syncs of a file fail, even after a restart of the
@@ -304,7 +314,7 @@ void LeaveOutRefusals(Scenario* s) {
   }
 }
 
-void KeepWithinContract(Scenario* s) {
+void KeepWithinContract(const FaultOrigins& origins, Scenario* s) {
   // A design survives a kind of fault if it guarantees that the replicas
   // converge after the fault.
   const auto survives = [s](FaultKind kind) {
@@ -319,23 +329,21 @@ void KeepWithinContract(Scenario* s) {
     return lost || !survives(fault.kind);
   });
   DropDependents(&s->faults.timeline);
-  OneDamagedDisk(&s->faults.timeline);
-  OneNodeDown(&s->faults.timeline);
-  OneDamageOnly(s);
-  LeaveOutRefusals(s);
-  FailAlone(&s->faults.timeline);
+  OneDamagedDisk(origins, &s->faults.timeline);
+  OneNodeDown(origins, &s->faults.timeline);
+  OneDamageOnly(origins, s);
+  LeaveOutRefusals(origins, s);
+  FailAlone(origins, &s->faults.timeline);
   LetMarkersBeWritten(s);
   WidenDriftBound(s);
 }
 
-}  // namespace
-
 // Removes a long node failure if another node fails at a fixed time during it,
 // because the fault limits allow only one node down in a small cluster.
-void OneAbsence(std::vector<FaultSpec>* timeline) {
-  const auto fails = [](const FaultSpec& fault) {
+void OneAbsence(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
+  const auto fails = [&](const FaultSpec& fault) {
     return fault.trigger.kind == FaultTrigger::Kind::kAt &&
-           !IsLostWrite(fault) && StopsNodes(fault.kind);
+           !IsLostWrite(origins, fault) && StopsNodes(fault.kind);
   };
   const auto end_of = [](const FaultSpec& fault) {
     return fault.duration ? fault.trigger.at + fault.duration->high
@@ -343,7 +351,7 @@ void OneAbsence(std::vector<FaultSpec>* timeline) {
   };
   for (std::size_t i = timeline->size(); i-- > 0;) {
     const FaultSpec& absence = (*timeline)[i];
-    if (!absl::StartsWith(absence.id, kAbsencePrefix)) continue;
+    if (origins.Of(absence) != Origin::kAbsence) continue;
     const bool overlaps =
         absl::c_any_of(*timeline, [&](const FaultSpec& other) {
           return &other != &absence && fails(other) &&
@@ -353,6 +361,8 @@ void OneAbsence(std::vector<FaultSpec>* timeline) {
     if (overlaps) timeline->erase(timeline->begin() + std::ptrdiff_t(i));
   }
 }
+
+}  // namespace
 
 void DropDependents(std::vector<FaultSpec>* timeline) {
   std::set<std::string> ids;
@@ -366,12 +376,13 @@ void DropDependents(std::vector<FaultSpec>* timeline) {
   if (dropped > 0) DropDependents(timeline);
 }
 
-void ReconcileFaults(const SwarmOptions& options, Scenario* s) {
+void ReconcileFaults(const SwarmOptions& options, const FaultOrigins& origins,
+                     Scenario* s) {
   FitLinks(s);
   FitTimeline(options.beyond, s);
-  LoseNoUnnoticedPages(s);
-  OneAbsence(&s->faults.timeline);
-  if (s->faults.random) OnePartition(&s->faults.timeline);
+  LoseNoUnnoticedPages(origins, s);
+  OneAbsence(origins, &s->faults.timeline);
+  if (s->faults.random) OnePartition(origins, &s->faults.timeline);
   if (s->cluster.nodes == 1) FitOneNode(&s->faults.timeline);
   if (!s->faults.random) return;
   RandomFaultsSpec& random = *s->faults.random;
@@ -380,7 +391,7 @@ void ReconcileFaults(const SwarmOptions& options, Scenario* s) {
   if (options.beyond && s->cluster.nodes > 1) {
     random.at_most.down = {false, s->cluster.nodes};
   }
-  if (!options.beyond) KeepWithinContract(s);
+  if (!options.beyond) KeepWithinContract(origins, s);
   const auto kinds = RandomKindsOf(&random);
   const bool any =
       absl::c_any_of(kinds, [](const auto& k) { return k.second->weight > 0; });

@@ -33,6 +33,7 @@ std::vector<std::string> TraitsOf(const Scenario& s) {
       absl::StrCat("sync ", NameOf(s.wal.sync)),
       absl::StrCat("reads ", static_cast<int>(s.workload.levels.read.kind)),
       absl::StrCat("writes ", static_cast<int>(s.workload.levels.write.kind))};
+  traits.insert(s.tags.begin(), s.tags.end());  // the feature is one of them
   const auto add = [&traits](bool has, const char* trait) {
     if (has) traits.insert(trait);
   };

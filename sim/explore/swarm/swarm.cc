@@ -68,10 +68,71 @@ Nanos LastPlanned(const Scenario& s) {
   return last;
 }
 
+// The model, if the user has chosen it.
+std::optional<ReplicationModel> ChosenModel(const Scenario& base,
+                                            const SwarmOptions& options) {
+  if (options.model || base.replication == ReplicationSpec{}) {
+    return options.model;
+  }
+  return base.replication.model;
+}
+
+// Draws all but the faults.
+void DrawOptions(std::uint64_t seed, const Feature& feature, Scenario* s) {
+  s->replication.model = swarm::DrawModel(seed, feature);
+  swarm::DrawReplication(seed, &s->replication);
+  swarm::DrawRun(seed, &s->run);
+  swarm::DrawCluster(seed, &s->cluster);
+  swarm::DrawGroups(seed, /*percent=*/40, &s->cluster);
+  swarm::DrawStorage(seed, &s->storage);
+  swarm::DrawWal(seed, &s->wal);
+  swarm::DrawWorkload(seed, &s->workload);
+  swarm::DrawLevels(seed, &s->workload.levels);
+  swarm::DrawNetwork(seed, &s->network);
+  swarm::DrawLargeState(seed, &s->workload);
+  swarm::DrawDisk(seed, &s->disk);
+  swarm::DrawClocks(seed, &s->clocks);
+  feature.set_options(seed, s);
+}
+
+void KeepRun(const Scenario& base, std::uint64_t seed, RunSpec* run) {
+  const Nanos settle = run->settle;
+  Keep(base.run, run);
+  if (LastPlanned(base) >= run->length) run->length = base.run.length;
+  // A drawn design may need more time to settle than the file allows for.
+  run->settle = std::max(run->settle, settle);
+  if (base.run.core == CoreRule::kAll) run->core = swarm::DrawCore(seed);
+}
+
+// Restores the parts that the draws of faults may change, too.
+void KeepOptions(const Scenario& base, const SwarmOptions& options,
+                 Scenario* s) {
+  KeepReplication(base.replication, options, &s->replication);
+  KeepStorage(base.storage, &s->storage);
+  Keep(base.wal, &s->wal, settings::DefaultWal());
+  Keep(base.network, &s->network);
+  KeepWorkload(base.workload, &s->workload);
+}
+
+// A feature may have planned for a longer run than the user allows.
+void CutToLength(Scenario* s) {
+  const Nanos length = s->run.length;
+  std::erase_if(s->faults.timeline, [length](const FaultSpec& fault) {
+    return fault.trigger.at >= length;
+  });
+  swarm::DropDependents(&s->faults.timeline);
+  auto& random = s->faults.random;
+  if (random && random->until > length) random->until.reset();
+  if (s->workload.index_at >= length) s->workload.index_at = length / 2;
+}
+
 }  // namespace
 
 Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
                    const SwarmOptions& options) {
+  const Feature& feature = options.feature != nullptr
+                               ? *options.feature
+                               : DrawFeature(seed, ChosenModel(base, options));
   Scenario s = base;
   s.seed = seed;
   // The expectations in the base file apply only to its own design. The drawn
@@ -80,56 +141,41 @@ Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
   // The nemesis may cause more faults than the design survives.
   s.expect.survives = false;
   if (s.name.empty()) s.name = absl::StrCat("swarm ", seed);
-  s.replication.model = swarm::DrawModel(seed);
-  swarm::DrawReplication(seed, &s.replication);
-  swarm::DrawRun(seed, &s.run);
-  s.run.limits = base.run.limits;
-  const CoreRule core = swarm::DrawCore(seed);
-  const Nanos settle = s.run.settle;
-  Keep(base.run, &s.run);
-  if (LastPlanned(base) >= s.run.length) s.run.length = base.run.length;
-  // A drawn design may need more time to settle than the file allows for.
-  s.run.settle = std::max(s.run.settle, settle);
-  if (base.run.core == CoreRule::kAll) s.run.core = core;
-  swarm::DrawCluster(seed, &s.cluster);
-  swarm::DrawGroups(seed, &s.cluster);
+  s.tags.emplace_back(feature.name);
+  DrawOptions(seed, feature, &s);
+  KeepRun(base, seed, &s.run);
   KeepCluster(base.cluster, &s.cluster);
-  swarm::DrawStorage(seed, &s.storage);
-  swarm::DrawWal(seed, &s.wal);
-  Keep(base.wal, &s.wal, settings::DefaultWal());
-  swarm::DrawWorkload(seed, &s.workload);
-  swarm::DrawLevels(seed, &s.workload.levels);
-  swarm::DrawNetwork(seed, &s.network);
-  swarm::DrawLargeState(seed, &s.workload);
   KeepWorkload(base.workload, &s.workload);
-  // Links name clients, for example to place them in regions.
-  if (!base.network.links.empty()) s.workload.clients = base.workload.clients;
-  swarm::DrawDisk(seed, &s.disk);
   swarm::FitLargeState(&s);
   swarm::FitHardDisk(&s);
-  KeepReplication(base.replication, options, &s.replication);
-  KeepStorage(base.storage, &s.storage);
-  Keep(base.network, &s.network);
+  KeepOptions(base, options, &s);
+  // Links name clients, for example to place them in regions.
+  if (!base.network.links.empty()) s.workload.clients = base.workload.clients;
   Keep(base.disk, &s.disk);
-  swarm::DrawClocks(seed, &s.clocks);
   Keep(base.clocks, &s.clocks);
+  const auto adjust = [&] {
+    if (options.adjust) options.adjust(&s);
+  };
   // Faults depend on the nodes and groups, so these must be final.
-  if (options.adjust) options.adjust(&s);
+  adjust();
   swarm::FitGroups(&s);
   if (base.cluster == ClusterSpec{}) swarm::LeaveRoom(&s.cluster);
-  if (options.adjust) options.adjust(&s);
+  adjust();
   swarm::FitGroups(&s);
-  if (base.faults == FaultsSpec{}) {
-    swarm::DrawFaults(seed, options, &s);
-    // DrawFaults may change options too, so restore those of the base again.
-    KeepReplication(base.replication, options, &s.replication);
-    KeepStorage(base.storage, &s.storage);
-    Keep(base.wal, &s.wal, settings::DefaultWal());
-    Keep(base.network, &s.network);
-    KeepWorkload(base.workload, &s.workload);
+  const bool draws_faults = base.faults == FaultsSpec{};
+  swarm::FaultOrigins origins;
+  if (draws_faults) {
+    const Nanos length = s.run.length;
+    origins = swarm::DrawFaults(seed, options, feature, &s);
+    const bool planned = base.run != RunSpec{} || LastPlanned(base) > 0;
+    if (planned) s.run.length = length;
+    KeepOptions(base, options, &s);
   }
-  if (options.adjust) options.adjust(&s);
-  swarm::Reconcile(options, &s);
+  swarm::FitLoad(&s);
+  KeepWorkload(base.workload, &s.workload);
+  adjust();
+  if (draws_faults) CutToLength(&s);
+  swarm::Reconcile(options, origins, &s);
   return s;
 }
 

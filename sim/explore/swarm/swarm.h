@@ -3,7 +3,8 @@
 // Tests that leave out features at random find more bugs than tests that always
 // use all features (Groce, Zhang, Eide, Chen, Regehr: Swarm Testing, ISSTA
 // 2012). So each seed draws nodes, model and options, consistency levels, load,
-// network, disks and clocks, and turns each family of faults on or off.
+// network, disks and clocks, and turns each family of faults on or off. Each
+// seed is also given to one feature, whose options it gets (features.h).
 //
 //   Scenario s = DrawSwarm(base, seed, options);   // plain data, seed set
 //
@@ -45,13 +46,17 @@ enum class SwarmGroup : std::uint8_t {
   kMembership,     // nodes leave and come back; operators grant epochs
   kCore,           // nodes that fail permanently after the load
   kMoments,        // faults triggered by events; power loss of all nodes
+  kFeature,        // the feature of the run, its options and its faults
 };
+
+struct Feature;
 
 struct SwarmOptions {
   // Also draw faults that the design does not promise to survive: a majority
   // down, clocks beyond the assumed drift, damage on several nodes.
   bool beyond = false;
   std::optional<ReplicationModel> model;  // if set, always use this model
+  const Feature* feature = nullptr;       // if set, always use this feature
   // Overrides drawn values before they are made to fit together. It is called
   // several times for one scenario. May be empty.
   std::function<void(Scenario*)> adjust;

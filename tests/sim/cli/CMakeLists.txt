@@ -48,6 +48,7 @@ foreach(
   query
   mutants
   easy_rows
+  features
   score
   sweep
   shards

@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
+#include "sim/design/design.h"
 #include "sim/design/expectation.h"
+#include "sim/explore/swarm/features.h"
 #include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/random_kinds.h"
@@ -68,7 +70,8 @@ TEST(Swarm, ADrawnScenarioWithOtherGroupsPassesTheChecks) {
   }
 }
 
-// Expects that a base whose `part` is `value` changes only that part.
+// Expects that a base whose `part` is `value` changes only that part, and the
+// load, which must fit it.
 template <typename Part>
 void ExpectNoOtherChange(Part Scenario::* part, const Part& value) {
   Scenario base;
@@ -78,6 +81,8 @@ void ExpectNoOtherChange(Part Scenario::* part, const Part& value) {
     Scenario rest = DrawSwarm(base, seed);
     ASSERT_NE(rest, all) << seed;
     rest.*part = all.*part;
+    rest.workload.pace = all.workload.pace;
+    rest.workload.timeout = all.workload.timeout;
     ASSERT_EQ(rest, all) << seed;
   }
 }
@@ -357,6 +362,67 @@ TEST(Swarm, AKindTheDesignDoesNotSurviveIsLeftOutUnlessBeyond) {
     beyond_has_one |= HasDeadlyKind(DrawSwarm(Scenario{}, seed, options));
   }
   EXPECT_TRUE(beyond_has_one);
+}
+
+// Counts the final scenarios, because fitting may take a feature away again.
+TEST(Swarm, FeaturesThatNeedManyOptionsGetTheirShare) {
+  std::map<std::string, std::uint64_t> runs;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario s = Drawn(seed);
+    const WorkloadSpec& load = s.workload;
+    const bool transactions = load.mix.has_transactions();
+    ++runs[s.tags.back()];
+    runs["merges of sets"] +=
+        load.mix.merge > 0 &&
+        s.replication.quorum.versions == VersionScheme::kMerge;
+    runs["transactions over groups"] += transactions && s.cluster.groups > 1;
+    runs["transactions on snapshots"] +=
+        transactions && load.levels.isolation == txn::Isolation::kSnapshot;
+    runs["values that expire"] += load.ttl > 0;
+    runs["an index in many steps"] +=
+        load.index_at > 0 && load.keys.count > 500;
+  }
+  for (const Feature& feature : AllFeatures()) {
+    EXPECT_TRUE(runs.contains(std::string(feature.name))) << feature.name;
+  }
+  for (const auto& [name, count] : runs) EXPECT_GE(count, kDraws / 100) << name;
+}
+
+TEST(Swarm, EveryFeatureIsValidWithEveryModel) {
+  for (const Feature& feature : AllFeatures()) {
+    for (const ReplicationModel model : AllModels()) {
+      SwarmOptions options;
+      options.model = model;
+      options.feature = &feature;
+      for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
+        const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
+        ASSERT_TRUE(parsed.ok()) << feature.name << Render(parsed.diagnostics);
+      }
+    }
+  }
+}
+
+TEST(Swarm, ALongFaultOutlastsTheRecoveryTime) {
+  SwarmOptions options;
+  options.feature = FindFeature("long-fault");
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    const Scenario s = DrawSwarm(Scenario{}, seed, options);
+    ASSERT_EQ(s.faults.timeline.size(), 1u) << seed;
+    const FaultSpec& fault = s.faults.timeline.front();
+    EXPECT_GT(fault.duration->low, DesignOf(s).RepairTime(s) + 2 * kSecond);
+    EXPECT_LT(fault.trigger.at + fault.duration->high, s.run.length);
+  }
+}
+
+TEST(Swarm, AnOpenLoadFitsAHardDisk) {
+  Scenario base;
+  base.disk.device = DiskDevice::kHdd7200;
+  base.wal.sync = SyncPolicy::kEvery;
+  base.wal.segment = 1 * kMiB;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_LT(DrawSwarm(base, seed).workload.pace.per_second, 60u) << seed;
+  }
 }
 
 TEST(Swarm, EveryModelIsDrawn) {

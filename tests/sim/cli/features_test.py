@@ -1,0 +1,51 @@
+"""Each situation that the swarm stages exposes a planted bug.
+
+A situation can be drawn, and all its faults can have an effect, although it
+never produces the order of events for which it was written. Only a bug that it
+exposes proves that it works.
+
+Usage: features_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import json
+import sys
+import unittest
+
+import house
+from house import wringer
+
+# Feature, and the planted bugs that it must expose within RUNS runs. A feature
+# gets at least 40 of 2,000 runs of the whole swarm.
+PROOFS = {
+    "sets": ["dots_revive_elements"],
+    "scrub": ["scrub_skips_checksums"],
+    "old-epoch": ["pb_accepts_old_ack"],
+    "restart-under-lease": ["raft_votes_after_boot"],
+    "abandoned-transactions": ["txn_silence_is_no"],
+}
+RUNS = 20
+
+
+class Features(unittest.TestCase):
+    def test_a_feature_exposes_its_bugs_and_is_clean_without(self):
+        for feature, mutants in PROOFS.items():
+            with self.subTest(feature):
+                words = [word for name in mutants for word in ("--mutant", name)]
+                done = wringer("score", "--json", "--feature", feature,
+                               "--runs", str(RUNS), *words)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                rows = json.loads(done.stdout)["mutants"]
+                self.assertEqual({row["stage"] for row in rows}, {"detected"})
+
+    def test_the_replay_line_keeps_the_feature(self):
+        done = wringer("run", "--swarm", "--feature", "sets", "--seed", "1",
+                       "--no-keep", "--set", 'mutants=["dots_revive_elements"]')
+        self.assertIn("--swarm --feature sets --seed 0x1", done.stdout)
+
+    def test_an_unknown_feature_is_refused(self):
+        done = wringer("run", "--swarm", "--feature", "set")
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("sets", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
