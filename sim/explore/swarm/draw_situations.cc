@@ -70,9 +70,7 @@ void Follows(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
 
 namespace {
 
-void DrawLateAnswers(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(25);
-  if (!on || !DesignOf(*s).facts().leader_changes) return;
+void AddLateAnswers(Draw draw, Scenario* s) {
   FaultSpec late =
       Fault("late", FaultKind::kLink, draw.Between(20, 300) * kMillisecond);
   late.trigger.at = draw.Moment(s->run.length / 2);
@@ -95,6 +93,11 @@ void DrawLateAnswers(Draw draw, Scenario* s) {
   for (FaultSpec* fault : {&late, &deposed, &back}) {
     s->faults.timeline.push_back(std::move(*fault));
   }
+}
+
+void DrawLateAnswers(Draw draw, Scenario* s) {
+  if (!draw.Percent(25) || !DesignOf(*s).facts().leader_changes) return;
+  AddLateAnswers(draw, s);
 }
 
 void DrawClientPauses(Draw draw, Scenario* s) {
@@ -357,8 +360,7 @@ void DrawLateCopies(Draw draw, Scenario* s) {
   s->faults.timeline.push_back(std::move(copies));
 }
 
-void DrawLateParts(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(25);
+void AddLateParts(Draw draw, Scenario* s) {
   // Groups end an unfinished transaction after about a second, so delay longer.
   const Nanos delay = draw.Between(1200, 2500) * kMillisecond;
   // A transaction reads before it sends its parts. The reads are delayed too,
@@ -369,9 +371,13 @@ void DrawLateParts(Draw draw, Scenario* s) {
   parts.link.from = {Target::Of(Role::kClients)};
   parts.link.to = {Target::Of(Role::kLeader)};
   parts.link.delay = {delay, delay + 200 * kMillisecond, 0};
-  if (!on || s->cluster.groups < 2 || s->workload.mix.transfer == 0) return;
+  if (s->cluster.groups < 2 || s->workload.mix.transfer == 0) return;
   s->workload.timeout = 4 * kSecond;
   s->faults.timeline.push_back(std::move(parts));
+}
+
+void DrawLateParts(Draw draw, Scenario* s) {
+  if (draw.Percent(25)) AddLateParts(draw, s);
 }
 
 void DrawTableErrors(Draw draw, Scenario* s) {
@@ -505,6 +511,16 @@ constexpr Situation kSituations[] = {
     {DrawRollbackJournal, 2015}, {DrawLongLease, 2021}};
 
 }  // namespace
+
+void StageLateAnswers(std::uint64_t seed, Scenario* scenario) {
+  SilenceNemesis(scenario);
+  AddLateAnswers(StageDraw(seed), scenario);
+}
+
+void StageLateParts(std::uint64_t seed, Scenario* scenario) {
+  SilenceNemesis(scenario);
+  AddLateParts(StageDraw(seed), scenario);
+}
 
 void DrawSituations(std::uint64_t seed, Scenario* scenario,
                     FaultOrigins* origins) {

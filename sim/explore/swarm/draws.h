@@ -148,6 +148,9 @@ void StageRotUnderScrub(std::uint64_t seed, Scenario* scenario);
 // A primary loses entries that its backups have acknowledged, gets a new epoch,
 // and receives these acknowledgements only then.
 void StageOldEpoch(std::uint64_t seed, Scenario* scenario);
+// The situations "late" and "parts" of draw_situations.cc, undisturbed.
+void StageLateAnswers(std::uint64_t seed, Scenario* scenario);
+void StageLateParts(std::uint64_t seed, Scenario* scenario);
 // A lease rests on one follower, which restarts while others ask for its vote.
 void StageRestartUnderLease(std::uint64_t seed, Scenario* scenario);
 // Clients vanish while they commit, and often the groups lose contact too.

@@ -190,7 +190,7 @@ void UseLongestLease(std::uint64_t seed, Scenario* s) {
 
 // clang-format off
 constexpr Feature kFeatures[] = {
-    {"mixed",                  44, AnyModel,      UseAnything},
+    {"mixed",                  40, AnyModel,      UseAnything},
     {"shards",                  2, HasGroups,     UseShards},
     {"balancer",                2, HasGroups,     UseBalancer},
     {"cross-group",             3, HasGroups,     UseCrossGroup},
@@ -206,6 +206,8 @@ constexpr Feature kFeatures[] = {
     {"scrub",                   4, SparesANode,   UseScrub,          StageRotUnderScrub},
     {"old-epoch",               2, Appoints,      UseStrictPrimary,  StageOldEpoch},
     {"restart-under-lease",     2, Elects,        UseLongestLease,   StageRestartUnderLease},
+    {"late-answers",            2, Elects,        UseAnything,       StageLateAnswers},
+    {"late-parts",              2, HasGroups,     UseSeparateGroups, StageLateParts},
     {"abandoned-transactions",  2, HasGroups,     UseSeparateGroups, StageAbandonedTransactions},
     {"abandoned-index",         2, Elects,        UseLargeIndex,     StageAbandonedIndex},
     {"long-fault",             11, SparesANode,   UseSpareNode,      StageLongFault},

@@ -15,11 +15,12 @@ namespace {
 
 using Trigger = FaultTrigger::Kind;
 
-// At least one and a half times the recovery time.
+// Well beyond the time after which operations must succeed again: the failover
+// time, and an attempt of a client at each node that does not answer.
 Nanos LongTime(const Scenario& s) {
   const Nanos attempt = s.workload.timeout + s.workload.backoff.high;
-  return (std::max(DesignOf(s).RepairTime(s), 6 * kSecond) + 2 * attempt) * 3 /
-         2;
+  const Nanos failover = std::max(DesignOf(s).FailoverTime(s), 2 * kSecond);
+  return (failover + 3 * attempt) * 3 / 2 + 2 * kSecond;
 }
 
 // A fault that makes `victim` useless to the other nodes for a long time.

@@ -20,7 +20,12 @@ PROOFS = {
     "scrub": ["scrub_skips_checksums"],
     "old-epoch": ["pb_accepts_old_ack"],
     "restart-under-lease": ["raft_votes_after_boot"],
-    "abandoned-transactions": ["txn_silence_is_no"],
+    "abandoned-transactions": ["txn_silence_is_no", "txn_keeps_locks"],
+    "late-parts": ["txn_vote_keeps_nothing"],
+    "abandoned-index": ["index_never_built"],
+    "long-fault": ["pb_reads_wait_for_dead"],
+    "lost-successor": ["raft_transfer_never_ends"],
+    "slow-upgrade": ["upgrader_asks_once", "upgrader_takes_majority"],
 }
 RUNS = 20
 

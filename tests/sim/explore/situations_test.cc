@@ -154,12 +154,7 @@ TEST(Situations, ASnapshotIsInterrupted) {
 }
 
 TEST(Situations, AScrubFindsOldDataThatHaveRotted) {
-  ExpectSeen(
-      [](const Scenario& s) {
-        const auto& timeline = s.faults.timeline;
-        return !timeline.empty() && timeline[0].id == "swarm-old-rot-1";
-      },
-      Reached(Mark::kScrubFoundDamage), 10);
+  ExpectSeen(Has("old-rot-1"), Reached(Mark::kScrubFoundDamage), 10);
 }
 
 TEST(Situations, SessionsAreEvicted) {

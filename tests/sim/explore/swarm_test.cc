@@ -12,6 +12,7 @@
 #include "sim/design/expectation.h"
 #include "sim/explore/swarm/features.h"
 #include "sim/run/run.h"
+#include "sim/run/settling.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/random_kinds.h"
 
@@ -410,7 +411,7 @@ TEST(Swarm, ALongFaultOutlastsTheRecoveryTime) {
     const Scenario s = DrawSwarm(Scenario{}, seed, options);
     ASSERT_EQ(s.faults.timeline.size(), 1u) << seed;
     const FaultSpec& fault = s.faults.timeline.front();
-    EXPECT_GT(fault.duration->low, DesignOf(s).RepairTime(s) + 2 * kSecond);
+    EXPECT_GT(fault.duration->low, RecoveryTimeOf(s, /*silent=*/2) + kSecond);
     EXPECT_LT(fault.trigger.at + fault.duration->high, s.run.length);
   }
 }
