@@ -18,7 +18,7 @@ SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 REAL_TOOLS = ("sh bash env dirname readlink mkdir tail sed flock touch getconf "
               "grep rm cat sleep").split()
 BUILD = ("g++ cmake ninja-build pkgconf ccache libabsl-dev libcli11-dev "
-         "libtomlplusplus-dev libboost-context1.81-dev libxxhash-dev "
+         "libtomlplusplus-dev libboost-context-dev libxxhash-dev "
          "libisal-dev libmimalloc-dev libzstd-dev libsqlite3-dev libssl-dev "
          "libprotozero-dev zlib1g-dev libgtest-dev").split()
 
