@@ -202,6 +202,8 @@ void CausalPath::Reports::OnPromise(
 void CausalPath::Reports::OnApplied(const replica::EntryApplied& applied) {
   const std::uint64_t index = applied.position.index.value();
   if (!absl::c_linear_search(path->question_.entries, index)) return;
+  Copy& copy = path->copies_[{applied.node, index}];
+  if (copy.first_held < 0) copy.first_held = path->world_->scenario_now();
   path->Add(applied.node,
             absl::StrCat("executes ", EntryText(index), " (term ",
                          applied.position.term.value(), ")"),

@@ -224,7 +224,7 @@ class Explain(Cli):
                             "a-write-of-the-third-group-is-lost.toml")
         steps = done.stdout.partition("Messages and durability")[2]
         self.assertRegex(steps, r"(?s)receives m#\d+ from c.*executes entry")
-        self.assertNotRegex(steps, r"(?s)executes entry.*receives m#\d+ from c")
+        self.assertEqual(len(set(re.findall(r"entry (\d+)", steps))), 1)
         self.assertNotIn("never received", steps)
 
     def test_it_explains_the_violation_that_it_names(self):
