@@ -193,23 +193,26 @@ void Liveness::FindOutages() {
         std::max(facts_->longest_required, period.time.length() - extra);
   }
   if (all.length() < facts_->recovery_time) return;
+  const auto lasted = [this](const Interval& time) {
+    return absl::c_any_of(gave_up_, [&time](Nanos at) {
+      return at > time.from_ns && at <= time.to_ns + kSample;
+    });
+  };
   for (const auto& [stream, calls] : Calls().Since(0)) {
     const std::size_t known = facts_->outages.size();
     for (const Period& period : periods) {
       for (const Interval& time :
            calls.Outages(period.time, period.recovery_time)) {
-        facts_->outages.push_back(
-            {stream, time, calls.Pending(time), period.recovery_time,
-             period.WaiverOf(stream),
-             absl::c_linear_search(gave_up_, time.to_ns)});
+        facts_->outages.push_back({stream, time, calls.Pending(time),
+                                   period.recovery_time,
+                                   period.WaiverOf(stream), lasted(time)});
       }
     }
     if (facts_->outages.size() > known) continue;
     for (const Interval& time : calls.Outages(all, facts_->recovery_time)) {
-      facts_->outages.push_back({stream, time, calls.Pending(time),
-                                 facts_->recovery_time,
-                                 MainWaiver(periods, stream, time),
-                                 absl::c_linear_search(gave_up_, time.to_ns)});
+      facts_->outages.push_back(
+          {stream, time, calls.Pending(time), facts_->recovery_time,
+           MainWaiver(periods, stream, time), lasted(time)});
     }
   }
 }

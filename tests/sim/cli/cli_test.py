@@ -312,7 +312,7 @@ survives = false
         self.assertIn("liveness/dead", dead.stdout)
         self.assertIn("wipe of n1 at 0.500 s", dead.stdout)
         self.assertEqual(run.returncode, 0, run.stdout)
-        self.assertIn("and need not", run.stdout)
+        self.assertIn("no; not required", run.stdout)
         said = re.search(r"excused: (n\d.* lost stored data.*)",
                          run.stdout)
         self.assertIsNotNone(said, run.stdout)

@@ -281,7 +281,7 @@ class Cases(house.InScratch):
         _, data = compare(self.write("for-good.toml", for_good), "--seeds", "1",
                           "--axis", "cluster.nodes=2,3", "--a-year", RATES)
         self.assertRegex(data["head"], "^Take nodes 3: only this design")
-        self.assertIn("no writes succeeded in the last 2.5", data["refused"][0])
+        self.assertIn("writes succeeded from 1 s to", data["refused"][0])
         self.assertEqual(data["years"][0], "nodes 2: not known: the cluster did not serve again.")
 
     def test_a_primary_that_fails_late_and_is_not_replaced_is_out(self):
@@ -443,7 +443,7 @@ class Cases(house.InScratch):
         late = FAILOVER.replace('for = "1s"', 'for = "3900ms"').replace('"3s"', '"5s"')
         _, data = compare(self.write("late.toml", late), "--seeds", "1",
                           "--axis", "cluster.nodes=2,3")
-        self.assertNotIn("succeeded in the last", " ".join(data["refused"]))
+        self.assertNotIn("did not serve again", " ".join(data["refused"]))
         # It does not excuse an outage that began long before it.
         for_good = FAILOVER.replace(', for = "1s"', "").replace('"3s"', '"9s"')
         _, data = compare(
