@@ -190,6 +190,7 @@ struct RoleEvent {
   std::uint32_t group;  // 0: the event names no group
   NodeEventKind kind;
   std::uint64_t term;
+  Slice state{};  // the name that a peer gives its state, if any
 };
 
 // Returns the events sorted by time. A node with replicas in several groups has
@@ -200,7 +201,9 @@ std::vector<RoleEvent> RoleEvents(const History& history) {
   for (const GroupRole& role : history.group_roles()) grouped.insert(role.node);
   for (const NodeEvent& event : history.node_events()) {
     if (IsRole(event.kind) && grouped.contains(event.node)) continue;
-    events.push_back({event.ns, event.node, 0, event.kind, event.term});
+    const bool named = event.kind == NodeEventKind::kPeer;
+    events.push_back({event.ns, event.node, 0, event.kind, event.term,
+                      named ? Slice(event.note) : Slice()});
   }
   for (const GroupRole& role : history.group_roles()) {
     events.push_back({role.ns, role.node, role.group, role.role, role.term});
@@ -233,7 +236,7 @@ class RolesOfNode {
         paused_ = false;
         break;
       default:
-        roles_[event.group] = {event.kind, event.term};
+        roles_[event.group] = {event.kind, event.term, event.state};
         break;
     }
     Begin(event.ns, Now());
@@ -250,6 +253,7 @@ class RolesOfNode {
   struct Role {
     NodeEventKind kind = NodeEventKind::kFollower;
     std::uint64_t term = 0;
+    Slice state{};
   };
 
   // The role to show for the node: leader if any of its replicas is a leader.
@@ -266,6 +270,7 @@ class RolesOfNode {
     now.role = std::string(!now.groups.empty() ? "leader"
                            : several           ? "follower"
                                                : NodeEventName(first.kind));
+    if (!first.state.empty()) now.role = std::string(first.state);
     // Only leaders and candidates get a term. The term of a follower changes
     // with every election, which would only distract.
     const bool leads = first.kind == NodeEventKind::kLeader ||

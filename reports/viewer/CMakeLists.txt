@@ -6,8 +6,8 @@ set(embedded ${CMAKE_CURRENT_BINARY_DIR}/template.cc)
 add_custom_command(
   OUTPUT ${embedded}
   COMMAND ${CMAKE_COMMAND} -DPAGE=${page} -DOUT=${embedded} -P
-          ${CMAKE_SOURCE_DIR}/scripts/cmake/embed_page.cmake
-  DEPENDS ${page} ${CMAKE_SOURCE_DIR}/scripts/cmake/embed_page.cmake
+          ${PROJECT_SOURCE_DIR}/scripts/cmake/embed_page.cmake
+  DEPENDS ${page} ${PROJECT_SOURCE_DIR}/scripts/cmake/embed_page.cmake
   COMMENT "Embedding the page" VERBATIM)
 wringer_library(reports_viewer SOURCES ${embedded} HEADERS template.h DEPS
                 reports_history)

@@ -4,20 +4,21 @@ include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 get_property(libraries GLOBAL PROPERTY WR_LIBRARIES)
-# The libraries of the command line are not installed.
-list(FILTER libraries EXCLUDE REGEX "^sim_cli")
 install(
   TARGETS ${libraries}
   EXPORT wringer
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR}
   FILE_SET HEADERS DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 install(TARGETS wringer wringerd)
+# Headers include these tables.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/engine ${PROJECT_SOURCE_DIR}/sim
+        DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} FILES_MATCHING PATTERN "*.def")
 
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/wringer)
 install(EXPORT wringer NAMESPACE wringer:: FILE wringer-targets.cmake
         DESTINATION ${package})
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/wringer-config-version.cmake
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/wringer-config-version.cmake
                                  COMPATIBILITY SameMinorVersion)
 install(FILES ${CMAKE_CURRENT_LIST_DIR}/wringer-config.cmake
-              ${CMAKE_BINARY_DIR}/wringer-config-version.cmake
+              ${PROJECT_BINARY_DIR}/wringer-config-version.cmake
         DESTINATION ${package})

@@ -52,8 +52,8 @@ target_compile_options(
     # No paths of this machine in the binaries. The name of the build directory
     # is not in them either, so ccache can share results between presets with
     # equal flags.
-    -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
-    -ffile-prefix-map=${CMAKE_BINARY_DIR}=.
+    -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=
+    -ffile-prefix-map=${PROJECT_BINARY_DIR}=.
     -Wall -Wextra -Wshadow -Wconversion -Wsign-conversion
     -Wnon-virtual-dtor -Woverloaded-virtual -Wold-style-cast -Wcast-align
     -Wformat=2 -Wimplicit-fallthrough -Wundef

@@ -7,26 +7,26 @@ configure_file(build_info.h.in build_info/sim/cli/build_info.h @ONLY)
 # The commit is looked up again when a source or the commit checked out changed:
 # a finding must not name another than it was found in.
 set(built_commit ${CMAKE_CURRENT_BINARY_DIR}/build_info/built_commit.cc)
-file(GLOB_RECURSE sources ${CMAKE_SOURCE_DIR}/engine/*.cc
-     ${CMAKE_SOURCE_DIR}/engine/*.h ${CMAKE_SOURCE_DIR}/reports/*.cc
-     ${CMAKE_SOURCE_DIR}/reports/*.h ${CMAKE_SOURCE_DIR}/sim/*.cc
-     ${CMAKE_SOURCE_DIR}/sim/*.h)
+file(GLOB_RECURSE sources ${PROJECT_SOURCE_DIR}/engine/*.cc
+     ${PROJECT_SOURCE_DIR}/engine/*.h ${PROJECT_SOURCE_DIR}/reports/*.cc
+     ${PROJECT_SOURCE_DIR}/reports/*.h ${PROJECT_SOURCE_DIR}/sim/*.cc
+     ${PROJECT_SOURCE_DIR}/sim/*.h)
 execute_process(
-  COMMAND git -C ${CMAKE_SOURCE_DIR} rev-parse --git-path logs/HEAD
+  COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --git-path logs/HEAD
   OUTPUT_VARIABLE checkouts
   OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
 if(checkouts)
   get_filename_component(checkouts ${checkouts} ABSOLUTE BASE_DIR
-                         ${CMAKE_SOURCE_DIR})
+                         ${PROJECT_SOURCE_DIR})
   if(EXISTS ${checkouts})
     list(APPEND sources ${checkouts})
   endif()
 endif()
 add_custom_command(
   OUTPUT ${built_commit}
-  COMMAND ${CMAKE_COMMAND} -DROOT=${CMAKE_SOURCE_DIR} -DOUT=${built_commit} -P
-          ${CMAKE_SOURCE_DIR}/scripts/cmake/built_commit.cmake
-  DEPENDS ${sources} ${CMAKE_SOURCE_DIR}/scripts/cmake/built_commit.cmake
+  COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUT=${built_commit} -P
+          ${PROJECT_SOURCE_DIR}/scripts/cmake/built_commit.cmake
+  DEPENDS ${sources} ${PROJECT_SOURCE_DIR}/scripts/cmake/built_commit.cmake
   COMMENT "Looking up the commit" VERBATIM)
 
 # What a run says, as text, JSON and page. No files, no terminal: WebAssembly has
@@ -120,7 +120,7 @@ wringer_library(
     compare_designs.h
     crashcheck_program.h
   DEPS
-    CLI11::CLI11
+    $<BUILD_INTERFACE:CLI11::CLI11>
     engine_deploy
     engine_query
     sim_cli_report
@@ -144,11 +144,15 @@ add_subdirectory(deploy)
 add_subdirectory(program)
 
 # CLI11 takes seconds to compile: the files that use it become one source.
-add_executable(wringer campaign_flags.cc campaign_flags.h help_texts.cc
-                       help_texts.h main.cc)
-target_link_libraries(wringer PRIVATE wringer_options sim_cli sim_cli_compare
-                                      sim_cli_deploy
-                                      sim_cli_program CLI11::CLI11)
+wringer_library(
+  sim_cli_main
+  SOURCES campaign_flags.cc help_texts.cc main.cc
+  HEADERS command_line.h
+  DEPS sim_cli sim_cli_compare sim_cli_deploy sim_cli_program sim_kv
+  PRIVATE_DEPS $<BUILD_INTERFACE:CLI11::CLI11>)
+
+add_executable(wringer wringer.cc)
+target_link_libraries(wringer PRIVATE wringer_options sim_cli_main)
 # The linker keeps the first copy of each template function, such as those of
 # std::string. Without this list it would keep the slow copies of this folder.
 foreach(library engine_replica engine_client engine_storage_lsm sim_disk sim_oracle)

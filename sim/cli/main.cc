@@ -11,6 +11,7 @@
 #include "engine/base/suggest.h"
 #include "engine/settings/units.h"
 #include "sim/cli/campaign_flags.h"
+#include "sim/cli/command_line.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/compare_designs.h"
 #include "sim/cli/crashcheck_program.h"
@@ -391,7 +392,29 @@ void AddAll(CLI::App* top, CommandLine* line) {
   AddCheck(line);
   AddScenario(line);
   AddHelp(top, line);
+}
 
+void KeepCommandsOfOneSystem(CLI::App* top) {
+  constexpr Slice kKept[] = {"run",   "replay", "explain",  "verify",
+                             "sweep", "shrink", "scenario", "help"};
+  for (CLI::App* app : top->get_subcommands({})) {
+    if (!absl::c_linear_search(kKept, app->get_name())) {
+      top->remove_subcommand(app);
+      continue;
+    }
+    for (const char* flag : {"--model", "--feature", "--guided"}) {
+      CLI::Option* const option = app->get_option_no_throw(flag);
+      if (option != nullptr) app->remove_option(option);
+    }
+  }
+  top->description("Tests this system in a simulated world with faults.");
+  top->footer(absl::StrCat(
+      "To begin:\n  ", ProgramName(), " sweep --swarm --seeds 1..300\n\n",
+      "To run a server for real:\n  ", ProgramName(),
+      " serve n1 FOLDER ADDRESS-OF-n1 ADDRESS-OF-n2 ... [--client]"));
+}
+
+void AddExamples(CLI::App* top) {
   for (CLI::App* app : top->get_subcommands({})) {
     const std::string more = app->get_footer();
     app->footer(absl::StrCat(more, more.empty() ? "" : "\n\n",
@@ -450,7 +473,9 @@ int Finish(int code, bool json) {
   return CodeAfterOutput(code);
 }
 
-int Main(int argc, char** argv) {
+}  // namespace
+
+int Main(int argc, char** argv, Commands commands) {
   SetProgramName(argc > 0 ? argv[0] : "wringer");
   CLI::App top("Puts a distributed database through the wringer.");
   top.name(ProgramName());
@@ -458,6 +483,8 @@ int Main(int argc, char** argv) {
   top.set_version_flag("--version", BuildLine());
   CommandLine line(&top);
   AddAll(&top, &line);
+  commands == Commands::kAll ? AddExamples(&top)
+                             : KeepCommandsOfOneSystem(&top);
   const std::vector<std::string> words(argv + 1, argv + argc);
   const bool json = absl::c_linear_search(words, "--json");
   try {
@@ -473,7 +500,4 @@ int Main(int argc, char** argv) {
   return Finish(line.Run(), json);
 }
 
-}  // namespace
 }  // namespace wringer::cli
-
-int main(int argc, char** argv) { return wringer::cli::Main(argc, argv); }

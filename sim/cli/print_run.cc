@@ -10,29 +10,15 @@
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
 #include "sim/cli/program.h"
-#include "sim/design/design.h"
+#include "sim/design/expectation.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
-
-std::string WalWords(const sim::WalOptions& wal) {
-  switch (wal.sync) {
-    case sim::SyncPolicy::kEvery:
-      return "wal synced every record";
-    case sim::SyncPolicy::kGroup:
-      return wal.gather ? "wal group"
-                        : absl::StrCat("wal group ", DurationText(wal.delay));
-    case sim::SyncPolicy::kInterval:
-      return absl::StrCat("wal synced every ", DurationText(wal.delay));
-    case sim::SyncPolicy::kNone:
-      break;
-  }
-  return "wal never synced";
-}
 
 reports::ReportFault::Result ResultOf(sim::FaultVerdict verdict) {
   switch (verdict) {
@@ -56,7 +42,8 @@ void FillScenario(const PrintedRun& run, reports::RunReport* report) {
   report->scenario = run.scenario.name;
   report->about = run.scenario.about;
   report->design = DesignLine(run.scenario);
-  report->design_class = sim::ExpectationNames(run.scenario);
+  report->design_class =
+      sim::SystemOf(run.scenario).WordsFor(run.scenario).design_class;
   report->may_violate = sim::HazardText(run.verdict.may);
 }
 
@@ -192,8 +179,7 @@ void FillMembers(const sim::RunResult& result, reports::RunReport* report) {
 void FillNodeCurves(const PrintedRun& run, reports::RunReport* report) {
   const sim::NodeCurves& curves = run.result.curves;
   report->node_bucket_ns = curves.bucket;
-  report->lag_unit =
-      sim::DesignOf(run.scenario).facts().has_log ? "entries" : "keys";
+  report->lag_unit = sim::TraitsOf(run.scenario).has_log ? "entries" : "keys";
   for (const sim::NodeCurve& curve : curves.nodes) {
     report->node_curves.push_back(
         {.node = NodeName(curve.node),
@@ -240,8 +226,10 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
 
 std::string DesignLine(const sim::Scenario& s) {
   return absl::StrCat(Counted(s.cluster.nodes, "node"), ", ",
-                      sim::DesignOf(s).Summary(s), ", ", WalWords(s.wal), ", ",
-                      Counted(s.workload.clients, "client"));
+                      sim::SystemOf(s).WordsFor(s).summary,
+                      s.workload.clients == 0
+                          ? ""
+                          : ", " + Counted(s.workload.clients, "client"));
 }
 
 reports::RunReport BriefReportOf(const PrintedRun& run) {

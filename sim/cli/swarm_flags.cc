@@ -8,9 +8,11 @@
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/explore/swarm/features.h"
+#include "sim/explore/swarm/world_swarm.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
@@ -62,6 +64,11 @@ sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
                              const std::vector<std::string>& settings,
                              std::uint64_t seed) {
   if (!flags.on) return base;
+  if (!sim::TraitsOf(base).transparent) {
+    sim::Scenario set = base;
+    Apply(settings, &set);
+    return sim::DrawWorldSwarm(set, seed, flags.beyond);
+  }
   sim::SwarmOptions options;
   options.beyond = flags.beyond;
   options.model = settings::FindName<sim::ReplicationModel>(flags.model);

@@ -116,7 +116,7 @@ absl::Status Cluster::Build() {
   for (std::uint32_t i = 1; i <= scenario_.workload.clients; ++i) {
     client_ids_.push_back(NodeId(kClientNodeBase + i));
   }
-  SetLinks();
+  SetLinks(scenario_, this);
   if (!capabilities_.has_log) {
     stores_ = std::make_unique<StoreMirror>(OwnersOf(scenario_));
   }
@@ -296,7 +296,7 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
   auto node = std::make_unique<SimNode>(parts, id, disk,
                                         [this, id] { return OptionsOf(id); });
   network_.SetTrace(id, trace_->ForNode(id));
-  SetClocks(&node->runtime());
+  SetClocks(scenario_.clocks, &node->runtime());
   node->node_disk().on_losses = [this, id](const DiskLosses& losses) {
     TellLosses(id, losses);
   };
@@ -320,53 +320,6 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
   if (id.value() >= processes_.size()) processes_.resize(id.value() + 1);
   processes_[id.value()] = node.get();
   return node;
-}
-
-void Cluster::SetClocks(NodeRuntime* runtime) const {
-  constexpr std::int64_t kPpbPerPpm = 1000;
-  const ClockSpec& spec = scenario_.clocks;
-  RandomDraw draw(RandomKey(world_->seed(), Purpose("clock")),
-                  runtime->id().value());
-  runtime->SetWallOffset(draw.Between(spec.offset.low, spec.offset.high));
-  runtime->SetDrift(draw.Between(spec.drift.low, spec.drift.high) * kPpbPerPpm);
-}
-
-std::vector<NodeId> Cluster::NodesOfTargets(
-    const std::vector<Target>& targets) const {
-  FaultSpec probe;
-  probe.nodes = targets;
-  return Resolve(probe, *this, kNoNode, 0).nodes;
-}
-
-void Cluster::SetLinks() {
-  for (const LinkSpec& spec : scenario_.network.links) {
-    std::vector<std::pair<std::vector<NodeId>, std::vector<NodeId>>> ways;
-    if (spec.between.size() == 2) {
-      const std::vector<NodeId> a = NodesOfTargets({spec.between[0]});
-      const std::vector<NodeId> b = NodesOfTargets({spec.between[1]});
-      ways = {{a, b}, {b, a}};
-    } else {
-      ways = {{NodesOfTargets(spec.from), NodesOfTargets(spec.to)}};
-    }
-    for (const auto& [from, to] : ways) {
-      for (const NodeId a : from) {
-        for (const NodeId b : to) {
-          if (a == b || !network_.HasLink(a, b)) continue;
-          LinkModel model = network_.model(a, b);
-          if (spec.latency) {
-            model.latency = {spec.latency->low, spec.latency->high,
-                             spec.latency->tail};
-          }
-          model.loss_ppm = spec.loss.value_or(model.loss_ppm);
-          model.duplicate_ppm = spec.duplicate.value_or(model.duplicate_ppm);
-          model.reorder_ppm = spec.reorder.value_or(model.reorder_ppm);
-          model.bytes_per_second =
-              spec.bandwidth.value_or(model.bytes_per_second);
-          network_.SetModel(a, b, model);
-        }
-      }
-    }
-  }
 }
 
 // ---- clients ----

@@ -256,9 +256,7 @@ class Cluster final : public FaultTarget,
   void OnDamagedRead(const SimNode& process, Slice path) const;
   // Tells the oracles that the node's disk has lost or damaged stored bytes.
   void TellLosses(NodeId node, const DiskLosses& losses);
-  void SetLinks();
-  void Boot(SimNode* process);  // also tells the oracles
-  void SetClocks(NodeRuntime* runtime) const;
+  void Boot(SimNode* process);
   void BuildClients();
   void BuildShardOperator();
   // Returns options for a sharded client with many retries and a long deadline.
@@ -275,7 +273,6 @@ class Cluster final : public FaultTarget,
   OrderResult ChangeGroup(MembershipAction action,
                           const std::vector<NodeId>& nodes, GroupId group);
   void Note(NodeId node, reports::NodeEventKind kind, std::uint64_t term = 0);
-  std::vector<NodeId> NodesOfTargets(const std::vector<Target>& targets) const;
 
   // GroupListener.
   void OnServing(GroupId group, NodeId node) override;

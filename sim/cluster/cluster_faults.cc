@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "sim/cluster/cluster.h"
+#include "sim/machine/world_setup.h"
 
 namespace wringer::sim {
 namespace {
@@ -69,13 +70,7 @@ void ShowState(const SimNode* process, GroupWatch* watch) {
 }  // namespace
 
 std::vector<NodeId> Cluster::Zone(Slice name) const {
-  for (const sim::Zone& zone : scenario_.cluster.zones) {
-    if (Slice(zone.name) != name) continue;
-    std::vector<NodeId> nodes = zone.nodes;
-    absl::c_sort(nodes);
-    return nodes;
-  }
-  return {};
+  return ZoneOf(scenario_, name);
 }
 
 bool Cluster::Up(NodeId node) const {

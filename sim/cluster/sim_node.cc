@@ -4,15 +4,10 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "engine/base/check.h"
 #include "engine/base/hash.h"
 #include "engine/replica/audit/state_audit.h"
 #include "engine/replica/state/stored_value.h"
-#include "sim/cluster/watched_files.h"
-#include "sim/disk/crash_states.h"
-#include "sim/disk/world_binding.h"
 
 namespace wringer::sim {
 namespace {
@@ -31,42 +26,21 @@ OpId FirstOpOf(NodeId node, Incarnation boot) {
 
 SimNode::SimNode(const SimNodeParts& parts, NodeId id, const DiskOptions& disk,
                  OptionsOf options)
-    : parts_(parts),
+    : observer_of_(parts.observer_of),
       options_(std::move(options)),
-      runtime_(parts.world, id),
-      disk_(MakeDisk(parts.world, disk)),
-      node_disk_(disk_.get()) {}
+      machine_({parts.world, parts.network, parts.trace, parts.on_disk_event},
+               id, disk) {}
 
 SimNode::~SimNode() {
   if (up()) Kill(Death::kProcess, {});
 }
 
 void SimNode::Boot() {
-  WR_CHECK(!up());
-  const WorldScope scope(parts_.world, id());
-  runtime_.Boot();
-  bus_ = std::make_unique<SimBus>(parts_.network, &runtime_);
-  files_ = MakeFileSystem(disk_.get(), &runtime_);
-  FileWatch watch{.hook = {}, .world = parts_.world};
-  if (parts_.on_disk_event) {
-    watch.hook = [this](FaultEvent event) {
-      parts_.on_disk_event(event, id());
-    };
-  }
-  if (parts_.trace->on(env::Component::kDisk)) watch.trace = parts_.trace;
-  if (watch.hook || watch.trace != nullptr) {
-    files_ = WatchFiles(std::move(files_), std::move(watch));
-  }
-  env_ = env::Env{.self = id(),
-                  .clock = &runtime_,
-                  .fibers = &runtime_,
-                  .files = files_.get(),
-                  .bus = bus_.get(),
-                  .cpu = &runtime_,
-                  .trace = parts_.trace,
-                  .random_seed = parts_.world->seed(),
-                  .entropy = runtime_.Entropy()};
-  const Incarnation boot = runtime_.incarnation();
+  machine_.Boot([this](env::Env* env) { StartProcess(env); });
+}
+
+void SimNode::StartProcess(env::Env* env) {
+  const Incarnation boot = runtime().incarnation();
   node::NodeOptions options = options_();
   for (replica::ReplicaOptions& one : options.replicas) {
     one.replication.bootstrap = !born_.contains(one.group);
@@ -86,13 +60,10 @@ void SimNode::Boot() {
     options.transactions->client.client.incarnation = boot;
     options.transactions->first_op = FirstOpOf(id(), boot);
   }
-  auto node = node::Node::Create(options, &env_, parts_.observer_of);
+  auto node = node::Node::Create(options, env, observer_of_);
   WR_CHECK_MSG(node.ok(), std::string(node.status().message()));
   node_ = std::move(*node);
   node_->Boot();
-  if (parts_.trace->on(env::Component::kNode)) {
-    parts_.trace->Log(env::Component::kNode, "node.boot", "");
-  }
 }
 
 replica::ReplicaView SimNode::Inspect() const {
@@ -116,32 +87,6 @@ bool SimNode::halted() const {
   });
 }
 
-void SimNode::TraceCrash(Slice event, const CrashReport& crash) const {
-  if (!parts_.trace->on(env::Component::kDisk)) return;
-  std::string text = absl::StrCat(crash.units_lost, " of ", crash.units,
-                                  " unsynced changes lost");
-  if (crash.units_lost > 0) {
-    absl::StrAppend(&text, ", ", crash.bytes_lost, " B, in ",
-                    absl::StrJoin(crash.files, " "));
-  }
-  parts_.trace->Log(env::Component::kDisk, event, text);
-}
-
-CrashReport SimNode::LosePower(const PowerLossChoice& choice,
-                               DeathReport* report) {
-  if (choice.state == 0) {
-    return disk_->PowerLoss({.keep_ppm = static_cast<std::int32_t>(choice.keep),
-                             .key = choice.key});
-  }
-  std::vector<CrashUnit> units = disk_->PendingUnits();
-  const CrashStates states = LegalCrashStates(disk_->options().profile, units,
-                                              kMostCrashStates, choice.key);
-  report->crash_states = states.kept.size();
-  const std::uint64_t chosen = std::min(choice.state, report->crash_states);
-  KeepUnits(states.kept[chosen - 1], &units);
-  return disk_->PowerLossKeeping(units);
-}
-
 void SimNode::NoteLosses(const replica::Replica& replica, DeathReport* report) {
   const replica::ReplicaView view = replica.Inspect();
   if (view.durable != log_store::DurableMark{}) born_.insert(replica.group());
@@ -152,58 +97,15 @@ void SimNode::NoteLosses(const replica::Replica& replica, DeathReport* report) {
 
 DeathReport SimNode::Kill(Death death, const PowerLossChoice& choice) {
   WR_CHECK(up());
-  DeathReport report;
-  report.fibers = runtime_.fibers().size();
+  DeathReport losses;
   for (const auto& replica : replicas()) {
-    NoteLosses(*replica, &report);
+    NoteLosses(*replica, &losses);
     left_.erase(replica->group());
   }
-  for (const auto& replica : node_->closing()) NoteLosses(*replica, &report);
-  const std::uint64_t lost_before = parts_.network->stats().lost;
-  runtime_.Fence();
-  bus_->Fence();
-  report.messages = parts_.network->stats().lost - lost_before;
-  switch (death) {
-    case Death::kProcess:
-      disk_->ProcessKill();
-      node_disk_.NoteKill();
-      break;
-    case Death::kPowerLoss:
-    case Death::kOsCrash: {
-      const bool power = death == Death::kPowerLoss;
-      const CrashReport crash =
-          power ? LosePower(choice, &report)
-                : disk_->OsCrash(
-                      {.keep_ppm = static_cast<std::int32_t>(choice.keep),
-                       .key = choice.key});
-      node_disk_.NoteCrash(crash);
-      report.units_lost = crash.units_lost;
-      report.bytes_lost = crash.bytes_lost;
-      report.sectors_torn = crash.sectors_torn + crash.sectors_ruined;
-      TraceCrash(power ? "disk.power_loss" : "disk.os_crash", crash);
-      break;
-    }
-    case Death::kWipe: {
-      const WipeReport wipe = disk_->Wipe();
-      report.files = wipe.files;
-      report.files_erased = wipe.files_erased;
-      parts_.trace->Log(
-          env::Component::kDisk, "disk.wipe",
-          absl::StrCat(wipe.files_erased, " of ", wipe.files, " files erased"));
-      break;
-    }
-  }
-  CheckNothingLeft();
+  for (const auto& replica : node_->closing()) NoteLosses(*replica, &losses);
+  DeathReport report = machine_.Kill(death, choice, [this] { node_.reset(); });
+  report.log_entries_lost = losses.log_entries_lost;
   return report;
-}
-
-void SimNode::CheckNothingLeft() {
-  const WorldScope scope(parts_.world, id());
-  runtime_.UnwindFibers();
-  node_.reset();
-  files_.reset();
-  bus_.reset();
-  runtime_.CheckNothingLeft();
 }
 
 namespace {
@@ -234,7 +136,7 @@ bool Decode(bool has_log, Slice stored, SimNode::StoredItem* item) {
 void SimNode::Dump(GroupId group, OnDumped on_done) {
   replica::Replica* const replica = Find(group);
   WR_CHECK(replica != nullptr);
-  runtime_.Spawn("dump", [replica, on_done = std::move(on_done)] {
+  runtime().Spawn("dump", [replica, on_done = std::move(on_done)] {
     std::vector<StoredItem> items;
     const bool has_log = replica->capabilities().has_log;
     absl::Status audit = replica::AuditState(

@@ -1,10 +1,4 @@
-// One simulated node: a disk and clocks that persist, and a process that can
-// die and boot again.
-//
-// When the process dies, the runtime, network and disk first refuse all further
-// calls, at the same simulated time. Then the fibers are unwound and the
-// engine's objects are destroyed. Last, the runtime checks that the incarnation
-// leaked nothing.
+// One node of our database, on a simulated machine.
 #ifndef WR_SIM_CLUSTER_SIM_NODE_H_
 #define WR_SIM_CLUSTER_SIM_NODE_H_
 
@@ -20,18 +14,10 @@
 #include "engine/node/node.h"
 #include "engine/replica/contract/introspection.h"
 #include "engine/replica/replica.h"
-#include "sim/core/node_runtime.h"
 #include "sim/core/trace.h"
-#include "sim/disk/sim_disk.h"
-#include "sim/fault/fault_target.h"
-#include "sim/fault/node_disk.h"
-#include "sim/net/sim_bus.h"
-#include "sim/net/sim_network.h"
+#include "sim/machine/machine.h"
 
 namespace wringer::sim {
-
-// Called after every successful change of a file (see watched_files.h).
-using DiskEventHook = std::function<void(FaultEvent event, NodeId node)>;
 
 struct SimNodeParts {
   World* world = nullptr;
@@ -58,7 +44,7 @@ class SimNode {
   // REQUIRES: up(), and the caller is not running inside an event of this node.
   DeathReport Kill(Death death, const PowerLossChoice& choice);
 
-  NodeId id() const { return runtime_.id(); }
+  NodeId id() const { return machine_.id(); }
   bool up() const { return node_ != nullptr; }
   // True if all replicas of the node have finished recovery, and none has
   // halted.
@@ -107,12 +93,12 @@ class SimNode {
   // From now on, an empty disk means that the replica has lost its data.
   void NoteBorn(GroupId group) { born_.insert(group); }
 
-  NodeRuntime& runtime() { return runtime_; }
-  const NodeRuntime& runtime() const { return runtime_; }
-  SimDisk& disk() { return *disk_; }
-  const SimDisk& disk() const { return *disk_; }
-  NodeDisk& node_disk() { return node_disk_; }
-  const NodeDisk& node_disk() const { return node_disk_; }
+  NodeRuntime& runtime() { return machine_.runtime(); }
+  const NodeRuntime& runtime() const { return machine_.runtime(); }
+  SimDisk& disk() { return machine_.disk(); }
+  const SimDisk& disk() const { return machine_.disk(); }
+  NodeDisk& node_disk() { return machine_.node_disk(); }
+  const NodeDisk& node_disk() const { return machine_.node_disk(); }
 
   struct StoredItem {
     std::string key;
@@ -135,28 +121,20 @@ class SimNode {
     return replica == nullptr ? replica::ReplicaState::kBooting
                               : replica->Inspect().state;
   }
-  void CheckNothingLeft();
+  void StartProcess(env::Env* env);
   // Adds the number of the replica's unsynced log entries to `report`. Also
   // adds its group to `born_` if the replica has durable state.
   void NoteLosses(const replica::Replica& replica, DeathReport* report);
-  CrashReport LosePower(const PowerLossChoice& choice, DeathReport* report);
-  void TraceCrash(Slice event, const CrashReport& crash) const;
 
-  SimNodeParts parts_;
+  const std::function<replica::ReplicaObserver*(GroupId)> observer_of_;
   OptionsOf options_;
-  NodeRuntime runtime_;
-  std::unique_ptr<SimDisk> disk_;
-  NodeDisk node_disk_;
+  Machine machine_;
   // Groups whose replica has stored or promised something. A replica that dies
   // before that restarts as a new replica, because its empty disk does not mean
   // that data was lost.
   std::set<GroupId> born_;
   std::set<GroupId> left_;
 
-  // Parts of the current incarnation; destroyed from the last to the first.
-  std::unique_ptr<SimBus> bus_;
-  std::unique_ptr<env::FileSystem> files_;
-  env::Env env_;
   std::unique_ptr<node::Node> node_;
 };
 

@@ -46,20 +46,6 @@ replication::ReplicationOptions ReplicationOptionsOf(const Scenario& scenario) {
   return options;
 }
 
-SyncFailure Translate(AfterFsyncError rule) {
-  switch (rule) {
-    case AfterFsyncError::kCleanButLost:
-      return SyncFailure::kCleanButLost;
-    case AfterFsyncError::kStaysDirty:
-      return SyncFailure::kStaysDirty;
-    case AfterFsyncError::kReverts:
-      return SyncFailure::kReverts;
-    case AfterFsyncError::kSticky:
-      break;
-  }
-  return SyncFailure::kSticky;
-}
-
 }  // namespace
 
 bool LinksMayDuplicate(const Scenario& scenario,
@@ -71,14 +57,6 @@ bool LinksMayDuplicate(const Scenario& scenario,
   return absl::c_any_of(plan, [](const FaultSpec& fault) {
     return fault.kind == FaultKind::kLink && fault.link.duplicate > 0;
   });
-}
-
-std::vector<NodeId> ReplicasOf(const Scenario& scenario) {
-  std::vector<NodeId> nodes;
-  for (std::uint32_t i = 1; i <= scenario.cluster.nodes; ++i) {
-    nodes.push_back(NodeId(i));
-  }
-  return nodes;
 }
 
 namespace {
@@ -382,53 +360,13 @@ OraclePromises OraclePromisesOf(const Scenario& scenario) {
   return DesignOf(scenario).Promises(scenario);
 }
 
-LinkModel ModelOf(const LinkQuality& quality) {
-  LinkModel model;
-  model.latency = {quality.latency.low, quality.latency.high,
-                   quality.latency.tail};
-  model.loss_ppm = quality.loss;
-  model.duplicate_ppm = quality.duplicate;
-  model.reorder_ppm = quality.reorder;
-  model.reorder_by = quality.reorder_by;
-  model.bytes_per_second = quality.bandwidth;
-  return model;
-}
-
 NetworkOptions NetworkOptionsOf(const Scenario& scenario,
                                 std::uint32_t extra_clients) {
-  NetworkOptions options;
-  options.fifo = scenario.network.order == MessageOrder::kFifo;
-  options.model = ModelOf(scenario.network.quality);
-  options.servers = ReplicasOf(scenario);
+  NetworkOptions options = NetworkOptionsOf(scenario);
   for (const NodeId node : ConfigNodesOf(scenario)) {
     options.servers.push_back(node);
   }
-  options.clients = scenario.workload.clients + extra_clients;
-  options.port_bytes_per_second = scenario.network.port.value_or(0);
-  return options;
-}
-
-absl::StatusOr<DiskOptions> DiskOptionsOf(const Scenario& scenario, NodeId node,
-                                          std::uint64_t seed) {
-  const DiskSpec& spec = scenario.disk;
-  WR_ASSIGN_OR_RETURN(
-      DiskOptions options,
-      MakeDiskOptions(NameOf(spec.file_system), NameOf(spec.device)));
-  options.seed = seed;
-  options.disk = node.value();
-  options.profile.sync_failure = Translate(spec.after_fsync_error);
-  if (spec.flush.has_value()) {
-    options.device.flush_min = spec.flush->low;
-    options.device.flush_max = spec.flush->high;
-  }
-  options.device.logical_sector = static_cast<std::uint32_t>(spec.sector);
-  options.capacity_bytes = spec.capacity;
-  options.cache_bytes = spec.page_cache;
-  options.tear_bytes = static_cast<std::uint32_t>(spec.torn_writes);
-  options.torn_garbage_ppm = spec.torn_garbage;
-  options.neighbour_damage = spec.neighbour_damage;
-  options.device.power_safe_overwrite &=
-      spec.torn_garbage == 0 && !spec.neighbour_damage;
+  options.clients += extra_clients;
   return options;
 }
 

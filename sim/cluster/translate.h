@@ -15,6 +15,7 @@
 #include "engine/replica/contract/options.h"
 #include "engine/replication/replicator.h"
 #include "sim/disk/sim_disk.h"
+#include "sim/machine/world_setup.h"
 #include "sim/net/sim_network.h"
 #include "sim/oracle/leaderless/store_mirror.h"
 #include "sim/oracle/promises.h"
@@ -27,7 +28,6 @@ namespace wringer::sim {
 inline constexpr char kLogDirectory[] = "/log";
 inline constexpr char kDataDirectory[] = "/data";
 
-std::vector<NodeId> ReplicasOf(const Scenario& scenario);
 // The groups that store user data, with their replicas. Each group takes the
 // next nodes in an order that alternates between the zones. Never empty.
 std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario);
@@ -79,9 +79,6 @@ OraclePromises OraclePromisesOf(const Scenario& scenario);
 // `extra_clients`: the number of clients that are not part of the workload.
 NetworkOptions NetworkOptionsOf(const Scenario& scenario,
                                 std::uint32_t extra_clients);
-LinkModel ModelOf(const LinkQuality& quality);
-absl::StatusOr<DiskOptions> DiskOptionsOf(const Scenario& scenario, NodeId node,
-                                          std::uint64_t seed);
 
 }  // namespace wringer::sim
 

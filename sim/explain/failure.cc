@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/explore/fingerprint.h"
+#include "sim/verdict/signature.h"
 
 namespace wringer::sim {
 namespace {
@@ -81,6 +82,8 @@ Nanos SeenAt(const RunResult& result, const Verdict& verdict,
   Nanos at = result.load_ended;
   if (const reports::Finding* finding = FindingOf(verdict, failure)) {
     at = finding->at_ns;
+  } else if (const Invariant* invariant = BrokenInvariant(result, verdict)) {
+    at = invariant->failure->at;
   } else if (!result.findings.empty()) {
     const auto named = absl::c_find_if(result.findings, [&](const Finding& f) {
       return absl::StrCat("safety/", f.rule) == failure.id;

@@ -12,6 +12,7 @@
 #include "sim/design/common.h"
 #include "sim/explain/why_unserved.h"
 #include "sim/scenario/synced_store.h"
+#include "sim/system/system.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
 #include "sim/workload/load_curve.h"
@@ -456,6 +457,10 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   }
   if (result.status == RuleStatus::kUntested) {
     if (IsWork(result.rule)) return std::nullopt;
+    if (!TraitsOf(run.scenario).transparent) {
+      line.text = "not checked during faults; [expect] can set a floor";
+      return line;
+    }
     if (facts.served_without_faults != false) {
       line.text = absl::StrCat(
           "not checked: the design never had the nodes that it needs for its "

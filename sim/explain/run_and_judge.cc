@@ -10,6 +10,7 @@
 #include "sim/explain/remarks.h"
 #include "sim/explore/fingerprint.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 #include "sim/verdict/signature.h"
 
 namespace wringer::sim {
@@ -37,19 +38,25 @@ void Count(const RunResult& result, RunRecord* record) {
   }
 }
 
-void ListRules(const Verdict& verdict, RunRecord* record) {
+void ListRules(const RunResult& result, const Verdict& verdict,
+               RunRecord* record) {
   std::map<Rule, bool> tested;
   std::set<Waiver> waivers;
-  for (const RuleResult& result : verdict.rules) {
-    if (Info(result.rule).kind == RuleKind::kValidity) continue;
-    if (result.waiver) waivers.insert(*result.waiver);
+  for (const RuleResult& one : verdict.rules) {
+    if (Info(one.rule).kind == RuleKind::kValidity) continue;
+    if (one.waiver) waivers.insert(*one.waiver);
     // A rule that this design never guarantees does not apply to the run.
-    if (result.waiver == Waiver::kWeakDesign) continue;
-    if (result.rule == Rule::kSurvives && result.waiver) continue;
-    tested[result.rule] |= result.tested();
+    if (one.waiver == Waiver::kWeakDesign) continue;
+    if (one.rule == Rule::kSurvives && one.waiver) continue;
+    tested[one.rule] |= one.tested();
   }
   for (const auto& [rule, was] : tested) {
     record->checks.emplace_back(Info(rule).id, was ? 1 : 0);
+  }
+  for (const Invariant& one : result.invariants) {
+    if (one.rule != Rule::kSometimes) continue;
+    record->checks.emplace_back(absl::StrCat(kSometimesPrefix, one.name),
+                                one.held > 0 ? 1 : 0);
   }
   for (const Waiver waiver : waivers) {
     record->waivers.emplace_back(Info(waiver).id, 1);
@@ -110,7 +117,7 @@ RunRecord RunAndJudge(const OneRun& run) {
   }
   Verdict verdict = Judge(run.scenario, *result);
   const JudgedRun judged{run.scenario, *result, verdict};
-  ListRules(verdict, &record);
+  ListRules(*result, verdict, &record);
   if (run.marks_over_all) {
     std::erase_if(verdict.violations, [](const Violation& v) {
       return v.result.rule == Rule::kExpectMarks;
@@ -123,7 +130,10 @@ RunRecord RunAndJudge(const OneRun& run) {
     }
     verdict.untested = false;
   }
-  record.model = std::string(settings::NameOf(run.scenario.replication.model));
+  const System& system = SystemOf(run.scenario);
+  record.model = std::string(system.HasKey("replication.model")
+                                 ? NameOf(run.scenario.replication.model)
+                                 : system.name());
   // If no check had anything to check, no answer was judged.
   const bool tested = absl::c_any_of(verdict.rules, [](const RuleResult& one) {
     return Info(one.rule).kind == RuleKind::kChecker && one.tested();

@@ -14,6 +14,10 @@
 
 namespace wringer::sim {
 
+// In RunRecord::checks, this begins the name of an invariant that must be true
+// in some run.
+inline constexpr Slice kSometimesPrefix = "sometimes: ";
+
 struct OneRun {
   const Scenario& scenario;
   std::uint64_t seed = 0;

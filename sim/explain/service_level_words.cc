@@ -11,8 +11,8 @@
 #include "absl/strings/str_format.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
-#include "sim/design/design.h"
 #include "sim/explain/why_unserved.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -227,8 +227,7 @@ std::string LatencyText(const JudgedRun& run) {
 std::string LagText(const JudgedRun& run) {
   const LagSpec& spec = run.scenario.expect.lag;
   const ServiceLevel::Behind& behind = run.verdict.service_level.behind;
-  const char* unit =
-      DesignOf(run.scenario).facts().has_log ? " log entries" : " keys";
+  const char* unit = TraitsOf(run.scenario).has_log ? " log entries" : " keys";
   const std::string limit =
       absl::StrCat(reports::CountText(*spec.max), unit, " behind");
   const std::string judged = JudgedText(spec.outside_faults, run.result);

@@ -64,6 +64,32 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
   }
 }
 
+// "n2 at 1.2 s: transaction 7", or less if less is known.
+std::string FailureText(const Invariant::Failure& failure) {
+  const std::string at = ShortDuration(failure.at);
+  return absl::StrCat(failure.node == kNoNode
+                          ? absl::StrCat("still false at ", at)
+                          : absl::StrCat(NodeName(failure.node), " at ", at),
+                      failure.detail.empty() ? "" : ": ", failure.detail);
+}
+
+VerdictLine InvariantLine(const Invariant& one) {
+  const bool end = one.rule == Rule::kInTheEnd;
+  if (one.failure) {
+    return {LineSign::kViolated, one.name, FailureText(*one.failure),
+            end ? "LIVENESS" : "SAFETY"};
+  }
+  if (one.held == 0) {
+    return {LineSign::kNeutral, one.name, "not in this run", ""};
+  }
+  const std::string times =
+      one.held == 1 ? "once" : reports::CountText(one.held) + " times";
+  return {LineSign::kHolds, one.name,
+          end ? "true in the end"
+              : (one.rule == Rule::kAlways ? "checked " : "happened ") + times,
+          ""};
+}
+
 // Nullopt if the result has no line of its own.
 std::optional<VerdictLine> LineOf(const JudgedRun& run,
                                   const RuleResult& result) {
@@ -84,6 +110,8 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
                        ShortDuration(finding.at)),
           "SAFETY", /*of_oracle=*/true};
     }
+    case RuleKind::kInvariant:
+      return InvariantLine(run.result.invariants[result.evidence]);
     case RuleKind::kDefect:
       return std::nullopt;
     case RuleKind::kLiveness:
@@ -165,6 +193,7 @@ std::string SummaryOf(const JudgedRun& run, const Violation& violation) {
                  : "a read was answered below the level it asked for";
     case RuleKind::kLiveness:
       return LivenessSummary(run, result);
+    case RuleKind::kInvariant:
     case RuleKind::kExpectation: {
       const VerdictLine line = *LineOf(run, result);
       return absl::StrCat(

@@ -16,7 +16,7 @@
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
-#include "sim/design/design.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -627,16 +627,15 @@ Reason NoSpaceReason(const RunResult& result,
 std::string MissingText(const Scenario& scenario, bool reads,
                         std::size_t members, const Away& away,
                         const Leaders& leaders, const Splits& splits) {
-  const Design& design = DesignOf(scenario);
-  const Mistake one_stops = design.WhyOneStops(scenario, reads);
+  const bool votes = TraitsOf(scenario).votes;
+  const Mistake one_stops = SystemOf(scenario).WhyOneStops(scenario, reads);
   const std::string failover = FailoverText(away, leaders);
   // Primary-backup may wait for a missing backup, but it replaces a missing
   // primary. So do not count the primary.
-  const std::size_t replaced = !failover.empty() && !design.facts().votes;
+  const std::size_t replaced = !failover.empty() && !votes;
   // No setting helps if all nodes are away, or most of those that vote.
-  const bool too_many =
-      away.nodes.size() == members ||
-      (design.facts().votes && 2 * away.nodes.size() > members);
+  const bool too_many = away.nodes.size() == members ||
+                        (votes && 2 * away.nodes.size() > members);
   if (away.nodes.size() > replaced && !one_stops.ok() && !too_many) {
     return absl::StrCat(away.text, ", and ", one_stops.message, "; ",
                         one_stops.help);
@@ -669,7 +668,7 @@ std::optional<Symptom> StrongSymptom(const Scenario& scenario,
     return Symptom{Reason::Kind::kOverload, OverloadText(messages, failures)};
   }
   for (const std::uint32_t group : groups) {
-    if (!DesignOf(scenario).facts().has_leader) break;
+    if (!TraitsOf(scenario).has_leader) break;
     if (LeadersIn(result, group, time).mostly_led) continue;
     return Symptom{
         Reason::Kind::kNoLeader,

@@ -45,6 +45,7 @@ wringer_library(
     swarm/stage_long_faults.cc
     swarm/stage_races.cc
     swarm/swarm.cc
+    swarm/world_swarm.cc
     tally.cc
     worker_pool.cc
   HEADERS

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/system/system.h"
 #include "sim/workload/op_source.h"
 
 namespace wringer::sim {
@@ -151,7 +152,8 @@ Scenario Materialise(const Scenario& scenario, const RunResult& result) {
   // With names in place of roles, a node may be on both sides of a partition.
   if (ParseScenario(DumpScenario(named), "named").ok()) listed = named;
   WorkloadSpec& workload = listed.workload;
-  if (!workload.script.empty()) return listed;
+  const bool scripts = SystemOf(scenario).HasKey("workload.script");
+  if (!scripts || !workload.script.empty()) return listed;
   workload.script = OperationsOf(scenario, result);
   if (workload.script.empty()) return listed;  // the clients never started
   workload.script_of = workload.clients;

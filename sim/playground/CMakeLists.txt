@@ -2,7 +2,7 @@
 # `wasm` builds it for browsers.
 add_executable(playground_program film.cc film.h main.cc)
 target_link_libraries(playground_program PRIVATE wringer_options sim_cli_report
-                                                 sim_film)
+                                                 sim_film sim_kv)
 if(NOT WASI)
   return()
 endif()
@@ -26,10 +26,10 @@ foreach(library IN LISTS libraries ITEMS wasi_absl wasi_zlib wasi_zstd)
 endforeach()
 file(GLOB system ${CMAKE_SYSROOT}/lib/wasm32-wasi/lib*.a)
 set(never_wait ${CMAKE_CURRENT_BINARY_DIR}/never_wait.txt)
-set(simulator ${CMAKE_BINARY_DIR}/simulator.wasm)
+set(simulator ${PROJECT_BINARY_DIR}/simulator.wasm)
 add_custom_command(
   OUTPUT ${simulator}
-  COMMAND python3 ${CMAKE_SOURCE_DIR}/scripts/cmake/wasi/functions_that_never_wait.py
+  COMMAND python3 ${PROJECT_SOURCE_DIR}/scripts/cmake/wasi/functions_that_never_wait.py
           llvm-nm-19 ${never_wait} ${archives} ${system}
   COMMAND
     wasm-opt $<TARGET_FILE:playground_program> -o ${simulator} --enable-bulk-memory
@@ -38,6 +38,6 @@ add_custom_command(
     --pass-arg=asyncify-removelist@@${never_wait} -Os >
     ${CMAKE_CURRENT_BINARY_DIR}/wasm-opt.log 2>&1
   DEPENDS playground_program
-          ${CMAKE_SOURCE_DIR}/scripts/cmake/wasi/functions_that_never_wait.py
+          ${PROJECT_SOURCE_DIR}/scripts/cmake/wasi/functions_that_never_wait.py
   COMMENT "Making functions that can wait" VERBATIM)
 add_custom_target(simulator ALL DEPENDS ${simulator})

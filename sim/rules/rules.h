@@ -28,6 +28,7 @@ inline constexpr std::size_t kRuleCount = 0
 enum class RuleKind : std::uint8_t {
   kChecker,      // the history, after the run
   kOracle,       // the state of the nodes, during the run
+  kInvariant,    // the system's own statements
   kDefect,       // the simulator's own interfaces
   kLiveness,     // the experiments of sim/run
   kExpectation,  // a limit in [expect]

@@ -1,18 +1,6 @@
 // Executes one run of (build, scenario, seed), starting from an empty world.
-// Checks, reports, shrinking and comparison all work on its result.
-//   boot      every replica and config node starts; keys are preloaded if asked
-//   load      lasts run.length; faults are active, and clients start when the
-//             cluster is ready; times in scenarios and results count from here
-//   liveness  the clients go on, first under the permanent faults, then with a
-//             healed core, until they are served (liveness.h). With run.core =
-//             "smallest", only the nodes of the core are healed
-//   settle    the clients finish, the replicas of the core come to agree, and
-//             background work ends. The phase also ends at a time limit, or
-//             without progress for at least run.settle (settling.h)
-//   last look every key is read once more (workload.final_reads), and the data
-//             of every replica in the core is dumped
-//   probe     a patient client sends each kind of request that has not been
-//             answered since the core was healed
+// Checks, reports, shrinking and comparison all work on its result. The phases
+// are the system's: run_cluster.h, or sim/black_box/black_box.h.
 //
 // Deterministic: equal (build, scenario, seed) give equal digests. Trace
 // filter, observers and oracles do not change it. A run has no verdict:
@@ -43,6 +31,7 @@
 #include "sim/oracle/leaderless/conflict_oracle.h"
 #include "sim/oracle/oracle.h"
 #include "sim/oracle/witness.h"
+#include "sim/run/invariant.h"
 #include "sim/run/liveness_facts.h"
 #include "sim/run/node_curves.h"
 #include "sim/scenario/scenario.h"
@@ -229,6 +218,7 @@ struct RunResult {
   Ledger ledger;
   std::vector<Finding> findings;
   OracleUses oracle_uses;
+  std::vector<Invariant> invariants;  // the failed ones first, by time
   RunMetrics metrics;
   NodeCurves curves;
   // Marks reached, with counts. Mutants that were on, and how often their line
@@ -239,9 +229,8 @@ struct RunResult {
   std::vector<Halt> halts;
 };
 
-// Returns kInvalidArgument if the scenario needs a model or engine that this
-// build lacks. If the run ends in an overload, this also makes the control run
-// (liveness.h). REQUIRES: the scenario passed the parser's checks.
+// Calls System::Run of the scenario's system. REQUIRES: the scenario passed the
+// parser's checks.
 absl::StatusOr<RunResult> Run(const Scenario& scenario,
                               const RunOptions& options);
 

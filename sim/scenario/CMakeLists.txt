@@ -16,6 +16,7 @@ wringer_library(
     schema/codecs_target.cc
     schema/codecs_trigger.cc
     schema/finish_fault.cc
+    schema/schema_black_box.cc
     schema/schema_cluster.cc
     schema/schema_faults.cc
     schema/schema_load.cc
@@ -66,4 +67,5 @@ wringer_library(
   DEPS
     engine_base
     sim_design
-    sim_scenario_format)
+    sim_scenario_format
+    sim_system)

@@ -225,6 +225,7 @@ const std::vector<Slice>& KnownViolations() {
     }
     for (std::size_t i = 0; i < kRuleCount; ++i) {
       const RuleInfo& rule = Info(Rule(i));
+      if (Rule(i) == Rule::kSometimes) continue;  // no single run violates it
       if (rule.kind != RuleKind::kChecker && rule.kind != RuleKind::kValidity) {
         all.push_back(rule.id);
       }

@@ -64,6 +64,8 @@ struct Scenario {
   ~Scenario();
 
   std::uint32_t format = kScenarioFormat;
+  // The name of the system under test; unset: the default of this program.
+  std::optional<std::string> system;
   std::string name;
   std::string about;
   std::vector<std::string> tags;

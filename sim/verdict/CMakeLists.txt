@@ -6,4 +6,4 @@ wringer_library(
           safety_rules.cc service_level.cc signature.cc streams.cc verdict.cc
   DEPS engine_base reports_check reports_history reports_stats reports_transactions
        sim_design sim_rules sim_run sim_scenario
-  PRIVATE_DEPS reports_report sim_workload absl::flat_hash_set absl::strings)
+  PRIVATE_DEPS sim_system reports_report sim_workload absl::flat_hash_set absl::strings)

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
 #include "sim/design/common.h"
-#include "sim/design/design.h"
 #include "sim/design/expectation.h"
+#include "sim/system/system.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
 
@@ -142,21 +142,21 @@ std::vector<std::uint32_t> DamageOf(const RunResult& result, NodeId node) {
 std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
                        const LedgerEntry& entry) {
   const std::optional<FaultKind> kind = Felt(entry);
-  if (!kind) return MayViolate(scenario, {});
-  std::uint8_t may = MayViolate(scenario, {*kind});
+  if (!kind) return SystemOf(scenario).MayViolate(scenario, {});
+  std::uint8_t may = SystemOf(scenario).MayViolate(scenario, {*kind});
   if (kind == FaultKind::kClockDrift) {
     // MayViolate looks at the rates of all drift faults in the scenario. Keep
     // only this fault, because the other faults may never fire.
     Scenario alone = scenario;
     alone.faults.timeline = {entry.fault};
     alone.faults.random.reset();
-    may = MayViolate(alone, {*kind});
+    may = SystemOf(scenario).MayViolate(alone, {*kind});
   }
   // A failed sync drops unsynced writes, as a power loss does.
   if (kind == FaultKind::kIoError && !SyncsBeforeAck(scenario.wal) &&
       (entry.fault.on.sync || entry.fault.on.write_back) &&
-      !DesignOf(scenario).facts().has_log) {
-    may |= MayViolate(scenario, {FaultKind::kPowerLoss});
+      !TraitsOf(scenario).has_log) {
+    may |= SystemOf(scenario).MayViolate(scenario, {FaultKind::kPowerLoss});
   }
   const std::vector<NodeId>& losers = result.silent_losers;
   const bool silent =
@@ -211,7 +211,7 @@ LoadCounts CountLoad(const RunResult& result) {
 
 std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
                                  const RunResult& result) {
-  const std::uint8_t without = MayViolate(scenario, {});
+  const std::uint8_t without = SystemOf(scenario).MayViolate(scenario, {});
   std::optional<Nanos> first;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (HazardsOf(scenario, result, entry) == without) continue;
@@ -221,7 +221,7 @@ std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
 }
 
 std::uint8_t HazardsFelt(const Scenario& scenario, const RunResult& result) {
-  std::uint8_t may = MayViolate(scenario, {});
+  std::uint8_t may = SystemOf(scenario).MayViolate(scenario, {});
   for (const LedgerEntry& entry : result.ledger.entries()) {
     may |= HazardsOf(scenario, result, entry);
   }

@@ -144,7 +144,9 @@ class Judgement {
     JudgeFaults();
     // A scenario that expects a violation fails if that does not appear.
     if (expect_.violation) return;
-    if (CountLoad(result_).asked() == 0) Undecided(Rule::kHasLoad);
+    if (CountLoad(result_).asked() == 0 && result_.invariants.empty()) {
+      Undecided(Rule::kHasLoad);
+    }
     // A planted bug whose line never ran changed nothing.
     for (std::size_t i = 0; i < result_.mutants.size(); ++i) {
       if (result_.mutants[i].second == 0) Untested(Rule::kBugsAreReached, i);
@@ -175,7 +177,10 @@ class Judgement {
              check.status == CheckStatus::kViolated;
     };
     const auto met = [](const RuleResult& result) {
-      return Info(result.rule).kind == RuleKind::kExpectation;
+      const RuleKind kind = Info(result.rule).kind;
+      return kind == RuleKind::kExpectation ||
+             (kind == RuleKind::kInvariant && result.tested() &&
+              result.rule != Rule::kSometimes);
     };
     if (absl::c_any_of(verdict_.checks, had_evidence) ||
         absl::c_any_of(verdict_.rules, met)) {

@@ -25,8 +25,10 @@ class LivenessRules {
     JudgeAnswers();
     JudgeSurvival();
     JudgeSettling();
-    JudgeRequests();
-    JudgeOutages();
+    if (scenario_.workload.clients > 0) {
+      JudgeRequests();
+      JudgeOutages();
+    }
     JudgeConvergenceTime();
     if (!result_.false_suspicion.empty()) {
       Add(Rule::kDetector, kViolated);
@@ -73,7 +75,10 @@ class LivenessRules {
   }
 
   void JudgeSettling() {
-    if (!stuck()) return Add(Rule::kSettles, kHeld);
+    if (!stuck()) {
+      if (result_.converged_after) Add(Rule::kSettles, kHeld);
+      return;
+    }
     if (result_.stuck_waived) {
       return Add(Rule::kSettles, kViolated, StuckWaiver());
     }

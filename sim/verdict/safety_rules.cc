@@ -10,6 +10,7 @@
 #include "reports/check/check_history.h"
 #include "reports/transactions/transactions.h"
 #include "sim/design/design.h"
+#include "sim/system/system.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/expiry.h"
 #include "sim/verdict/losses.h"
@@ -90,7 +91,7 @@ SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
   const bool weak_writes =
       AsksForMemory(write) || write.kind == WriteLevelSpec::Kind::kLocal;
   if (workload.levels.read.kind == ReadLevelSpec::Kind::kSession &&
-      DesignOf(scenario).facts().has_log && !weak_writes &&
+      TraitsOf(scenario).has_log && !weak_writes &&
       (may & (kLin | kDur)) == 0 &&
       scenario.expect.consistency != Consistency::kNone) {
     sessions.read_your_writes = sessions.monotonic_reads = true;
@@ -120,13 +121,19 @@ reports::CheckOptions Promises(const Scenario& scenario,
   const ExpectSpec& expect = scenario.expect;
   reports::CheckOptions options;
   options.only_claimed = true;
-  const bool seen_early =
-      DesignOf(scenario).ShowsUnacknowledgedWrites(scenario);
+  const SystemTraits traits = TraitsOf(scenario);
+  const bool seen_early = traits.shows_unacknowledged_writes;
   options.may_stay_apart = (may & kConv) != 0;
-  options.weak_quorums = DesignOf(scenario).HasWeakQuorums(scenario);
+  options.weak_quorums = traits.weak_quorums;
   options.effects_may_be_undone = (may & kDur) != 0 || seen_early;
   options.checks = {Check::kLinearizable, Check::kLostAcks,   Check::kPhantoms,
                     Check::kConvergence,  Check::kAtMostOnce, Check::kSessions};
+  if (!traits.transparent) {
+    // These two need the replicas' data, and the number of attempts.
+    std::erase(options.checks, Check::kConvergence);
+    std::erase(options.checks, Check::kAtMostOnce);
+    if (result.history.size() == 0) options.checks.clear();
+  }
   options.promised = {Check::kPhantoms};
   const auto promise = [&](Check check) { options.promised.push_back(check); };
   const bool eventual = expect.consistency == Consistency::kEventual ||
@@ -201,10 +208,11 @@ class SafetyRules {
 
   void Judge() {
     verdict_.may = HazardsFelt(scenario_, result_);
-    verdict_.may_always = MayViolate(scenario_, {});
+    verdict_.may_always = SystemOf(scenario_).MayViolate(scenario_, {});
     RunCheckers();
     JudgeDefects();
     JudgeOracles();
+    JudgeInvariants();
     JudgeChecks();
     JudgeConflicts();
   }
@@ -350,6 +358,16 @@ class SafetyRules {
       verdict_.rules.push_back(
           {Rule(i), use.off ? RuleStatus::kUntested : RuleStatus::kHeld,
            use.off});
+    }
+  }
+
+  void JudgeInvariants() {
+    for (std::size_t i = 0; i < result_.invariants.size(); ++i) {
+      const Invariant& one = result_.invariants[i];
+      const RuleStatus status = one.failure    ? RuleStatus::kViolated
+                                : one.held > 0 ? RuleStatus::kHeld
+                                               : RuleStatus::kUntested;
+      verdict_.rules.push_back({one.rule, status, {}, i});
     }
   }
 

@@ -54,9 +54,22 @@ bool FromCheck(const Verdict& verdict, const reports::CheckResult& check) {
 
 }  // namespace
 
+const Invariant* BrokenInvariant(const RunResult& result,
+                                 const Verdict& verdict) {
+  if (verdict.violations.empty()) return nullptr;
+  const RuleResult& first = verdict.violations[0].result;
+  if (Info(first.rule).kind != RuleKind::kInvariant) return nullptr;
+  return &result.invariants[first.evidence];
+}
+
 void Sign(const RunResult& result, Verdict* verdict) {
   if (verdict->violations.empty()) return;
   const std::string id = verdict->id();
+  if (const Invariant* const invariant = BrokenInvariant(result, *verdict)) {
+    // The text of an exception may differ from run to run.
+    verdict->rule = absl::StrCat("invariant ", invariant->name);
+    return;
+  }
   if (!result.findings.empty() &&
       id == absl::StrCat("safety/", result.findings[0].rule)) {
     const Finding& finding = result.findings[0];

@@ -14,6 +14,10 @@ namespace wringer::sim {
 // so they blame no node.
 void Sign(const RunResult& result, Verdict* verdict);
 
+// The invariant of the first violation; null if that is of another kind.
+const Invariant* BrokenInvariant(const RunResult& result,
+                                 const Verdict& verdict);
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_VERDICT_SIGNATURE_H_

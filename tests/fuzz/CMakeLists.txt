@@ -74,7 +74,7 @@ wringer_fuzzer(
 wringer_fuzzer(
   scenario_fuzz
   SOURCE scenario_fuzz.cc
-  DEPS sim_scenario
+  DEPS sim_kv sim_scenario
   CORPUS scenarios tests/testdata/scenario_errors)
 wringer_fuzzer(
   resp_fuzz

@@ -77,10 +77,10 @@ endfunction()
 
 wringer_layer_test(protocols "^engine_(base|txn|wire|replication|config_service|failure_detector)")
 wringer_layer_test(engine "^engine_")
-wringer_layer_test(world "^(engine_(base|env|fiber|settings|deployment_spec)|sim_(core|net|disk|fault|design|rules|scenario(_format)?))$")
+wringer_layer_test(world "^(engine_(base|env|fiber|settings|deployment_spec)|sim_(core|net|disk|fault|design|machine|rules|system|scenario(_format)?))$")
 # All of sim that calls no checker.
 wringer_layer_test(
-  sim "^(engine_|reports_(history|scene|stats)$|sim_([^cev]|c[^l]|cl[^i]|explore))")
+  sim "^(engine_|reports_(history|scene|stats)$|sim_([^celv]|c[^l]|cl[^i]|explore))")
 wringer_layer_test(reports "^reports_")
 
 # The same link refuses an engine that calls up into sim.
@@ -103,7 +103,7 @@ if(NOT WR_SANITIZE)
     get_target_property(type ${library} TYPE)
     if(type STREQUAL "STATIC_LIBRARY" AND library MATCHES "^(engine|sim)_"
        AND NOT library MATCHES
-               "^(sim_(cli|explore|program_check|tracer)|engine_deploy$)")
+               "^(sim_(cli|explore|kv|library|program_check|system|tracer)|engine_deploy$)")
       list(APPEND simulated $<TARGET_FILE:${library}>)
     endif()
   endforeach()

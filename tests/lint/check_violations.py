@@ -25,7 +25,7 @@ LISTED = re.compile(r'"((?:safety|engine|liveness|expectation|crash)/[a-z-]+)"')
 # These folders write whole ids, such as "safety/lost-ack".
 WHOLE_FOLDERS = ("sim/cli", "sim/explore", "sim/verdict")
 # These name a rule by its enumerator.
-JUDGE_FOLDERS = ("sim/run", "sim/verdict")
+JUDGE_FOLDERS = ("sim/kv", "sim/library", "sim/run", "sim/verdict")
 # The text before an id that the code reports, and does not only compare with.
 MADE = re.compile(r"(?:\bAdd\(|[^=!<>]=|\?|:)\s*$")
 # Kinds of findings, to which sim/verdict/judge.cc puts "safety/": as

@@ -114,7 +114,7 @@ target_include_directories(
   PRIVATE
     $<TARGET_PROPERTY:tomlplusplus::tomlplusplus,INTERFACE_INCLUDE_DIRECTORIES>)
 target_link_libraries(recipes_with_toys PRIVATE wringer_options)
-target_link_libraries(recipes_with_toys PUBLIC sim_run)
+target_link_libraries(recipes_with_toys PUBLIC sim_kv)
 wringer_compile_fast(recipes_with_toys)
 
 add_executable(recipes_test recipes_test.cc

@@ -6,7 +6,9 @@
 #include "engine/base/marks.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/design/design.h"
+#include "sim/explain/run_and_judge.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
@@ -14,6 +16,10 @@ namespace {
 // A mark of a replication model, such as "raft.elected", can be reached only if
 // the plan uses that model.
 bool Possible(const sim::SeedPlan& plan, Slice mark) {
+  const auto has_marks = [](const sim::PlannedScenario& s) {
+    return sim::SystemOf(s.scenario).HasKey("expect.marks");
+  };
+  if (absl::c_none_of(plan.scenarios(), has_marks)) return false;
   for (const sim::ReplicationModel model : sim::AllModels()) {
     if (!absl::StartsWith(mark, absl::StrCat(settings::NameOf(model), "."))) {
       continue;
@@ -61,12 +67,21 @@ ExitCode SweepOutcome::exit_code() const {
   if (NeverRan() > 0 || tally->inconclusive > 0) return kInconclusive;
   if (!untested.empty() || !unreached.empty()) return kInconclusive;
   if (unfinished || SettingNeverHeld()) return kInconclusive;
-  return tally->operations == 0 ? kInconclusive : kHeld;
+  const auto tested = [this](sim::Rule rule) {
+    return tally->checks.contains(std::string(Info(rule).id));
+  };
+  return tally->operations > 0 || tested(sim::Rule::kAlways) ||
+                 tested(sim::Rule::kInTheEnd)
+             ? kHeld
+             : kInconclusive;
 }
 
 std::vector<std::string> MarksMissed(const sim::SeedPlan& plan,
                                      const sim::Tally& tally) {
-  std::vector<std::string> missed;
+  std::vector<std::string> missed = tally.NeverChecked();
+  std::erase_if(missed, [](const std::string& check) {
+    return !absl::StartsWith(check, sim::kSometimesPrefix);
+  });
   for (const sim::PlannedScenario& planned : plan.scenarios()) {
     const auto ran = tally.scenarios.find(planned.path);
     if (planned.pinned || ran == tally.scenarios.end()) continue;

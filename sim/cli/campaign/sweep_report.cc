@@ -75,6 +75,7 @@ std::string MarksLine(const SweepOutcome& o) {
   std::size_t possible = 0;
   const std::vector<std::string> missing =
       MarksNotReached(*o.plan, *o.tally, &possible);
+  if (possible == 0) return "";
   std::string line = absl::StrCat(" marks    ", possible - missing.size(),
                                   " of ", possible, " reached");
   if (!missing.empty()) {

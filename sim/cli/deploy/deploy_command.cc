@@ -26,6 +26,7 @@
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/file/settings.h"
+#include "sim/scenario/schema/schema.h"
 
 namespace wringer::cli {
 namespace {
@@ -69,7 +70,7 @@ settings::DocValue WrittenKeys(const DeployOptions& options) {
   WR_CHECK(!settings::ParseToml(
       sim::ReadWholeFile(options.scenario).value_or(""), 0, &written));
   for (const std::string& setting : options.settings) {
-    sim::ApplySetting(setting, 1, &written, &log);
+    sim::ApplySetting(sim::ScenarioTable(), setting, 1, &written, &log);
   }
   return written;
 }

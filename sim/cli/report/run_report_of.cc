@@ -20,6 +20,7 @@
 #include "sim/cli/report/settings.h"
 #include "sim/cli/report/words.h"
 #include "sim/scenario/names.h"
+#include "sim/verdict/signature.h"
 #include "sim/verdict/streams.h"
 #include "sim/workload/load_curve.h"
 
@@ -36,6 +37,7 @@ using reports::ReportStory;
 using reports::RunReport;
 
 constexpr std::size_t kStoriesMost = 4;
+constexpr std::size_t kLogLinesMost = 12;  // in a story
 constexpr Nanos kBeforeOracle = 500 * kMillisecond;
 
 // Describes what the fault changed, or why it changed nothing. Omits the number
@@ -157,16 +159,17 @@ std::vector<const reports::Finding*> FindingsToTell(const PrintedRun& run) {
   return out;
 }
 
-// Describes a finding of an oracle: a node broke a rule, and no client has seen
-// an effect of it.
-ReportStory OracleStory(const sim::Finding& finding, const RunReport& report) {
+// Describes how a node broke a rule, as an oracle or the node itself saw it.
+ReportStory NodeStory(const sim::Finding& finding, Slice guarantee,
+                      const RunReport& report) {
   ReportStory story;
   story.title = "What happened";
   story.kind = finding.rule;
-  story.rule = absl::StrCat(GuaranteeOf(finding.rule), ".");
+  story.rule = absl::StrCat(guarantee, ".");
   story.from_ns = std::max<Nanos>(0, finding.at - kBeforeOracle);
   story.to_ns = finding.at;
-  const std::string node = NodeName(finding.node);
+  const std::string node =
+      finding.node == kNoNode ? "The system" : NodeName(finding.node);
   const std::int32_t place = PlaceOfNode(report, node);
   for (std::size_t i = 0; i < report.faults.size(); ++i) {
     const reports::ReportFault& fault = report.faults[i];
@@ -210,8 +213,22 @@ void FillStories(const PrintedRun& run, RunReport* report) {
     report->what =
         reports::WhatWasSeen(result.history, *findings[0], report->clients);
   } else if (!result.findings.empty() && !run.verdict.passed()) {
-    report->stories.push_back(OracleStory(result.findings[0], *report));
+    const sim::Finding& first = result.findings[0];
+    report->stories.push_back(
+        NodeStory(first, GuaranteeOf(first.rule), *report));
     report->what = "No client has noticed it in this run, but one can.";
+  }
+  if (const auto* invariant = BrokenInvariant(result, run.verdict)) {
+    const auto& [at, node, detail] = *invariant->failure;
+    sim::Finding finding;
+    finding.at = at;
+    finding.node = node;
+    finding.rule = invariant->name;
+    finding.text = absl::StrCat("broke \"", invariant->name, "\"",
+                                detail.empty() ? "" : ": ", detail);
+    report->stories.insert(report->stories.begin(),
+                           NodeStory(finding, invariant->name, *report));
+    report->what = report->stories[0].steps.back().text;
   }
 }
 
@@ -388,7 +405,27 @@ void Reporter::Explain() {
   }
 }
 
+void Reporter::OnTrace(const sim::TraceLine& line) {
+  look_->OnTrace(line);
+  const bool state = line.word == sim::kStateWord;
+  if (report_.stories.empty() || (!state && line.word != sim::kLogWord)) return;
+  const ReportStory& story = report_.stories[0];
+  if (line.at < story.from_ns || line.at > story.to_ns) return;
+  if (told_.size() == kLogLinesMost) told_.erase(told_.begin());
+  told_.push_back(
+      {.at_ns = line.at,
+       .text = absl::StrCat(NodeName(line.node), state ? " is " : " ",
+                            line.detail, ".")});
+}
+
 RunReport Reporter::Finish(bool repeated) {
+  if (repeated && !told_.empty()) {
+    std::vector<ReportStep>& steps = report_.stories[0].steps;
+    steps.insert(steps.begin(), told_.begin(), told_.end());
+    absl::c_stable_sort(steps, [](const ReportStep& a, const ReportStep& b) {
+      return a.at_ns < b.at_ns;
+    });
+  }
   if (repeated) {
     for (std::size_t i = 0; i < report_.stories.size(); ++i) {
       report_.stories[i].copies = look_->CopiesOf(i);
@@ -433,7 +470,8 @@ RunReport RunReportOf(const PrintedRun& run, Slice fault) {
     options.until = run.result.ended - run.result.load_began;
   }
   options.witnesses = reporter.witnesses();
-  options.trace_filter.components = {env::Component::kStorage};
+  options.trace_filter.components = {env::Component::kStorage,
+                                     env::Component::kNode};
   options.trace_sink = [&reporter](const sim::TraceLine& line) {
     reporter.OnTrace(line);
   };

@@ -33,7 +33,7 @@ class Reporter {
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
   std::vector<sim::RunWitness*> witnesses() { return {&*look_, &*film_}; }
-  void OnTrace(const sim::TraceLine& line) { look_->OnTrace(line); }
+  void OnTrace(const sim::TraceLine& line);
   // `repeated` is true if a second run had the same digest as the first. If it
   // is false, the report has no `scene` and no `works`, and its stories have no
   // `copies`. Call only once.
@@ -44,6 +44,8 @@ class Reporter {
 
   const PrintedRun run_;
   reports::RunReport report_;
+  // What nodes logged during the first story.
+  std::vector<reports::ReportStep> told_;
   std::optional<SecondLook> look_;
   std::optional<sim::SceneRecorder> film_;
 };

@@ -5,7 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "sim/scenario/schema/schema.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
@@ -13,9 +13,9 @@ namespace {
 using settings::Field;
 using settings::Table;
 
-constexpr Slice kElsewhere[] = {"format",     "name",   "about",     "tags",
-                                "seed",       "faults", "expect",    "capsule",
-                                "regression", "matrix", "deployment"};
+constexpr Slice kElsewhere[] = {
+    "format", "system", "name",    "about",      "tags",   "seed",
+    "faults", "expect", "capsule", "regression", "matrix", "deployment"};
 
 // Returns the value as in TOML, but strings without quotes.
 std::string Plain(const std::optional<std::string>& text) {
@@ -56,7 +56,7 @@ void Walk(const Table& table, const void* object, const void* standard,
 
 std::vector<reports::ReportSetting> SettingsOf(const sim::Scenario& scenario) {
   std::vector<reports::ReportSetting> out;
-  const Table& table = sim::ScenarioTable();
+  const Table& table = sim::SystemOf(scenario).table();
   Walk(table, &scenario, table.defaults(), "", &out);
   return out;
 }

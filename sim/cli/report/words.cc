@@ -13,17 +13,18 @@
 #include "engine/base/counted.h"
 #include "reports/transactions/levels.h"
 #include "sim/cli/program.h"
-#include "sim/design/design.h"
 #include "sim/explain/slow_spells.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
+#include "sim/verdict/signature.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {
 namespace {
 
 std::string DesignName(const sim::Scenario& scenario) {
-  return sim::DesignOf(scenario).Title(scenario);
+  return sim::SystemOf(scenario).WordsFor(scenario).title;
 }
 
 using reports::CheckResult;
@@ -113,6 +114,10 @@ std::string FailHead(const PrintedRun& run) {
     if (!head.empty()) return head + ".";
   }
   const sim::Violation& first = *v.failing();
+  if (const auto* invariant = BrokenInvariant(run.result, v)) {
+    return absl::StrCat(DesignName(run.scenario), " broke its invariant \"",
+                        invariant->name, "\".");
+  }
   const Slice broken = Info(first.result.rule).broken;
   if (!broken.empty()) return std::string(broken);
   return Capital(absl::StrCat(SummaryOf(run.judged(), first), "."));
@@ -463,6 +468,7 @@ std::vector<ReportEvidence> EvidenceFor(const PrintedRun& run,
                                           CountText(run.result.events),
                                           " events and the same digest.")});
   }
+  if (!sim::SystemOf(run.scenario).HasKey("mutants")) return out;
   out.push_back({.text = "You can test the checks.",
                  .detail = "This plants known bugs one by one and counts the "
                            "runs until each is found:",

@@ -30,7 +30,9 @@
 #include "sim/explore/causal_path.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 #include "sim/verdict/judge.h"
+#include "sim/verdict/signature.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {
@@ -42,7 +44,7 @@ constexpr std::size_t kRulesShown = 8;
 constexpr std::size_t kPlacesShown = 2;  // for each rule
 
 bool HasLog(const sim::Scenario& scenario) {
-  return sim::DesignOf(scenario).facts().has_log;
+  return sim::TraitsOf(scenario).has_log;
 }
 
 sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
@@ -302,7 +304,12 @@ Question Describe(const sim::Scenario& scenario, const sim::RunResult& result,
     return question;
   }
   question.of_nodes = true;
-  question.of_end = absl::StartsWith(failure.id, "liveness/");
+  if (const sim::Invariant* invariant = BrokenInvariant(result, verdict)) {
+    question.until = invariant->failure->at;
+    return question;
+  }
+  question.of_end = absl::StartsWith(failure.id, "liveness/") &&
+                    sim::TraitsOf(scenario).transparent;
   if (question.of_end || result.findings.empty()) return question;
   if (failure.missed_limit()) return question;
   const auto named = absl::c_find_if(result.findings, [&](const auto& one) {

@@ -13,9 +13,18 @@
 #include "sim/cli/terminal.h"
 #include "sim/core/divergence.h"
 #include "sim/run/run.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
+
+constexpr char kUsualCauses[] =
+    "Look at the code that ran just before. The usual causes:\n"
+    "  a global or static variable, which keeps its value from the last run\n"
+    "  the real clock, rand() or std::random_device, in place of the node's\n"
+    "  an order that depends on addresses: pointers as keys, Abseil's hash "
+    "maps\n"
+    "  memory that is not initialised, threads, or real files and sockets\n";
 
 // Two runs, and the events where they begin to differ.
 struct Comparison {
@@ -91,7 +100,8 @@ std::string VerifyText(const sim::Scenario& scenario, std::uint64_t seed,
   return absl::StrCat("FAIL   not deterministic: digests ",
                       DigestText(first.digest), " and ",
                       DigestText(second.digest), "\n",
-                      DivergenceReport(scenario, seed, *both.window));
+                      DivergenceReport(scenario, seed, *both.window),
+                      sim::TraitsOf(scenario).transparent ? "" : kUsualCauses);
 }
 
 }  // namespace

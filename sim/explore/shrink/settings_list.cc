@@ -8,6 +8,7 @@
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -87,7 +88,7 @@ Scenario WithoutUnusedOptions(const Scenario& scenario) {
 
 std::vector<ChangedSetting> ChangedSettings(const Scenario& scenario) {
   std::vector<ChangedSetting> out;
-  const Table& top = ScenarioTable();
+  const Table& top = SystemOf(scenario).table();
   const void* standard = top.defaults();
   for (const Field& field : top.fields) {
     const std::string_view key(field.key.data(), field.key.size());

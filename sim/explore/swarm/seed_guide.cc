@@ -25,7 +25,7 @@ std::string SituationOf(const FaultSpec& fault) {
 
 }  // namespace
 
-std::vector<std::string> TraitsOf(const Scenario& s) {
+std::vector<std::string> PropertiesOf(const Scenario& s) {
   std::set<std::string> traits = {
       std::string(NameOf(s.replication.model)),
       s.storage.engine,
@@ -74,7 +74,7 @@ bool SeedGuide::Advance() {
   for (const std::uint64_t seed : round_) {
     const auto run = reached_.find(seed);
     const std::uint64_t fresh = CountFresh(run->second) * kOne;
-    for (const std::string& trait : TraitsOf(draw_(seed))) {
+    for (const std::string& trait : PropertiesOf(draw_(seed))) {
       Yield& yield = yields_[trait];
       yield.runs += kOne;
       yield.fresh += fresh;
@@ -103,7 +103,7 @@ void SeedGuide::Choose() {
 
 std::uint64_t SeedGuide::Promise(std::uint64_t seed) const {
   std::uint64_t most = 0;
-  for (const std::string& trait : TraitsOf(draw_(seed))) {
+  for (const std::string& trait : PropertiesOf(draw_(seed))) {
     const auto known = yields_.find(trait);
     const Yield yield = known == yields_.end() ? Yield() : known->second;
     most = std::max(most, yield.rate());

@@ -73,7 +73,7 @@ class SeedGuide {
 
 // Short labels for the features of a scenario: "raft", "lsm", "several groups",
 // "swarm-moment-late".
-std::vector<std::string> TraitsOf(const Scenario& scenario);
+std::vector<std::string> PropertiesOf(const Scenario& scenario);
 
 }  // namespace wringer::sim
 

@@ -10,9 +10,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/settings/units.h"
-#include "sim/design/design.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -250,7 +250,7 @@ void CheckServed(const Scenario& s, const std::vector<Outage>& outages,
     return;
   }
   for (const bool reads : {true, false}) {
-    const Mistake why = DesignOf(s).WhyOneStops(s, reads);
+    const Mistake why = SystemOf(s).WhyOneStops(s, reads);
     if (why.ok()) continue;
     diagnostics->Warning(
         absl::StrCat("faults.timeline.", outage->fault, ".node"),
@@ -265,7 +265,8 @@ void CheckServed(const Scenario& s, const std::vector<Outage>& outages,
 
 void CheckTimeline(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const std::vector<Outage> outages = OutagesOf(s.faults.timeline);
-  CheckHits(s, outages, diagnostics);
+  // A capsule lists drawn faults, which nobody is to move.
+  if (!diagnostics->IsWritten("capsule")) CheckHits(s, outages, diagnostics);
   CheckServed(s, outages, diagnostics);
   if (s.faults.random) {
     const FaultLimits& limits = s.faults.random->at_most;

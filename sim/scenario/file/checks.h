@@ -1,7 +1,7 @@
 // Checks that involve several tables.
 //
-// A check is skipped if a table that CrossChecks (scenario_file.cc) lists for
-// it has a mistake, so it may rely on the types and bounds of those tables.
+// A check is skipped if a table that its CrossCheck (sim/system) lists
+// has a mistake, so it may rely on the types and bounds of those tables.
 // CheckFaults also runs when some faults have mistakes; its diagnostics about
 // those faults are dropped. Rules that depend on the replication model are in
 // the model's file in sim/design.

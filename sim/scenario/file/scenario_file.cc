@@ -5,13 +5,13 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/suggest.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
 #include "engine/settings/passwords.h"
-#include "sim/design/design.h"
 #include "sim/scenario/file/settings.h"
 #include "sim/scenario/regions.h"
-#include "sim/scenario/schema/schema.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -65,35 +65,39 @@ void MuteBrokenFaults(const DocValue& document, const DiagnosticLog& log,
   }
 }
 
-// A check across tables. It is skipped if one of the tables in `reads` has an
-// error.
-struct CrossCheck {
-  void (*check)(const Scenario&, DiagnosticsByPath*);
-  std::vector<Slice> reads;
-};
+// The checks of the system, and then those that all systems need.
+std::vector<CrossCheck> CrossChecks(const System& system) {
+  std::vector<CrossCheck> all = system.Checks();
+  all.insert(all.end(),
+             {{CheckWorld, {"cluster", "network", "workload", "replication"}},
+              // It also reads the valid faults.
+              {CheckFaults, {"run", "cluster", "workload"}},
+              {CheckTimeline, {"run", "cluster", "faults"}},
+              {CheckReach, {"run", "cluster", "network", "faults"}},
+              {CheckExpectations,
+               {"run", "cluster", "replication", "expect", "regression"}}});
+  return all;
+}
 
-const std::vector<CrossCheck>& CrossChecks() {
-  static const std::vector<CrossCheck> kAll = {
-      {CheckDesign, {"cluster", "wal", "replication", "expect"}},
-      {CheckWorld, {"cluster", "network", "workload", "replication"}},
-      {CheckWorkload, {"run", "cluster", "wal", "replication", "workload"}},
-      {CheckFaults,
-       {"run", "cluster", "workload"}},  // also reads the valid faults
-      {CheckTimeline, {"run", "cluster", "faults"}},
-      {CheckReach, {"run", "cluster", "network", "faults"}},
-      {CheckExpectations,
-       {"run", "cluster", "replication", "expect", "regression"}},
-      {CheckDeployment,
-       {"cluster", "storage", "wal", "replication", "deployment"}},
-  };
-  return kAll;
+// Null, with an error, if this program lacks the system that is named.
+const System* SystemNamedIn(const DocValue& document, DiagnosticLog* log) {
+  const DocEntry* const entry = document.Find("system");
+  if (entry == nullptr || !entry->value.is_string()) return &DefaultSystem();
+  const std::string& name = entry->value.text;
+  const System* const system = FindSystem(name);
+  if (system != nullptr) return system;
+  log->Error(entry->value.span,
+             absl::StrCat("this program has no system \"", name, "\""),
+             absl::StrCat("use the program that tests it; this one has ",
+                          Listed(SystemNames())));
+  return nullptr;
 }
 
 void CheckAll(const Scenario& scenario, const DocValue& document,
               DiagnosticLog* log) {
   const std::vector<Slice> broken = BrokenTables(document, *log);
   DiagnosticsByPath diagnostics(&document, log);
-  for (const CrossCheck& cross : CrossChecks()) {
+  for (const CrossCheck& cross : CrossChecks(SystemOf(scenario))) {
     const bool judgeable = absl::c_none_of(cross.reads, [&broken](Slice table) {
       return absl::c_linear_search(broken, table);
     });
@@ -129,19 +133,30 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
   ParseResult result;
   DiagnosticLog log;
   DocValue document;
+  const System* system = nullptr;
   if (auto error = ParseToml(text, 0, &document)) {
     log.Error(error->span, std::move(error->message), std::move(error->help));
+  } else {
+    system = SystemNamedIn(document, &log);
+  }
+  if (system == nullptr) {
     result.diagnostics =
         DiagnosticsToShow(log, /*malformed=*/true, text, file, options);
     return result;
   }
   for (std::size_t i = 0; i < options.settings.size(); ++i) {
-    ApplySetting(options.settings[i], static_cast<std::uint32_t>(i) + 1,
-                 &document, &log);
+    ApplySetting(system->table(), options.settings[i],
+                 static_cast<std::uint32_t>(i) + 1, &document, &log);
   }
   Scenario scenario;
-  Bind(ScenarioTable(), document, &scenario, &log);
-  DesignOf(scenario).SetDefaults(document, &scenario);
+  Bind(system->table(), document, &scenario, &log);
+  if (scenario.system && *scenario.system != system->name()) {
+    log.Error(Locate(document, "system").span,
+              "a setting cannot change the system",
+              "write `system` in the file");
+    scenario.system = std::string(system->name());
+  }
+  system->SetDefaults(document, &scenario);
   if (IsWritten(document, "network.regions")) {
     const Slice name = Locate(document, "network.regions").text;
     if (const Topology* regions = FindTopology(name)) {

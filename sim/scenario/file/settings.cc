@@ -20,8 +20,8 @@ struct Goal {
   bool element = false;
 };
 
-Goal FindGoal(const std::vector<Slice>& path) {
-  const Table* table = &ScenarioTable();
+Goal FindGoal(const Table& top, const std::vector<Slice>& path) {
+  const Table* table = &top;
   Goal goal;
   for (std::size_t i = 0; i < path.size(); ++i) {
     if (table == nullptr) {
@@ -139,8 +139,8 @@ std::uint32_t Length(Slice text) {
 
 }  // namespace
 
-void ApplySetting(Slice setting, std::uint32_t source, DocValue* document,
-                  DiagnosticLog* log) {
+void ApplySetting(const Table& top, Slice setting, std::uint32_t source,
+                  DocValue* document, DiagnosticLog* log) {
   const std::size_t equals = setting.find('=');
   const Span whole{source, 1, 1, Length(setting)};
   if (equals == Slice::npos || equals == 0) {
@@ -152,10 +152,10 @@ void ApplySetting(Slice setting, std::uint32_t source, DocValue* document,
   const Slice text = setting.substr(equals + 1);
   const Span key_span{source, 1, 1, Length(key)};
   const std::vector<Slice> path = absl::StrSplit(key, '.');
-  const Goal goal = FindGoal(path);
+  const Goal goal = FindGoal(top, path);
   if (goal.field == nullptr) {
     log->Error(key_span, absl::StrCat("unknown key `", key, "`"),
-               HelpForUnknownPath(ScenarioTable(), key));
+               HelpForUnknownPath(top, key));
     return;
   }
   if (goal.field->form == Field::Form::kTable) {

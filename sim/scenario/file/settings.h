@@ -8,6 +8,7 @@
 
 #include "engine/base/slice.h"
 #include "engine/settings/document.h"
+#include "engine/settings/schema.h"
 
 namespace wringer::sim {
 
@@ -19,8 +20,9 @@ namespace wringer::sim {
 // with it, a diagnostic can show the setting that has the mistake. Later
 // settings of the same key win. The value itself is checked when the document
 // is read.
-void ApplySetting(Slice setting, std::uint32_t source,
-                  settings::DocValue* document, settings::DiagnosticLog* log);
+void ApplySetting(const settings::Table& top, Slice setting,
+                  std::uint32_t source, settings::DocValue* document,
+                  settings::DiagnosticLog* log);
 
 }  // namespace wringer::sim
 

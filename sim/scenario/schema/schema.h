@@ -15,6 +15,8 @@ namespace wringer::sim {
 
 // The top-level table, which contains all others.
 const Table& ScenarioTable();
+// The part of it that applies to a system into which we cannot look.
+const Table& BlackBoxTable();
 
 // Defined in schema_*.cc.
 const Table& RunTable();

@@ -472,6 +472,9 @@ const Table& ScenarioTable() {
       "The file itself.",
       {Value<FormatCodec, &S::format>("format", "version of the format")
            .Required(),
+       Value<Maybe<TextCodec>, &S::system>(
+           "system", "the system under test; unset: that of the program",
+           "\"kv\""),
        Value<TextCodec, &S::name>("name", "one line for reports",
                                   "\"A leader loses power\"")
            .Required(),

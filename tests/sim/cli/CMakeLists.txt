@@ -76,7 +76,7 @@ wringer_test(
     sweep_outcome_test.cc
     wall_limit_test.cc
   DEPS
-    sim_cli
+    sim_kv sim_cli
     sim_cli_compare
     sim_cli_deploy
     sim_explore

@@ -5,6 +5,6 @@ wringer_test(
     expectation_test.cc
     risk_test.cc
   DEPS
-    sim_cluster
+    sim_kv sim_cluster
     sim_design
     sim_scenario)

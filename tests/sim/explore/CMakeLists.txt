@@ -21,7 +21,7 @@ wringer_test(
     situations_test.cc
     swarm_test.cc
   DEPS
-    sim_explore
+    sim_kv sim_explore
     sim_scenario
     SQLite::SQLite3
   LABEL sim)

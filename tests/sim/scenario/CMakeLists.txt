@@ -11,14 +11,14 @@ wringer_test(
     settings_test.cc
     suggest_test.cc
     units_test.cc
-  DEPS sim_scenario)
+  DEPS sim_kv sim_scenario)
 wringer_test(
   sim_scenario_golden_test
   SOURCES error_cases.cc errors_test.cc reference_test.cc
-  DEPS sim_scenario tests_data_file
+  DEPS sim_kv sim_scenario tests_data_file
   LABEL golden)
 wringer_test(
   sim_scenario_property_test
   SOURCES dump_property_test.cc error_cases.cc mutation_test.cc random_scenario.cc
-  DEPS sim_scenario tests_data_file
+  DEPS sim_kv sim_scenario tests_data_file
   LABEL property)

@@ -9,8 +9,8 @@
 // (`--log disk`):
 //
 //   0.000298273 n2  disk  disk.write  /log/wal/wal-00000001.seg 8192 B at 0
-#ifndef WR_SIM_CLUSTER_WATCHED_FILES_H_
-#define WR_SIM_CLUSTER_WATCHED_FILES_H_
+#ifndef WR_SIM_MACHINE_WATCHED_FILES_H_
+#define WR_SIM_MACHINE_WATCHED_FILES_H_
 
 #include <functional>
 #include <memory>
@@ -35,4 +35,4 @@ std::unique_ptr<env::FileSystem> WatchFiles(
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_CLUSTER_WATCHED_FILES_H_
+#endif  // WR_SIM_MACHINE_WATCHED_FILES_H_

@@ -1,4 +1,4 @@
-#include "sim/cluster/watched_files.h"
+#include "sim/machine/watched_files.h"
 
 #include <optional>
 #include <string>

@@ -1,4 +1,4 @@
-#include "sim/run/run.h"
+#include "sim/run/run_cluster.h"
 
 #include <algorithm>
 #include <memory>
@@ -23,6 +23,7 @@
 #include "sim/run/recoverability.h"
 #include "sim/run/run_loop.h"
 #include "sim/run/run_oracles.h"
+#include "sim/run/run_parts.h"
 #include "sim/run/settling.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/synced_store.h"
@@ -39,24 +40,6 @@ constexpr Nanos kLastLookLimit = 30 * kSecond;
 // Capacity reserved for the history; enough for a run of a minute. Unused
 // reserved memory costs nothing, but a growing vector copies its elements.
 constexpr std::size_t kRoomForOperations = 1 << 17;
-
-WorldOptions WorldOptionsOf(const Scenario& scenario, const RunOptions& options,
-                            fiber::StackReserve* stacks) {
-  WorldOptions result;
-  result.stacks = options.stacks != nullptr ? options.stacks : stacks;
-  result.seed = options.seed;
-  result.max_events = scenario.run.limits.events;
-  return result;
-}
-
-bool WantsDiskEvents(const std::vector<FaultSpec>& plan) {
-  return absl::c_any_of(plan, [](const FaultSpec& fault) {
-    return fault.trigger.kind == FaultTrigger::Kind::kEvent &&
-           (fault.trigger.event == FaultEvent::kDiskWrite ||
-            fault.trigger.event == FaultEvent::kDiskSync ||
-            fault.trigger.event == FaultEvent::kDiskChange);
-  });
-}
 
 // Measures how long the replicas need to agree after the load. They may agree
 // early and then differ again, because the write of a client that still waits
@@ -147,7 +130,6 @@ class Runner {
   void Collect();
   LoadWork WorkSoFar() const;
   void MeasureLoad(const LoadWork& before);
-  void CollectFaults();
   void CollectMetrics();
 
   bool over() const { return loop_.over(); }
@@ -198,9 +180,7 @@ class Runner {
 
 absl::Status Runner::SetUp() {
   result_.seed = options_.seed;
-  world_.set_replay_line(options_.replay_line);
-  world_.set_on_check_failed(options_.on_check_failed,
-                             options_.on_check_failed_object);
+  Watch(options_, &world_);
   for (const Mutant mutant : scenario_.mutants) {
     world_.mutant_on[std::size_t(mutant)] = true;
   }
@@ -209,9 +189,6 @@ absl::Status Runner::SetUp() {
       line.in_preload = scenario_.workload.preload && result_.load_began == 0;
       options_.trace_sink(line);
     });
-  }
-  for (WorldObserver* observer : options_.observers) {
-    world_.AddObserver(observer);
   }
   std::vector<FaultSpec> plan = PlanFaults(scenario_, options_.seed);
   WR_ASSIGN_OR_RETURN(
@@ -639,25 +616,6 @@ absl::flat_hash_map<OpId, bool> Runner::KeptByLogs(
   return kept;
 }
 
-void Runner::CollectFaults() {
-  result_.ledger = driver_->Audit();
-  for (const LedgerEntry& entry : result_.ledger.entries()) {
-    if (!entry.fired) continue;
-    reports::FaultWindow window;
-    window.id = entry.fault.id;
-    window.kind = std::string(NameOf(entry.fault.kind));
-    window.target = entry.target;
-    window.effect = entry.effect.text;
-    window.start_ns = entry.fired_at;
-    // Delayed messages block their links after the fault has ended.
-    const Nanos longer =
-        entry.fault.kind == FaultKind::kLink ? entry.effect.lasted_longer : 0;
-    if (entry.ended_at >= 0) window.stop_ns = entry.ended_at + longer;
-    window.effective = entry.verdict() == FaultVerdict::kEffective;
-    result_.history.AddFault(std::move(window));
-  }
-}
-
 void Runner::CollectMetrics() {
   RunMetrics& metrics = result_.metrics;
   metrics.operations = cluster_->recorder().counts();
@@ -716,25 +674,12 @@ void Runner::CollectOracles() {
 
 void Runner::Collect() {
   result_.end = loop_.cut_short().value_or(result_.end);
-  CollectFaults();
+  CollectFaults(driver_->Audit(), &result_);
   CollectMetrics();
   CollectOracles();
   result_.schedule = cluster_->source().schedule();
-  result_.digest = world_.digest();
-  result_.digest_marks = world_.digest_marks();
-  result_.events = world_.events_run();
-  result_.ended = world_.now();
   result_.curves = curves_->Curves();
-  for (std::size_t i = 0; i < kMarkCount; ++i) {
-    if (world_.mark_counts[i] > 0) {
-      result_.marks.push_back({Mark(i), world_.mark_counts[i]});
-    }
-  }
-  for (std::size_t i = 0; i < kAllMutants; ++i) {
-    if (world_.mutant_on[i]) {
-      result_.mutants.push_back({Mutant(i), world_.mutant_counts[i]});
-    }
-  }
+  CollectWorld(world_, &result_);
   result_.halts = cluster_->halts();
   result_.shards = cluster_->Tables();
   if (cluster_->sharded()) result_.members = cluster_->MembersOverTime();
@@ -754,24 +699,8 @@ void Runner::Collect() {
 
 }  // namespace
 
-std::vector<FaultSpec> PlanFaults(const Scenario& scenario,
-                                  std::uint64_t seed) {
-  const absl::StatusOr<replication::Capabilities> capabilities =
-      CapabilitiesOf(scenario);
-  return BuildFaultPlan(
-      scenario.faults,
-      {.seed = seed,
-       .replicas = ReplicasOf(scenario),
-       .has_leader = capabilities.ok() && capabilities->has_leader,
-       .run_length = scenario.run.length,
-       .config_nodes =
-           scenario.cluster.config_service == ConfigServiceKind::kRaft
-               ? ConfigNodesOf(scenario)
-               : std::vector<NodeId>{}});
-}
-
-absl::StatusOr<RunResult> Run(const Scenario& scenario,
-                              const RunOptions& options) {
+absl::StatusOr<RunResult> RunCluster(const Scenario& scenario,
+                                     const RunOptions& options) {
   absl::StatusOr<RunResult> result = Runner(scenario, options).Run();
   if (result.ok() && NeedsControlRun(*result)) {
     result->liveness.served_without_faults =

@@ -1,0 +1,128 @@
+// The part of BlackBox that starts, stops and describes nodes.
+#include <utility>
+
+#include "sim/black_box/black_box.h"
+#include "sim/machine/world_setup.h"
+
+namespace wringer::sim {
+
+using reports::NodeEventKind;
+
+void BlackBox::Trace(NodeId node, Slice word, Slice detail) {
+  env::Trace* const trace = trace_.ForNode(node);
+  if (trace->on(env::Component::kNode)) {
+    trace->Log(env::Component::kNode, word, detail);
+  }
+}
+
+void BlackBox::Log(NodeId node, Slice text) { Trace(node, kLogWord, text); }
+
+void BlackBox::Note(NodeId node, NodeEventKind kind, Slice note) {
+  if (IsClient(node)) return;
+  result_.history.AddNodeEvent(
+      {.ns = world_.scenario_now(),
+       .node = result_.history.InternName(NodeName(node)),
+       .kind = kind,
+       .term = kind == NodeEventKind::kLeader ? ++leaderships_ : 0,
+       .note = std::string(note)});
+}
+
+void BlackBox::NoteState(NodeId node, Slice state) {
+  if (std::exchange(states_[node], std::string(state)) == state) return;
+  Trace(node, kStateWord, state);
+  if (state == "leader") {
+    if (node != leader_) former_leader_ = std::exchange(leader_, node);
+    Note(node, NodeEventKind::kLeader);
+    if (driver_ == nullptr) return;
+    driver_->OnEvent(FaultEvent::kLeaderChanged, node);
+    driver_->OnRole(Role::kLeader, node);
+  } else if (state == "follower") {
+    Note(node, NodeEventKind::kFollower);
+    if (driver_ != nullptr) driver_->OnRole(Role::kFollowers, node);
+  } else {
+    Note(node, NodeEventKind::kPeer, state);
+  }
+}
+
+std::vector<NodeId> BlackBox::Zone(Slice name) const {
+  return ZoneOf(scenario_, name);
+}
+
+bool BlackBox::Up(NodeId node) const {
+  return machines_.contains(node) && machine(node).up();
+}
+
+bool BlackBox::Paused(NodeId node) const {
+  return Up(node) && machine(node).runtime().paused();
+}
+
+NodeDisk* BlackBox::Disk(NodeId node) {
+  if (IsClient(node) || !machines_.contains(node)) return nullptr;
+  return &machine(node).node_disk();
+}
+
+void BlackBox::Boot(NodeId node) {
+  machine(node).Boot([this](env::Env* env) { StartProcess(env); });
+}
+
+void BlackBox::Restart(NodeId node) {
+  const bool again = machine(node).runtime().incarnation() != Incarnation{};
+  Note(node, NodeEventKind::kUp);
+  Note(node, NodeEventKind::kPeer, "up");
+  Boot(node);
+  for (RunWitness* witness : options_.witnesses) {
+    witness->OnBoot(node, machine(node).runtime().incarnation());
+  }
+  if (again) driver_->OnEvent(FaultEvent::kNodeUp, node);
+}
+
+DeathReport BlackBox::Kill(NodeId node, Death death,
+                           const PowerLossChoice& choice) {
+  Machine& victim = machine(node);
+  // The disk of a node that is down is hit in an incarnation without a process.
+  const bool was_up = victim.up();
+  if (!was_up) victim.Boot([](env::Env*) {});
+  // A file system that has become read-only must be mounted again.
+  if (death == Death::kProcess && victim.disk().read_only()) {
+    death = Death::kOsCrash;
+  }
+  const DeathReport report = victim.Kill(death, choice, [&] {
+    if (was_up) DestroyProcess(node);
+  });
+  victim.node_disk().TellLosses();
+  for (RunWitness* witness : options_.witnesses) {
+    witness->OnDeath({.node = node,
+                      .incarnation = victim.runtime().incarnation(),
+                      .power_lost = death != Death::kProcess,
+                      .disk_wiped = death == Death::kWipe});
+  }
+  if (!was_up) return report;
+  states_.erase(node);
+  Note(node, NodeEventKind::kDown);
+  driver_->OnEvent(FaultEvent::kNodeDown, node);
+  return report;
+}
+
+void BlackBox::Pause(NodeId node) {
+  Note(node, NodeEventKind::kPaused);
+  machine(node).runtime().Pause();
+}
+
+std::uint64_t BlackBox::Resume(NodeId node) {
+  Note(node, NodeEventKind::kResumed);
+  const std::uint64_t waited = network_.WaitingFor(node);
+  machine(node).runtime().Resume();
+  return waited;
+}
+
+OrderResult BlackBox::ChangeConfig(ConfigAction, NodeId,
+                                   const std::vector<NodeId>&) {
+  return {false, "this system takes no commands"};
+}
+
+OrderResult BlackBox::ChangeMembership(MembershipAction,
+                                       const std::vector<NodeId>&, GroupId) {
+  return {false, "this system takes no commands"};
+}
+
+}  // namespace wringer::sim

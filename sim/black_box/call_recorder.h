@@ -1,0 +1,56 @@
+// Records the operations of clients on registers in a history, for a system
+// that stores values and knows no version tags. Each write stores a value that
+// names it, so a read shows which write it saw.
+#ifndef WR_SIM_BLACK_BOX_CALL_RECORDER_H_
+#define WR_SIM_BLACK_BOX_CALL_RECORDER_H_
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "reports/history/history.h"
+#include "sim/core/world.h"
+#include "sim/run/run.h"
+
+namespace wringer::sim {
+
+class CallRecorder {
+ public:
+  CallRecorder(const World* world, reports::History* history)
+      : world_(world), history_(history) {}
+
+  // Records a call of the client. `expected` is for a compare-and-set. Here and
+  // below, an empty value means that the key has none.
+  reports::OpIndex Begin(NodeId client, reports::OpKind kind, Slice key,
+                         Slice expected = {});
+  // The value that this put or compare-and-set must write: "v17".
+  std::string ValueOf(reports::OpIndex op) const;
+
+  // Exactly one of these ends an operation. `server` may be kNoNode.
+  void Written(reports::OpIndex op, NodeId server);
+  // For a get, or for a compare-and-set that found another value.
+  void Read(reports::OpIndex op, NodeId server, Slice value);
+  // The operation certainly has no effect.
+  void Failed(reports::OpIndex op, NodeId server, Slice error);
+  // The client gave up. The operation may still take effect.
+  void Abandoned(reports::OpIndex op);
+
+  void set_on_write_acked(std::function<void(NodeId client)> tell) {
+    on_write_acked_ = std::move(tell);
+  }
+  WorkloadCounts Counts() const;
+
+ private:
+  void End(reports::OpIndex op, NodeId server, reports::Outcome outcome);
+  reports::Moment Now() const {
+    return {world_->events_run(), world_->scenario_now()};
+  }
+
+  const World* const world_;
+  reports::History* const history_;
+  std::function<void(NodeId)> on_write_acked_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_BLACK_BOX_CALL_RECORDER_H_

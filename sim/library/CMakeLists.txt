@@ -1,0 +1,14 @@
+add_compile_options(${WR_RARE_FLAGS})
+
+wringer_library(
+  sim_library
+  SOURCES node.cc serve.cc simulated.cc wringer.cc
+  HEADERS node_host.h
+  DEPS engine_base engine_env
+  PRIVATE_DEPS engine_posix sim_black_box sim_cli_main sim_explain sim_explore
+               sim_scenario)
+
+# tests/sim/library builds them.
+set(examples examples/register.cc examples/two_phase_commit.cc)
+list(TRANSFORM examples PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+set_target_properties(sim_library PROPERTIES WR_EXAMPLES "${examples}")

@@ -1,0 +1,6 @@
+add_compile_options(${WR_RARE_FLAGS})
+
+wringer_library(
+  sim_system
+  SOURCES system.cc
+  DEPS engine_base engine_settings sim_scenario_format absl::statusor)

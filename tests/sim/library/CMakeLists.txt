@@ -1,0 +1,22 @@
+wringer_test(
+  sim_library_test
+  SOURCES library_test.cc
+  DEPS sim_library
+  LABEL sim)
+
+# The tutorial's examples, with and without their bugs.
+get_target_property(sources sim_library WR_EXAMPLES)
+foreach(source IN LISTS sources)
+  get_filename_component(example ${source} NAME_WE)
+  foreach(program ${example} ${example}_fixed)
+    add_executable(${program} ${source})
+    target_link_libraries(${program} PRIVATE wringer_options sim_library)
+    target_compile_options(${program} PRIVATE -Og -g0)
+  endforeach()
+  target_compile_definitions(${example}_fixed PRIVATE FIXED)
+endforeach()
+
+add_test(NAME sim_tutorial_test
+         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tutorial_test.py
+                 ${CMAKE_CURRENT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
+set_tests_properties(sim_tutorial_test PROPERTIES LABELS sim)
