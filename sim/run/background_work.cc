@@ -49,7 +49,9 @@ class GroupWork {
       if (!core_.IsHealed(id, group_.group)) continue;
       const bool building = replica->indexes() != nullptr &&
                             absl::c_any_of(*replica->indexes(), IsIncomplete);
-      const bool old = upgrades && replica->indexes() != nullptr &&
+      // A witness gets entries without their commands, so its format stays.
+      const bool old = upgrades && id != cluster_.Witness() &&
+                       replica->indexes() != nullptr &&
                        replica->format() < kNewestFormat;
       const replication::Status& status = *replica->status();
       const bool has_work = HoldsLocks(*replica) || building || old ||
