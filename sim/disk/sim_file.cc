@@ -44,6 +44,7 @@ absl::Status SimFile::CheckAligned(std::uint64_t offset,
 
 absl::Status SimFile::BeginChange(Slice call) {
   WR_RETURN_IF_ERROR(view_->Enter(call));
+  if (view_->admitted) return absl::OkStatus();
   if (options_.read_only) {
     return absl::InvalidArgumentError(
         absl::StrCat(call, " ", inode_->path, ": opened read-only"));
@@ -230,12 +231,12 @@ absl::Status SimFile::Write(std::uint64_t offset, Slice bytes, bool direct,
   WR_RETURN_IF_ERROR(BeginChange("write"));
   if (options_.direct) WR_RETURN_IF_ERROR(CheckAligned(offset, bytes.size()));
   ++disk().stats_.writes;
-  Slice fits = FitToSpace(offset, bytes);
+  Slice fits = view_->admitted ? bytes : FitToSpace(offset, bytes);
   if (atomic && fits.size() < bytes.size()) fits = Slice();
   if (!fits.empty()) {
     const std::uint64_t end = offset + fits.size();
     view_->Charge(PagesFor(fits.size()));
-    if (!options_.direct && offset < inode_->bytes.size()) {
+    if (!options_.direct && !view_->admitted && offset < inode_->bytes.size()) {
       WR_RETURN_IF_ERROR(LoadBorders(offset, end));
     }
     direct ? disk().Write(*inode_, offset, fits, direct, atomic)

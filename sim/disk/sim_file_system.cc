@@ -53,6 +53,7 @@ SimFileSystem::SimFileSystem(SimDisk* disk, std::unique_ptr<DiskCaller> caller)
 // Runs the checks before a change of a name. Waits while the disk is stalled.
 absl::Status SimFileSystem::BeginChange(Slice call, Slice path) {
   WR_RETURN_IF_ERROR(view_->Enter(call));
+  if (view_->admitted) return absl::OkStatus();
   view_->Charge(0);
   SimDisk& disk = *view_->disk;
   WR_RETURN_IF_ERROR(view_->PassHangs(DiskOp::kMetadata, path));
@@ -71,6 +72,7 @@ absl::Status SimFileSystem::BeginChange(Slice call, Slice path) {
 absl::Status SimFileSystem::CheckSpace(Slice call, const FileTree::Place& place,
                                        bool new_inode) const {
   SimDisk& disk = *view_->disk;
+  if (view_->admitted) return absl::OkStatus();
   if (place.target != nullptr || disk.FreePages() > 0) return absl::OkStatus();
   if (!new_inode && !MustGrow(place.directory->name_bytes, place.name)) {
     return absl::OkStatus();
@@ -78,6 +80,12 @@ absl::Status SimFileSystem::CheckSpace(Slice call, const FileTree::Place& place,
   ++disk.stats_.no_space_errors;
   return absl::ResourceExhaustedError(
       absl::StrCat(call, " ", place.name, ": no space left on device"));
+}
+
+absl::Status SimFileSystem::AdmitName(Slice path, bool needs_space) {
+  WR_RETURN_IF_ERROR(BeginChange("change", path));
+  if (!needs_space) return absl::OkStatus();
+  return CheckSpace(path, FileTree::Place(), /*new_inode=*/true);
 }
 
 absl::StatusOr<Inode*> SimFileSystem::CreateFile(Slice path,

@@ -41,6 +41,7 @@ struct DiskView {
   SimDisk* disk = nullptr;
   std::unique_ptr<DiskCaller> caller;
   std::uint64_t mount = 0;
+  bool admitted = false;  // see SimFileSystem::set_admitted
 
   bool Live() const { return disk->mount() == mount && caller->Live(); }
   // If this view is invalid, records a defect and returns kUnavailable.
@@ -88,6 +89,14 @@ class SimFileSystem final : public env::FileSystem {
   absl::Status SetAttributes(Slice path, std::string attributes);
   // Like SyncDirectory, but syncs only the changes up to number `upto`.
   absl::Status SyncDirectoryUpTo(Slice path, UnitSeq upto);
+
+  // ---- for programs whose real calls change a real folder first ----
+  // Waits and fails as a change of the name `path` would, but changes nothing.
+  // For a write, SimFile::Allocate does the same. May yield.
+  absl::Status AdmitName(Slice path, bool needs_space);
+  // While true, no fault and no lack of space refuses a change, because it has
+  // been admitted, and the program has already seen it succeed.
+  void set_admitted(bool admitted) { view_->admitted = admitted; }
 
  private:
   absl::Status AddName(Inode& inode, Slice path);

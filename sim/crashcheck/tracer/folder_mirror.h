@@ -74,6 +74,9 @@ class FolderMirror {
 
   // Returns null if the file is not in the folder.
   MirrorFile* Find(const FileKey& key) const;
+  const MirrorFile& file(FileNumber number) const {
+    return *files_[number - 1];
+  }
   static MirrorFile* Child(const MirrorFile& folder, const std::string& name);
   static std::string PathOf(const MirrorFile& file);
 
