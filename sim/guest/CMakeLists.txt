@@ -1,0 +1,82 @@
+# The TCP and UDP of guests and of their clients. It needs no operating system.
+wringer_library(
+  sim_guest_net
+  SOURCES net/network_stack.cc net/packet.cc net/tcp_connection.cc net/tcp_stream.cc
+  HEADERS net/alarm.h
+  DEPS engine_base sim_core sim_net absl::function_ref absl::status absl::statusor
+  PRIVATE_DEPS absl::strings)
+
+wringer_library(
+  sim_guest_client
+  SOURCES client/etcd_client.cc client/redis_client.cc
+  HEADERS client/outcome.h
+  DEPS reports_history sim_guest_net
+  PRIVATE_DEPS absl::strings)
+
+set(front_deps engine_base sim_core sim_disk sim_guest_net sim_net sim_tracer
+               absl::function_ref absl::status absl::statusor)
+
+if(NOT CMAKE_SYSTEM_NAME STREQUAL Linux OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  wringer_library(
+    sim_guest
+    SOURCES audit.cc other_machines.cc
+    HEADERS guests.h
+    DEPS ${front_deps}
+    PRIVATE_DEPS absl::strings)
+  return()
+endif()
+
+wringer_library(
+  sim_guest_host
+  SOURCES
+    host/random_device.cc
+    host/root_plan.cc
+    host/sandbox.cc
+    host/shared_page.cc
+    host/spin_probe.cc
+    host/tracee.cc
+  HEADERS host/descriptor.h
+  DEPS engine_base sim_tracer absl::statusor
+  PRIVATE_DEPS absl::strings)
+
+wringer_library(
+  sim_guest_kernel
+  SOURCES
+    audit.cc
+    disk/data_folder.cc
+    kernel/call_names.cc
+    kernel/call_table.cc
+    kernel/commands.cc
+    kernel/guest_clock.cc
+    kernel/kernel.cc
+    kernel/processes.cc
+    kernel/scheduler.cc
+    kernel/signal_delivery.cc
+    kernel/thread.cc
+    kernel/transfer.cc
+    kernel/virtual_file.cc
+  HEADERS guests.h
+  DEPS ${front_deps} sim_guest_host
+  PRIVATE_DEPS sim_program_check absl::strings)
+
+wringer_library(
+  sim_guest
+  SOURCES
+    calls/call_data.cc
+    calls/file_calls.cc
+    calls/futex_calls.cc
+    calls/internet_socket.cc
+    calls/machine_calls.cc
+    calls/poll_calls.cc
+    calls/process_calls.cc
+    calls/signal_calls.cc
+    calls/socket_calls.cc
+    calls/stat_calls.cc
+    calls/tcp_socket.cc
+    calls/time_calls.cc
+    calls/transfer_calls.cc
+    calls/udp_socket.cc
+    supervisor/supervisor.cc
+  HEADERS calls/calls.h
+  DEPS sim_guest_kernel
+  PRIVATE_DEPS absl::strings)

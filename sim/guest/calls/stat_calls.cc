@@ -1,0 +1,159 @@
+// System calls that describe files. They are real, but times, device numbers
+// and inode numbers differ from run to run, and are replaced.
+#include <dirent.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "sim/guest/calls/calls.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr unsigned kOtherDevice = 100;
+constexpr std::uint64_t kBytesWithoutDisk = std::uint64_t{16} << 30;
+
+struct FileIdentity {
+  dev_t device = 0;
+  std::uint64_t inode = 0;
+  timespec modified{};
+  // Of the host's users, a sandbox knows only the one who runs the supervisor.
+  // So that it does not matter who that is, root owns all files of the host.
+  unsigned owner = kGuestUser;
+};
+
+// What guests see in place of the real values in `status`.
+FileIdentity IdentityOf(Kernel& kernel, const struct stat& status) {
+  const int own = kernel.sandbox().NumberOfDevice(status.st_dev);
+  const bool in_procfs = kernel.sandbox().IsProcfs(status.st_dev);
+  FileIdentity identity{
+      .device = makedev(0, own == 0 ? kOtherDevice : unsigned(own)),
+      .inode = in_procfs  ? 1
+               : own != 0 ? status.st_ino  // a new tmpfs counts from 1
+                          : kernel.InodeNumber(KeyOf(status)),
+      .modified = ToTimespec(kernel.started_at())};
+  const DataFolder* data = kernel.data();
+  if (const MirrorFile* file = data == nullptr ? nullptr : data->Find(status)) {
+    identity.modified = ToTimespec(data->ModifiedAt(*file));
+  }
+  // Files of the host keep their times, because caches such as Python's compare
+  // them.
+  const bool stored = S_ISDIR(status.st_mode) || S_ISLNK(status.st_mode) ||
+                      (S_ISREG(status.st_mode) && status.st_nlink > 0);
+  if (own == 0 && stored) identity.modified = status.st_mtim;
+  if (own == 0 && (stored || S_ISCHR(status.st_mode))) identity.owner = 0;
+  return identity;
+}
+
+Outcome Stat(Thread& thread) {
+  const std::int64_t result = thread.tracee.Run();
+  if (result != 0) return result;
+  const std::uint64_t at =
+      thread.arg(thread.call.number == SYS_newfstatat ? 2 : 1);
+  auto status = thread.tracee.Read<struct stat>(at);
+  const FileIdentity identity = IdentityOf(thread.kernel, status);
+  status.st_dev = identity.device;
+  status.st_ino = identity.inode;
+  status.st_uid = status.st_gid = identity.owner;
+  status.st_atim = status.st_ctim = status.st_mtim = identity.modified;
+  thread.tracee.Write(at, status);
+  return 0;
+}
+
+Outcome StatExtended(Thread& thread) {
+  const std::int64_t result = thread.tracee.Run();
+  if (result != 0) return result;
+  auto extended = thread.tracee.Read<struct statx>(thread.arg(4));
+  struct stat status{};
+  status.st_dev = makedev(extended.stx_dev_major, extended.stx_dev_minor);
+  status.st_ino = extended.stx_ino;
+  status.st_mode = extended.stx_mode;
+  status.st_nlink = extended.stx_nlink;
+  status.st_mtim = {extended.stx_mtime.tv_sec, extended.stx_mtime.tv_nsec};
+  const FileIdentity identity = IdentityOf(thread.kernel, status);
+  extended.stx_mask &= STATX_BASIC_STATS | STATX_BTIME;
+  extended.stx_dev_major = major(identity.device);
+  extended.stx_dev_minor = minor(identity.device);
+  extended.stx_ino = identity.inode;
+  extended.stx_uid = extended.stx_gid = identity.owner;
+  extended.stx_mtime.tv_sec = identity.modified.tv_sec;
+  extended.stx_mtime.tv_nsec = std::uint32_t(identity.modified.tv_nsec);
+  extended.stx_atime = extended.stx_btime = extended.stx_ctime =
+      extended.stx_mtime;
+  // The id of the mount, and newer fields, follow the device.
+  std::string bytes(reinterpret_cast<const char*>(&extended),
+                    offsetof(struct statx, stx_dev_minor) + 4);
+  bytes.resize(sizeof extended);
+  thread.tracee.WriteBytes(thread.arg(4), bytes);
+  return 0;
+}
+
+// Every file system looks like the node's disk.
+Outcome StatFileSystem(Thread& thread) {
+  const std::int64_t result = thread.tracee.Run();
+  if (result != 0) return result;
+  const DataFolder* data = thread.kernel.data();
+  const std::uint64_t all =
+      data == nullptr ? kBytesWithoutDisk : data->TotalBytes();
+  struct statfs facts{};
+  facts.f_type = EXT4_SUPER_MAGIC;
+  facts.f_bsize = facts.f_frsize = kPageBytes;
+  facts.f_blocks = facts.f_files = all / kPageBytes;
+  facts.f_bfree = facts.f_bavail = facts.f_ffree =
+      (data == nullptr ? all : data->FreeBytes()) / kPageBytes;
+  facts.f_namelen = NAME_MAX;
+  thread.tracee.Write(thread.arg(1), facts);
+  return 0;
+}
+
+Outcome ListFolder(Thread& thread) {
+  const std::int64_t size = thread.tracee.Run();
+  const OpenFile folder(thread, thread.int_arg(0));
+  if (!thread.kernel.sandbox().IsProcfs(folder.status.st_dev)) return size;
+  for (std::int64_t at = 0; at < size;) {
+    const std::uint64_t entry = thread.arg(1) + std::uint64_t(at);
+    thread.tracee.Write(entry, ino64_t{1});
+    at +=
+        thread.tracee.Read<std::uint16_t>(entry + offsetof(dirent64, d_reclen));
+  }
+  return size;
+}
+
+// A link in /proc/self/fd may be "pipe:[1234]", with a real inode number.
+Outcome ReadLink(Thread& thread) {
+  const std::int64_t size = thread.tracee.Run();
+  if (size <= 0) return size;
+  const std::uint64_t at =
+      thread.arg(thread.call.number == SYS_readlinkat ? 2 : 1);
+  const std::string target = thread.tracee.ReadBytes(at, std::size_t(size));
+  for (const Slice cleaned : {"pipe:[1]", "socket:[1]"}) {
+    if (!absl::StartsWith(target, cleaned.substr(0, cleaned.size() - 2)) ||
+        target.size() < cleaned.size()) {
+      continue;
+    }
+    std::string bytes(cleaned);
+    bytes.resize(target.size());
+    thread.tracee.WriteBytes(at, bytes);
+    return std::int64_t(cleaned.size());
+  }
+  return size;
+}
+
+}  // namespace
+
+void AddStatCalls(CallTable* table) {
+  table->Handle({SYS_stat, SYS_lstat, SYS_fstat, SYS_newfstatat}, Stat);
+  table->Handle({SYS_statx}, StatExtended);
+  table->Handle({SYS_statfs, SYS_fstatfs}, StatFileSystem);
+  table->Handle({SYS_getdents64}, ListFolder);
+  table->Handle({SYS_readlink, SYS_readlinkat}, ReadLink);
+}
+
+}  // namespace wringer::sim::guest

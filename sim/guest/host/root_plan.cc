@@ -1,0 +1,180 @@
+#include "sim/guest/host/root_plan.h"
+
+#include <fcntl.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr char kHostRoot[] = "/.host";
+
+class RootPlanner {
+ public:
+  using Kind = RootStep::Kind;
+
+  void Add(Kind kind, const std::string& path, std::string from = "") {
+    for (std::size_t slash = path.find('/', 1); slash != std::string::npos;
+         slash = path.find('/', slash + 1)) {
+      steps_.push_back({Kind::kFolder, path.substr(0, slash)});
+    }
+    steps_.push_back({kind, path, std::move(from)});
+  }
+  void Mount(Kind kind, const std::string& path, std::string from = "") {
+    Add(Kind::kFolder, path);
+    steps_.push_back({kind, path, std::move(from)});
+  }
+  // Shows a folder of the host, if it exists.
+  void Show(const std::string& path) {
+    std::error_code error;
+    const std::string real = std::filesystem::canonical(path, error);
+    if (!error) Mount(Kind::kBind, path, kHostRoot + real);
+  }
+  void ShowSystemFolder(const std::string& path) {
+    std::error_code error;
+    const std::string target = std::filesystem::read_symlink(path, error);
+    error ? Show(path) : Add(Kind::kLink, path, target);
+  }
+  void Cover(const std::string& path, std::string text) {
+    Add(Kind::kFile, "/.wringer" + path, std::move(text));
+    steps_.push_back({Kind::kCover, path, "/.wringer" + path});
+  }
+  std::vector<RootStep> Take() { return std::move(steps_); }
+
+ private:
+  std::vector<RootStep> steps_;
+};
+
+void PlanDevices(RootPlanner* plan) {
+  using Kind = RootStep::Kind;
+  for (const std::string name : {"null", "zero", "full", "random", "urandom"}) {
+    plan->Add(Kind::kFile, "/dev/" + name);
+    plan->Add(Kind::kBind, "/dev/" + name,
+              absl::StrCat(kHostRoot, "/dev/", name));
+  }
+  plan->Add(Kind::kLink, "/dev/fd", "/proc/self/fd");
+  plan->Add(Kind::kLink, "/dev/stdin", "/proc/self/fd/0");
+  plan->Add(Kind::kLink, "/dev/stdout", "/proc/self/fd/1");
+  plan->Add(Kind::kLink, "/dev/stderr", "/proc/self/fd/2");
+}
+
+void PlanMachineFacts(RootPlanner* plan) {
+  using Kind = RootStep::Kind;
+  plan->Mount(Kind::kProcfs, kRealProcFolder);
+  for (const std::string name : {"/self", "/thread-self"}) {
+    plan->Add(Kind::kLink, "/proc" + name, kRealProcFolder + name);
+  }
+  constexpr std::uint64_t kKibibytes = kGuestMemoryBytes >> 10;
+  plan->Add(
+      Kind::kFile, "/proc/meminfo",
+      absl::StrCat("MemTotal: ", kKibibytes, " kB\nMemFree: ", kKibibytes / 2,
+                   " kB\nMemAvailable: ", kKibibytes / 2, " kB\n"));
+  plan->Add(Kind::kFile, "/proc/sys/net/core/somaxconn", "4096\n");
+  plan->Add(Kind::kFile, "/proc/sys/vm/overcommit_memory", "1\n");
+  for (const std::string name : {"online", "possible", "present"}) {
+    plan->Add(Kind::kFile, "/sys/devices/system/cpu/" + name, "0\n");
+  }
+}
+
+void PlanNames(const std::string& hosts, RootPlanner* plan) {
+  plan->Cover("/etc/hosts", hosts);
+  plan->Cover("/etc/nsswitch.conf",
+              "hosts: files\npasswd: files\ngroup: files\nservices: files\n");
+  plan->Cover("/etc/resolv.conf", "");
+  plan->Cover("/etc/hostname", "");
+  plan->Cover("/etc/passwd", absl::StrCat("guest:x:", kGuestUser, ":",
+                                          kGuestUser, "::/tmp:/bin/sh\n"));
+  plan->Cover("/etc/group", absl::StrCat("guest:x:", kGuestUser, ":\n"));
+}
+
+bool MakeReadOnly(const char* path, unsigned flags) {
+  // struct mount_attr with MOUNT_ATTR_RDONLY, which older headers lack.
+  const std::uint64_t attributes[4] = {1, 0, 0, 0};
+  return ::syscall(SYS_mount_setattr, AT_FDCWD, path, flags, attributes,
+                   sizeof attributes) == 0;
+}
+
+bool BindReadOnly(const char* from, const char* to) {
+  return ::mount(from, to, nullptr, MS_BIND | MS_REC, nullptr) == 0 &&
+         MakeReadOnly(to, AT_RECURSIVE);
+}
+
+// pivot_root moves the new root away from /tmp, so the host's /tmp is visible
+// again afterwards.
+bool EnterEmptyRoot(const char* host_root) {
+  return ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
+         ::mount("none", "/tmp", "tmpfs", 0, "mode=755") == 0 &&
+         ::chdir("/tmp") == 0 && ::mkdir(host_root + 1, 0755) == 0 &&
+         ::syscall(SYS_pivot_root, ".", host_root + 1) == 0;
+}
+
+bool CreateWith(const char* path, const std::string& text) {
+  const int file = ::open(path, O_WRONLY | O_CREAT | O_EXCL, 0644);
+  return file >= 0 &&
+         ::write(file, text.data(), text.size()) == ssize_t(text.size()) &&
+         ::close(file) == 0;
+}
+
+}  // namespace
+
+std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_folders,
+                               const std::string& hosts,
+                               const std::string& data_folder) {
+  using Kind = RootStep::Kind;
+  RootPlanner plan;
+  plan.Add(Kind::kEnterEmptyRoot, kHostRoot);
+  plan.Mount(Kind::kTmpfs, data_folder, "mode=700,size=16g");
+  for (const char* path : {"/tmp", "/run", "/dev/shm", kExchangeFolder}) {
+    plan.Mount(Kind::kTmpfs, path, "size=4g");
+  }
+  plan.Add(Kind::kLink, "/var/tmp", "/tmp");
+  plan.Add(Kind::kLink, "/var/run", "/run");
+  for (const char* path :
+       {"/usr", "/bin", "/sbin", "/lib", "/lib64", "/etc", "/opt"}) {
+    plan.ShowSystemFolder(path);
+  }
+  for (const std::string& path : host_folders) plan.Show(path);
+  PlanDevices(&plan);
+  PlanMachineFacts(&plan);
+  PlanNames(hosts, &plan);
+  plan.Add(Kind::kSeal, kHostRoot);
+  return plan.Take();
+}
+
+bool CarryOut(const RootStep& step) {
+  const char* path = step.path.c_str();
+  const char* from = step.from.c_str();
+  switch (step.kind) {
+    case RootStep::Kind::kEnterEmptyRoot:
+      return EnterEmptyRoot(path);
+    case RootStep::Kind::kFolder:
+      return ::mkdir(path, 0755) == 0 || errno == EEXIST;
+    case RootStep::Kind::kFile:
+      return CreateWith(path, step.from);
+    case RootStep::Kind::kLink:
+      return ::symlink(from, path) == 0;
+    case RootStep::Kind::kTmpfs:
+      return ::mount("none", path, "tmpfs", MS_NOATIME, from) == 0;
+    case RootStep::Kind::kBind:
+      return BindReadOnly(from, path);
+    case RootStep::Kind::kCover:
+      return BindReadOnly(from, path) || errno == ENOENT;
+    case RootStep::Kind::kProcfs:
+      return ::mount("proc", path, "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+                     "subset=pid") == 0;
+    case RootStep::Kind::kSeal:
+      return ::umount2(path, MNT_DETACH) == 0 && ::rmdir(path) == 0 &&
+             MakeReadOnly("/", 0);
+  }
+  return false;
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,29 @@
+wringer_test(sim_guest_network_test SOURCES network_test.cc DEPS sim_guest_client)
+
+if(NOT TARGET sim_guest_kernel)
+  return()  # guests cannot run on this kind of machine
+endif()
+
+# Without sanitizers: these change which system calls a program makes.
+add_executable(guest_programs programs/files.cc programs/main.cc
+                              programs/signals.cc programs/sockets.cc)
+target_include_directories(guest_programs PRIVATE ${CMAKE_SOURCE_DIR})
+target_link_libraries(guest_programs PRIVATE wringer_options)
+target_compile_options(guest_programs PRIVATE -fno-sanitize=all -O1)
+target_link_options(guest_programs PRIVATE -fno-sanitize=all)
+
+# Not compile definitions, which would not fit the precompiled header.
+file(GENERATE OUTPUT built_programs.cc CONTENT "
+namespace wringer::sim::guest {
+extern const char kBuiltPrograms[] = \"$<TARGET_FILE:guest_programs>\";
+extern const char kBuiltWringerd[] = \"$<TARGET_FILE:wringerd>\";
+}
+")
+wringer_test(
+  sim_guest_test
+  SOURCES guest_cluster.cc servers_test.cc supervisor_test.cc
+          ${CMAKE_CURRENT_BINARY_DIR}/built_programs.cc
+  DEPS sim_guest sim_guest_client
+  LABEL sim)
+set_tests_properties(sim_guest_test PROPERTIES SKIP_RETURN_CODE 77)
+add_dependencies(sim_guest_test guest_programs wringerd)

@@ -1,0 +1,371 @@
+// The supervisor with small programs and shell commands: what guests see, what
+// faults do to them, and that runs repeat.
+#include <gtest/gtest.h>
+#include <sched.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "sim/crashcheck/tracer/host_io.h"
+#include "tests/sim/guest/guest_cluster.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+// On a machine that allows no guests, such as a default Docker container, ctest
+// shows these tests as skipped. In .ci/run they fail.
+class NeedsGuests : public testing::Environment {
+  void SetUp() override {
+    const absl::Status status = CheckMachine();
+    if (status.ok()) return;
+    std::puts(status.ToString().c_str());
+    const char* required = std::getenv("WRINGER_REQUIRE_ALL_TOOLS");
+    std::exit(required != nullptr && *required != '\0' ? 1 : 77);
+  }
+};
+const auto* const kNeedsGuests =
+    testing::AddGlobalTestEnvironment(new NeedsGuests);
+
+const std::string kPrograms = kBuiltPrograms;
+
+GuestOptions WithPrograms(GuestOptions options = {}) {
+  options.host_folders = {std::filesystem::path(kPrograms).parent_path()};
+  return options;
+}
+
+std::string Program(const std::string& name) {
+  return absl::StrCat("exec '", kPrograms, "' ", name);
+}
+
+std::string OnRealKernel(const std::string& command) {
+  const std::string script = absl::StrCat("d=$(mktemp -d); cd \"$d\"; (",
+                                          command, ") 2>&1; rm -rf \"$d\"");
+  FILE* pipe = ::popen(script.c_str(), "r");
+  std::string output;
+  for (int c; (c = std::fgetc(pipe)) != EOF;) output += char(c);
+  ::pclose(pipe);
+  return output;
+}
+
+// ----------------------------------------------------- like the real kernel
+
+class LikeTheRealKernel : public testing::TestWithParam<const char*> {};
+
+TEST_P(LikeTheRealKernel, AndAnAuditChangesNothing) {
+  const std::string command = Program(GetParam());
+  const std::string expected = OnRealKernel(command);
+  ASSERT_TRUE(absl::EndsWith(expected, "done\n")) << expected;
+  std::vector<std::uint64_t> digests;
+  for (const bool audit : {false, true}) {
+    GuestCluster cluster(1, {{}}, WithPrograms({.audit = audit}));
+    EXPECT_EQ(cluster.Shell(kN1, command), expected);
+    EXPECT_TRUE(cluster.guests().unsupported().empty());
+    digests.push_back(cluster.guests().audit().digest());
+  }
+  EXPECT_EQ(digests[0], digests[1]);
+  for (std::uint64_t seed = 2; seed <= 4; ++seed) {
+    GuestCluster cluster(seed, {{}}, WithPrograms());
+    EXPECT_EQ(cluster.Shell(kN1, command), expected) << "seed " << seed;
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Guests, LikeTheRealKernel,
+                         testing::Values("sockets", "signals", "timers",
+                                         "files", "processes", "rdtsc"),
+                         [](const auto& test) { return test.param; });
+
+// -------------------------------------------------------------- determinism
+
+struct AuditedRun {
+  std::string output;
+  Audit audit;
+};
+
+AuditedRun RunAudited(std::uint64_t seed, const std::string& command,
+                      GuestOptions options = WithPrograms()) {
+  options.audit = true;
+  GuestCluster cluster(seed, {{}}, options);
+  return {cluster.Shell(kN1, command), cluster.guests().audit()};
+}
+
+TEST(GuestDeterminism, OnlyTheSeedDecidesRandomNumbersAndSchedules) {
+  const AuditedRun first = RunAudited(1, Program("entropy"));
+  const AuditedRun again = RunAudited(1, Program("entropy"));
+  EXPECT_EQ(first.output, again.output);
+  EXPECT_EQ(first.audit.full_digest(), again.audit.full_digest());
+  EXPECT_FALSE(FirstDifference(first.audit.calls(), again.audit.calls()));
+  EXPECT_TRUE(absl::StrContains(first.output, "ab")) << first.output;
+  EXPECT_TRUE(absl::StrContains(first.output, "ba")) << first.output;
+
+  const AuditedRun other = RunAudited(2, Program("entropy"));
+  EXPECT_NE(first.output, other.output);
+  EXPECT_NE(first.audit.digest(), other.audit.digest());
+}
+
+TEST(GuestDeterminism, AChangedHostFileIsNamedAndSoIsTheFirstDifferentCall) {
+  std::string folder = testing::TempDir() + "guest-XXXXXX";
+  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+  const std::string path = std::filesystem::canonical(folder) / "setting";
+  const auto run = [&](Slice text) {
+    EXPECT_TRUE(WriteText(path, text).ok());
+    return RunAudited(1, "read line < " + path,
+                      {.host_folders = {std::filesystem::canonical(folder)}});
+  };
+  const AuditedRun first = run("old\n");
+  const std::vector<HostFile> files = first.audit.HostFiles();
+  EXPECT_TRUE(ChangedHostFiles(files).empty());
+  EXPECT_TRUE(std::any_of(files.begin(), files.end(), [](const HostFile& file) {
+    return file.path == std::filesystem::canonical("/bin/sh");
+  }));
+  const AuditedRun second = run("new\n");
+  EXPECT_EQ(ChangedHostFiles(files), std::vector{path});
+  std::filesystem::remove_all(folder);
+
+  EXPECT_NE(first.audit.full_digest(), second.audit.full_digest());
+  const auto difference =
+      FirstDifference(first.audit.calls(), second.audit.calls());
+  ASSERT_TRUE(difference);
+  EXPECT_STREQ(difference->first->name, "read");
+  EXPECT_TRUE(
+      absl::StrContains(CallText(*difference->first), "n1 sh[2]  read("))
+      << CallText(*difference->first);
+  EXPECT_TRUE(absl::StrContains(CallText(*difference->second), "\"n"));
+}
+
+TEST(GuestDeterminism, ASpinLoopSleeps) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  EXPECT_EQ(cluster.Shell(kN1, Program("spin")), "went on after: 0\ndone\n");
+  EXPECT_GT(cluster.guests().stats().spin_loops, 0u);
+}
+
+TEST(GuestDeterminism, WhatCannotBeSimulatedIsNamed) {
+  GuestCluster cluster(1, {{}},
+                       WithPrograms({.compute_limit = 100 * kMillisecond}));
+  EXPECT_EQ(cluster.Shell(kN1, Program("semaphore")), "semget: ENOSYS\ndone\n");
+  EXPECT_EQ(cluster.Shell(kN1, Program("count")), "exit 137\n");
+  cluster.Shell(kN1, "mkdir d; ln -s /data/d link; mkdir link/e");
+  const std::vector<Unsupported> expected = {
+      {"guest_programs", "a long computation without a system call", 1},
+      {"guest_programs", "semget", 1},
+      {"mkdir", "a change of a name through an absolute symbolic link", 1}};
+  EXPECT_EQ(cluster.guests().unsupported(), expected);
+}
+
+// ------------------------------------------------------------- the machine
+
+TEST(GuestMachine, HasItsOwnNameUserAndClock) {
+  GuestCluster cluster(
+      1, {{.host_name = "db", .environment = {"A=b", "HOME=/data"}}, {}});
+  EXPECT_EQ(cluster.Shell(kN1, "uname -n; id -un; pwd; echo $A $HOME; nproc"),
+            "db\nguest\n/data\nb /data\n1\n");
+  EXPECT_EQ(cluster.Shell(kN2, "getent ahostsv4 db | head -n 1 | cut -c 1-8"),
+            "10.0.0.1\n");
+  EXPECT_EQ(cluster.Shell(kN1, "sleep 90; date +%FT%T; touch a; date -r a +%T"),
+            "2024-01-01T00:01:30\n00:01:30\n");
+  EXPECT_EQ(cluster.lines.back().at / kSecond, 90);
+  cluster.world().node(kN1)->StepWall(3600 * kSecond);
+  EXPECT_EQ(cluster.Shell(kN1, "date +%T"), "01:01:30\n");
+  // A clock that runs 25 % too fast shortens a sleep.
+  cluster.world().node(kN1)->SetDrift(250'000'000);
+  cluster.Shell(kN1, "sleep 10");
+  EXPECT_EQ(cluster.world().now() / kSecond, 98);
+}
+
+TEST(GuestMachine, CannotChangeTheHostAndLeavesNoProcess) {
+  {
+    GuestCluster cluster(1, {{.command = "sleep 1000 & sleep 1000"}},
+                         WithPrograms());
+    for (const std::string& path : {std::string("/usr/x"), std::string("/x"),
+                                    std::string("/etc/hosts"), kPrograms}) {
+      const std::string output = cluster.Shell(kN1, "echo >> " + path);
+      EXPECT_TRUE(absl::StrContains(output, "Read-only")) << output;
+    }
+    EXPECT_EQ(cluster.Shell(kN1, "cat /proc/self/stat /proc/uptime 2>/tmp/e"),
+              "exit 1\n");
+  }
+  EXPECT_EQ(::waitpid(-1, nullptr, WNOHANG | __WALL), -1);
+}
+
+TEST(GuestMachine, EndsWithAKilledSupervisor) {
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  AsPlainUser([] {
+    GuestCluster cluster(1, {{.command = "sleep 1000 & sleep 1000"}});
+    cluster.RunFor(kSecond);
+    ::raise(SIGKILL);
+    return "";
+  });
+  // Process 1 of the node ends last, and is now our child.
+  int status = 0;
+  EXPECT_GT(::wait(&status), 0);
+  EXPECT_EQ(status, SIGKILL);
+  ::prctl(PR_SET_CHILD_SUBREAPER, 0);
+}
+
+TEST(GuestMachine, CheckSaysWhatToDoWithoutUserNamespaces) {
+  EXPECT_EQ(CheckMachine(), absl::OkStatus());
+  const std::string message = AsPlainUser([] {
+    // A user without a mapping in this namespace may make no further one.
+    ::unshare(CLONE_NEWUSER);
+    return std::string(CheckMachine().message());
+  });
+  EXPECT_TRUE(absl::StartsWith(message, "cannot make namespaces")) << message;
+  EXPECT_TRUE(absl::StrContains(message, "In Docker")) << message;
+}
+
+TEST(GuestMachine, RefusesBadOptions) {
+  for (const char* folder : {"/", "/proc/sys", "/no/such/folder"}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(
+        Guests::Create(nullptr, {}, {.host_folders = {folder}}).status()));
+  }
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      Guests::Create(nullptr, {{.host_name = "a b"}}, {}).status()));
+}
+
+// ----------------------------------------------------------------- commands
+
+TEST(GuestCommands, ExchangeLinesAndReportTheirExit) {
+  GuestCluster cluster(
+      1, {{.setup = "sleep 1",
+           .command = "while read a; do echo \"got $a\"; done; printf end >&2; "
+                      "exit 7"}});
+  Guests& guests = cluster.guests();
+  const CommandId main = guests.MainCommand(kN1);
+  guests.WriteLine(main, "one");
+  cluster.RunFor(5 * kSecond);
+  guests.WriteLine(main, "two");
+  guests.CloseInput(main);
+  EXPECT_EQ(cluster.Finish(main), "got one\ngot two\nend\nexit 7\n");
+  EXPECT_EQ(cluster.lines[0].at / kSecond, 1);
+  EXPECT_EQ(cluster.lines[1].at / kSecond, 5);
+  EXPECT_TRUE(cluster.lines[2].is_stderr);
+
+  const CommandId counter = guests.Run(kN1, "wc -c").value();
+  guests.WriteLine(counter, std::string(1'000'000, 'x'));
+  guests.CloseInput(counter);
+  EXPECT_EQ(cluster.Finish(counter), "1000001\n");
+}
+
+TEST(GuestCommands, TheSetupIsSyncedAndRunsAgainOnlyOnAnEmptyDisk) {
+  GuestCluster cluster(1, {{.setup = "date +%T >> a", .command = "cat a"}});
+  Guests& guests = cluster.guests();
+  EXPECT_EQ(cluster.Finish(guests.MainCommand(kN1)), "00:00:00\n");
+  guests.PowerLoss(kN1, {.keep_ppm = 0});
+  cluster.RunFor(kSecond);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Finish(guests.MainCommand(kN1)), "00:00:00\n");
+  guests.PowerOff(kN1, [](SimDisk& disk) { disk.Wipe(); });
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Finish(guests.MainCommand(kN1)), "00:00:01\n");
+}
+
+TEST(GuestCommands, AFailedSetupStartsNothing) {
+  GuestCluster cluster(1, {{.setup = "exit 3", .command = "echo runs"}});
+  cluster.RunFor(kSecond);
+  ASSERT_EQ(cluster.exits.size(), 1u);
+  EXPECT_EQ(cluster.exits.begin()->second.command.role, Command::Role::kSetup);
+  EXPECT_EQ(cluster.exits.begin()->second.code, 3);
+  EXPECT_TRUE(cluster.lines.empty());
+}
+
+// ------------------------------------------------------------------- faults
+
+TEST(GuestFaults, APausedNodeRunsNothing) {
+  GuestCluster cluster(1, {{.command = "sleep 2; date +%T"}});
+  cluster.RunFor(kSecond);
+  cluster.guests().Pause(kN1);
+  cluster.RunFor(9 * kSecond);
+  EXPECT_TRUE(cluster.lines.empty());
+  cluster.guests().Resume(kN1);
+  EXPECT_EQ(cluster.Finish(cluster.guests().MainCommand(kN1)), "00:00:10\n");
+}
+
+TEST(GuestFaults, AKillKeepsWhatAPowerLossTakes) {
+  GuestCluster cluster(1, {{}});
+  cluster.Shell(kN1, "echo a > synced; sync synced .; echo b > unsynced");
+  cluster.guests().Kill(kN1);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "cat *"), "a\nb\n");
+  EXPECT_GT(cluster.guests().PowerLoss(kN1, {.keep_ppm = 0}).bytes_lost, 0u);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "cat *"), "a\n");
+
+  // The disk writes old changes back by itself.
+  cluster.Shell(kN1, "echo c > waited; sleep 60");
+  cluster.guests().PowerLoss(kN1, {.keep_ppm = 0});
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "cat *"), "a\nc\n");
+}
+
+TEST(GuestFaults, APowerLossCanBeAimedAtASyncOrARename) {
+  for (const auto kind :
+       {DiskMoment::Kind::kSyncBegins, DiskMoment::Kind::kRenamed}) {
+    std::string path;
+    GuestCluster cluster(1, {{}},
+                         {.on_disk_moment = [&](const DiskMoment& moment) {
+                           if (moment.kind != kind) return;
+                           path = moment.path;
+                           cluster.guests().PowerLoss(kN1, {.keep_ppm = 0});
+                         }});
+    EXPECT_EQ(cluster.Shell(kN1, "echo x > a; sync a; mv a b; echo saved"),
+              "no exit\n");
+    cluster.Start(kN1);
+    const bool in_sync = kind == DiskMoment::Kind::kSyncBegins;
+    EXPECT_EQ(path, in_sync ? "/a" : "/b");
+    EXPECT_EQ(cluster.Shell(kN1, "ls"), in_sync ? "" : "a\n");
+  }
+}
+
+TEST(GuestFaults, TheDiskHasWhatTheFolderHad) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  cluster.Shell(kN1, Program("files"));
+  const std::string list =
+      "find . -type f -printf '%p %m %n\\n' -exec cksum {} \\; | sort; ls -F";
+  const std::string before = cluster.Shell(kN1, list);
+  cluster.guests().Kill(kN1);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, list), before);
+  EXPECT_TRUE(absl::StrContains(before, "./d/b 640 2")) << before;
+}
+
+TEST(GuestFaults, ErrorsOfTheDiskReachTheProgram) {
+  GuestCluster cluster(1, {{}});
+  SimDisk& disk = cluster.disk(kN1);
+  cluster.Shell(kN1, "echo abc > a; sync");
+  const auto fails_with = [&](const char* command, const char* error) {
+    const std::string output = cluster.Shell(kN1, command);
+    EXPECT_TRUE(absl::StrContains(output, error)) << command << ": " << output;
+  };
+  for (const auto& [op, command] :
+       {std::pair(DiskOp::kRead, "cat a"),
+        std::pair(DiskOp::kWrite, "/bin/echo x >> a"),
+        std::pair(DiskOp::kMetadata, "mv a b"),
+        std::pair(DiskOp::kSync, "echo x > c; sync c")}) {
+    IoFault fault;
+    fault.op = op;
+    const IoFaultId id = disk.AddFault(fault);
+    fails_with(command, "Input/output error");
+    disk.RemoveFault(id);
+  }
+  disk.SetFull();
+  fails_with("head -c 9000 /dev/zero >> c", "No space left");
+  fails_with("mkdir d", "No space left");
+  disk.SetNotFull();
+  EXPECT_EQ(cluster.Shell(kN1, "cat a"), "abc\n");
+  ASSERT_TRUE(disk.FlipBits("/a", 0, 1, IoFaultId(99)).effective);
+  EXPECT_EQ(cluster.Shell(kN1, "head a"), "`bc\n");
+
+  const Nanos until = cluster.world().now() + 20 * kSecond;
+  disk.StallUntil(until);
+  cluster.Shell(kN1, "echo x >> a; sync a");
+  EXPECT_GE(cluster.world().now(), until);
+  EXPECT_TRUE(cluster.guests().unsupported().empty());
+}
+
+}  // namespace
+}  // namespace wringer::sim::guest
