@@ -18,6 +18,7 @@ wringer_library(
     scans.cc
     search/append_model.cc
     search/foresight.cc
+    search/partial_order.cc
     search/refute.cc
     search/register_model.cc
     search/search.cc

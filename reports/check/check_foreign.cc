@@ -11,9 +11,11 @@
 #include "absl/strings/str_join.h"
 #include "reports/check/foreign_zones.h"
 #include "reports/check/search/append_model.h"
+#include "reports/check/search/partial_order.h"
 #include "reports/check/search/register_model.h"
 #include "reports/check/search/shrink.h"
 #include "reports/check/search/txn_model.h"
+#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
@@ -254,6 +256,54 @@ class SearchStory {
   Finding finding_;
 };
 
+// The pairs of key and value that `op` has written, or that it has read.
+std::vector<std::pair<std::uint32_t, ValueId>> ValuesOf(const ForeignOp& op,
+                                                        bool written) {
+  std::vector<std::pair<std::uint32_t, ValueId>> values;
+  for (const MicroOp& micro : op.txn) {
+    if (micro.write == written && (written || micro.known)) {
+      values.emplace_back(micro.key, micro.value);
+    }
+  }
+  const bool cas = op.kind == ForeignKind::kCas;
+  if (cas || op.kind == (written ? ForeignKind::kWrite : ForeignKind::kRead)) {
+    values.emplace_back(op.key, cas && !written ? op.expected : op.value);
+  }
+  return values;
+}
+
+// If the operation that shows the violation saw a value that only failed
+// operations wrote, explains the finding by that.
+void BlameFailedWrite(const ForeignHistory& history, Finding* finding) {
+  const ForeignOp& read = history.ops[finding->witness_op];
+  for (const auto& seen : ValuesOf(read, /*written=*/false)) {
+    const auto makes = [&](const ForeignOp& op) {
+      const bool part = op.kind == ForeignKind::kAppend && op.key == seen.first;
+      return op.call < read.ret &&
+             (part || absl::c_linear_search(ValuesOf(op, true), seen));
+    };
+    const auto failed = absl::c_find_if(history.failed, makes);
+    if (failed == history.failed.end() ||
+        failed->kind == ForeignKind::kAppend ||
+        seen.second == history.initial || absl::c_any_of(history.ops, makes)) {
+      continue;
+    }
+    const std::string value = PrintableText(history.values.Text(seen.second));
+    *finding = {.kind = "dirty-read",
+                .ops = {finding->witness_op},
+                .witness_op = finding->witness_op,
+                .lines = {failed->ret_line}};
+    finding->Say(ForeignOpText(history, read), " saw ", value, ".");
+    finding->Say(value, " comes from ", ForeignOpText(history, *failed),
+                 ", which was reported as failed.");
+    finding->Say(
+        "Either the database kept a write that it had refused, or the client "
+        "recorded an unknown outcome as :fail. A timeout must be :info.");
+    finding->Say("Rule broken: an operation that failed has no effect.");
+    return;
+  }
+}
+
 // Checks each key separately. First tries the zone test (foreign_zones.h), a
 // fast check that needs no search and costs no budget. Keys that it cannot
 // decide are searched in several passes, each with a larger share of the
@@ -382,6 +432,9 @@ class ForeignChecker {
   }
 
   void Add(Finding finding) {
+    if (result_.findings.size() < CheckResult::kFindingsMost) {
+      BlameFailedWrite(history_, &finding);
+    }
     const ForeignOp& failed = history_.ops[finding.witness_op];
     finding.key = failed.key;
     if (history_.model != ForeignModel::kMultiRegister) {
@@ -393,6 +446,8 @@ class ForeignChecker {
       return history_.ops[a].call < history_.ops[b].call;
     });
     ops.erase(std::unique(ops.begin(), ops.end()), ops.end());
+    finding.lines.push_back(failed.ret_line);
+    SortUnique(finding.lines);
     result_.Add(std::move(finding));
   }
 
@@ -425,7 +480,10 @@ CheckResult CheckForeign(const ForeignHistory& history,
   // if the check fails, try 0 as the initial value.
   const bool assumed =
       history.initial_assumed && history.model == ForeignModel::kMultiRegister;
-  if (!assumed || result.findings.empty()) return result;
+  if (!assumed || result.findings.empty() ||
+      result.findings[0].kind == "dirty-read") {
+    return result;
+  }
   ForeignHistory from_zero = history;
   from_zero.initial = from_zero.values.Intern("0");
   CheckResult other = ForeignChecker(from_zero, budget).Run();
@@ -436,11 +494,40 @@ CheckResult CheckForeign(const ForeignHistory& history,
   if (!other.findings.empty() && failed_at(other) <= failed_at(result)) {
     return result;
   }
-  other.notes.push_back(
-      absl::StrCat(other.holds() ? "valid only if" : "this assumes that",
-                   " the registers started as 0 and not as nil; --initial "
-                   "says how they did"));
+  if (other.findings.empty()) {
+    other.status = CheckStatus::kInconclusive;
+    other.notes.emplace(other.notes.begin(),
+                        "the history is invalid if the registers started as "
+                        "nil; give --initial 0 or --initial nil");
+  } else {
+    other.notes.push_back(
+        "this assumes that the registers started as 0; if they started as nil, "
+        "the history is invalid even earlier");
+  }
   return other;
+}
+
+std::vector<PlacedOp> LegalOrder(const ForeignHistory& history,
+                                 const Finding& finding) {
+  if (finding.witness_op == kNoOp) return {};
+  const SearchInput input = ForeignBuilder(history, finding.ops).Build();
+  SequentialModel& model = *input.model;
+  std::vector<PlacedOp> order;
+  for (const auto& [op, state] :
+       OrderBefore(&model, input.ops, finding.witness_op)) {
+    const bool determined =
+        model.Makes(op.action) != kNoState ||
+        model.GuardOf(op.action) == SequentialModel::Guard::kOne;
+    order.push_back({op.source, determined ? model.StateText(state) : ""});
+  }
+  return order;
+}
+
+void WithholdVerdict(CheckResult* result) {
+  result->status = CheckStatus::kInconclusive;
+  result->violations = 0;
+  result->findings.clear();
+  result->notes.clear();
 }
 
 namespace {
@@ -471,6 +558,7 @@ void HintAtInitialValue(const ForeignHistory& history, CheckResult* result) {
   // A finding with a single operation: it read a value that was never written.
   if (!history.initial_assumed || result->findings.empty() ||
       result->findings[0].ops.size() != 1 ||
+      result->findings[0].kind == "dirty-read" ||
       history.model != ForeignModel::kCasRegister ||
       history.ops.size() > kCopiedMost) {
     return;
@@ -497,6 +585,7 @@ void HintAtInitialValue(const ForeignHistory& history, CheckResult* result) {
 CheckResult JudgeForeign(const ForeignHistory& history,
                          const SearchBudget& budget) {
   CheckResult result = CheckForeign(history, budget);
+  if (history.real_time == RealTime::kUnknown) WithholdVerdict(&result);
   HintAtInitialValue(history, &result);
   absl::c_copy(history.notes, std::back_inserter(result.notes));
   NoteLeftOut(history, &result);

@@ -5,6 +5,9 @@
 #ifndef WR_REPORTS_CHECK_CHECK_FOREIGN_H_
 #define WR_REPORTS_CHECK_CHECK_FOREIGN_H_
 
+#include <string>
+#include <vector>
+
 #include "reports/check/check_result.h"
 #include "reports/check/search/search.h"
 #include "reports/history/foreign.h"
@@ -13,7 +16,8 @@ namespace wringer::reports {
 
 // Findings refer to operations by index into `history.ops`. The budget is for
 // all keys together. If a multi-register fails and no initial value was given,
-// the check runs again with the initial value 0 and a new budget.
+// the check runs again with the initial value 0 and a new budget; if it holds
+// then, the result is inconclusive.
 CheckResult CheckForeign(const ForeignHistory& history,
                          const SearchBudget& budget = {});
 
@@ -21,6 +25,22 @@ CheckResult CheckForeign(const ForeignHistory& history,
 // checked, and which other initial value would explain the history.
 CheckResult JudgeForeign(const ForeignHistory& history,
                          const SearchBudget& budget = {});
+
+struct PlacedOp {
+  OpIndex op = kNoOp;
+  std::string
+      state{};  // after it; empty if the operation does not determine it
+};
+
+// For a drawing of `finding`: a legal order of its operations that returned
+// before its `witness_op` did, after which that operation is impossible. Empty
+// if a short search finds none.
+std::vector<PlacedOp> LegalOrder(const ForeignHistory& history,
+                                 const Finding& finding);
+
+// Makes a result that depends on the order in real time inconclusive.
+// REQUIRES: the import's note on RealTime::kUnknown will be the first note.
+void WithholdVerdict(CheckResult* result);
 
 }  // namespace wringer::reports
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
 #include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
 
@@ -23,6 +24,28 @@ std::vector<std::uint32_t> FaultsIn(const History& history, std::int64_t start,
 }
 
 }  // namespace
+
+void CheckResult::AddExample(Finding finding) {
+  status = CheckStatus::kViolated;
+  violations += finding.count;
+  for (Finding& example : findings) {
+    if (example.kind != finding.kind) continue;
+    example.count += finding.count;
+    example.counted_all &= finding.counted_all;
+    return;
+  }
+  findings.push_back(std::move(finding));
+}
+
+std::string CasesText(const Finding& finding) {
+  return absl::StrCat(finding.counted_all ? "" : "at least ", finding.count);
+}
+
+std::string LinesText(const Finding& finding) {
+  if (finding.lines.empty()) return "";
+  return absl::StrCat(finding.lines.size() == 1 ? "line " : "lines ",
+                      absl::StrJoin(finding.lines, ", "));
+}
 
 Slice CheckStatusName(CheckStatus status) {
   switch (status) {

@@ -22,6 +22,33 @@ enum class CheckStatus : std::uint8_t {
   kNotApplicable,
 };
 
+// The transactions of an anomaly, for a drawing: a row for each transaction,
+// and arrows between the steps that conflict.
+struct TxnPicture {
+  static constexpr std::size_t kWhole = ~std::size_t{0};
+  struct Row {
+    std::string name{};                // "T1"
+    std::string about{};               // "process 3, line 12"
+    std::vector<std::string> steps{};  // only those that matter
+    std::size_t other_steps = 0;
+  };
+  struct End {
+    std::size_t row = 0;
+    std::size_t step = kWhole;  // index in Row::steps, or the whole transaction
+    bool operator==(const End&) const = default;
+  };
+  struct Arrow {
+    // kSupport is no part of the cycle: it shows why one write is the older.
+    enum Kind : std::uint8_t { kBefore, kWrong, kSupport };
+    End from{};
+    End to{};
+    std::string label{};  // reads along the arrow: "missed (rw)"
+    Kind kind = kBefore;
+  };
+  std::vector<Row> rows{};
+  std::vector<Arrow> arrows{};
+};
+
 // One proven violation, with the operations that prove it.
 struct Finding {
   // The kind of violation: lost-ack, stale-read, dirty-read, lost-update,
@@ -50,6 +77,13 @@ struct Finding {
   // Index in `explanation` of the sentence that gives the cause; 0 if none.
   std::size_t reason = 0;
 
+  // Set by checks that give one example of each kind:
+  std::string title{};                 // "a stale read"
+  std::uint64_t count = 1;             // cases of this kind
+  bool counted_all = true;             // false: there are at least `count`
+  std::vector<std::uint32_t> lines{};  // in a foreign file; sorted
+  TxnPicture picture{};                // no rows: none
+
   // Adds a sentence to `explanation`.
   template <typename... Parts>
   void Say(const Parts&... parts) {
@@ -60,6 +94,11 @@ struct Finding {
 inline constexpr char kLinearizableRule[] =
     "Rule broken: every operation takes effect at one moment between its call "
     "and its answer (linearizability).";
+
+struct LevelResult {
+  std::string name{};  // "snapshot isolation"
+  CheckStatus status = CheckStatus::kInconclusive;
+};
 
 struct CheckResult {
   static constexpr std::size_t kFindingsMost = 16;
@@ -80,8 +119,11 @@ struct CheckResult {
   std::uint64_t steps = 0;
   std::string method{};   // "witness", "zones", "witness + zones", ...
   std::string summary{};  // shown beside the result: "64 keys"
-  std::vector<Finding> findings{};   // earliest first, at most kFindingsMost
-  std::vector<std::string> notes{};  // why it stopped, figures, ...
+  // At most kFindingsMost. The earliest is first; for foreign transactions,
+  // the simplest.
+  std::vector<Finding> findings{};
+  std::vector<std::string> notes{};   // why it stopped, figures, ...
+  std::vector<LevelResult> levels{};  // of foreign transactions, by TxnLevel
 
   bool holds() const { return status == CheckStatus::kHolds; }
   void Add(Finding finding) {
@@ -95,7 +137,15 @@ struct CheckResult {
     if (findings.size() < 4 * kFindingsMost) return Add(std::move(finding));
     ++violations;
   }
+  // Like Add, but keeps only the first finding of each kind, and counts the
+  // others in it.
+  void AddExample(Finding finding);
 };
+
+// "3", or "at least 3".
+std::string CasesText(const Finding& finding);
+// "line 2", "lines 2, 24", or "".
+std::string LinesText(const Finding& finding);
 
 // "holds", "violated", "inconclusive", "not applicable".
 Slice CheckStatusName(CheckStatus status);

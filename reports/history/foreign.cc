@@ -32,7 +32,10 @@ std::string TxnText(const ForeignHistory& history, const ForeignOp& op) {
   return text;
 }
 
-std::string What(const ForeignHistory& history, const ForeignOp& op) {
+}  // namespace
+
+std::string ForeignActionText(const ForeignHistory& history,
+                              const ForeignOp& op) {
   const std::string value = Shown(history.values.Text(op.value));
   const std::string expected = Shown(history.values.Text(op.expected));
   switch (op.kind) {
@@ -56,8 +59,6 @@ std::string What(const ForeignHistory& history, const ForeignOp& op) {
   return "";
 }
 
-}  // namespace
-
 Slice ForeignModelName(ForeignModel model) {
   return kModels[static_cast<std::size_t>(model)];
 }
@@ -80,7 +81,8 @@ std::string ForeignOpText(const ForeignHistory& history, const ForeignOp& op) {
   if (by_key) {
     absl::StrAppend(&text, "key ", Shown(history.keys.Text(op.key)), ": ");
   }
-  absl::StrAppend(&text, What(history, op), " (line ", op.call_line);
+  absl::StrAppend(&text, ForeignActionText(history, op), " (line ",
+                  op.call_line);
   if (op.ret_line != 0) {
     absl::StrAppend(&text, ", answered line ", op.ret_line);
   }

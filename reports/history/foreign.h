@@ -1,7 +1,8 @@
 // A history that another tool recorded. Unlike a History (history.h), it has no
 // tags and no log positions, and the same value may be written twice.
 //
-// Times are positions in the file, so no two events have the same time.
+// Times are positions in the order of events, so no two events have the same
+// time.
 // Nanoseconds are kept only for display. Values are interned texts.
 #ifndef WR_REPORTS_HISTORY_FOREIGN_H_
 #define WR_REPORTS_HISTORY_FOREIGN_H_
@@ -22,6 +23,17 @@ using ValueId = std::uint32_t;  // index into ForeignHistory::values
 // An absent value, such as "nil" of a register or "" of the string store.
 // Always number 0.
 inline constexpr ValueId kNilValue = 0;
+
+// What gives the order of a file's events in real time. kAuto takes the lines,
+// unless :time contradicts them.
+enum class EventOrder : std::uint8_t { kAuto, kLines, kTime };
+
+// What the import found out about that order.
+enum class RealTime : std::uint8_t {
+  kLines,
+  kTimes,
+  kUnknown,  // the file lists one process after the other, and has no :time
+};
 
 // The kind of object that the clients used.
 enum class ForeignModel : std::uint8_t {
@@ -94,7 +106,8 @@ struct LeftOut {
 
 struct ForeignHistory {
   ForeignModel model = ForeignModel::kCasRegister;
-  std::vector<ForeignOp> ops{};
+  std::vector<ForeignOp> ops{};     // in the order of their calls
+  std::vector<ForeignOp> failed{};  // the operations that ended in :fail
   Interner values;
   Interner keys;
   Interner processes;
@@ -104,13 +117,17 @@ struct ForeignHistory {
   bool initial_assumed = false;
   LeftOut left_out{};
   std::vector<NemesisEvent> nemesis{};  // in order of line
-  std::vector<std::string> notes{};     // doubts about the order of the lines
+  RealTime real_time = RealTime::kLines;
+  std::vector<std::string> notes{};  // what the import assumed or left out
 };
 
 // "cas-register", "multi-register", "mutex", "kv".
 Slice ForeignModelName(ForeignModel model);
 bool ParseForeignModel(Slice text, ForeignModel* out);
 
+// "cas 0 -> 3". Safe to print.
+std::string ForeignActionText(const ForeignHistory& history,
+                              const ForeignOp& op);
 // "process 3: cas 0 -> 3 (line 12, answered line 15)". Safe to print.
 std::string ForeignOpText(const ForeignHistory& history, const ForeignOp& op);
 

@@ -26,6 +26,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "reports/history/edn_reader.h"
 #include "reports/history/foreign.h"
 #include "reports/history/slice.h"
 
@@ -40,7 +41,12 @@ struct ImportOptions {
   // value, as in Knossos (Jepsen's checker). True: it saw that there was no
   // value.
   bool nil_read_is_absent = false;
+  EventOrder order = EventOrder::kAuto;  // for jepsen-edn and -json
 };
+
+// Returns the text by which the importers know the value `text` of an option,
+// or InvalidArgument. A word without quotes is a string.
+absl::StatusOr<std::string> InitialValueText(Slice text, EdnDialect dialect);
 
 absl::StatusOr<ForeignHistory> ImportJepsenEdn(Slice text,
                                                const ImportOptions& options);
@@ -49,7 +55,8 @@ absl::StatusOr<ForeignHistory> ImportJepsenJson(Slice text,
 absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
                                                const ImportOptions& options);
 absl::StatusOr<ForeignHistory> ImportPorcupineKv(
-    Slice text, std::optional<std::string> initial = std::nullopt);
+    Slice text, std::optional<std::string> initial = std::nullopt,
+    EventOrder order = EventOrder::kAuto);
 
 // Calls the importer for `format`, which must be one of the names above.
 absl::StatusOr<ForeignHistory> ImportForeign(Slice format, Slice text,

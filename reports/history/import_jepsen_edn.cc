@@ -67,7 +67,7 @@ KeyPlace FindKeyPlace(Slice text, EdnDialect dialect, ForeignModel model) {
     if (map.type != Edn::Type::kMap) return KeyPlace::kNone;
     const JepsenEvent event(map);
     if (IsNemesis(event.process) || event.type == nullptr ||
-        event.f == nullptr || event.type->text != "invoke") {
+        event.f == nullptr || event.type->text != "invoke" || IsSetup(map)) {
       continue;
     }
     if (event.key != nullptr) return KeyPlace::kMember;
@@ -114,13 +114,18 @@ class EdnImporter {
       Nemesis(event);
       return absl::OkStatus();
     }
+    if (IsSetup(map)) {
+      pairing_.LeaveOut(event.f->text);
+      return absl::OkStatus();
+    }
     EventType type{};
     const absl::Status read = ReadEventType(event.type, event.line, &type);
     return read.ok() ? ClientEvent(event, type) : read;
   }
 
-  ForeignHistory Finish() {
-    pairing_.Finish();
+  absl::StatusOr<ForeignHistory> Finish() {
+    const absl::Status ordered = pairing_.Finish(options_.order);
+    if (!ordered.ok()) return ordered;
     if (history_.keys.size() == 0) history_.keys.Intern("");
     return std::move(history_);
   }
@@ -186,7 +191,7 @@ class EdnImporter {
                      event.line, *op, &call);
     if (!added.ok() || call == nullptr) return added;
     if (type == EventType::kFail) {
-      pairing_.Drop(call, &history_.left_out.failed);
+      pairing_.Fail(call);
     } else if (type == EventType::kOk && !known) {
       pairing_.Drop(call, &history_.left_out.nil_reads);
     } else if (type == EventType::kOk && Answers(op->kind)) {
@@ -363,25 +368,10 @@ class EdnImporter {
 
 absl::StatusOr<ForeignHistory> ImportEvents(Slice text, EdnDialect dialect,
                                             ImportOptions options) {
-  if (dialect == EdnDialect::kJson && options.initial == "null" &&
-      options.model != ForeignModel::kKv) {
-    options.initial = "nil";
-  }
   if (options.initial && options.model != ForeignModel::kKv) {
-    const absl::StatusOr<std::vector<Edn>> forms = ParseEdn(*options.initial);
-    if (!forms.ok() || forms->size() != 1) {
-      return absl::InvalidArgumentError("the initial value is not one value");
-    }
-    Edn value = (*forms)[0];
-    if (dialect == EdnDialect::kJson) {
-      const std::string list = absl::StrCat("[", *options.initial, "]");
-      if (Edn json; EdnStream(list, dialect).Next(&json)) value = json;
-      MakeIntegerIfWhole(&value);
-    }
-    // Treat a word without quotes as a string.
-    options.initial = value.type == Edn::Type::kSymbol
-                          ? absl::StrCat("\"", value.text, "\"")
-                          : EdnText(value);
+    const auto initial = InitialValueText(*options.initial, dialect);
+    if (!initial.ok()) return initial.status();
+    options.initial = *initial;
   }
   EdnImporter importer(options, FindKeyPlace(text, dialect, options.model));
   const absl::Status read = ForEachEvent(
@@ -391,6 +381,22 @@ absl::StatusOr<ForeignHistory> ImportEvents(Slice text, EdnDialect dialect,
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> InitialValueText(Slice text, EdnDialect dialect) {
+  if (dialect == EdnDialect::kJson && text == "null") return "nil";
+  const absl::StatusOr<std::vector<Edn>> forms = ParseEdn(text);
+  if (!forms.ok() || forms->size() != 1) {
+    return absl::InvalidArgumentError("the initial value is not one value");
+  }
+  Edn value = (*forms)[0];
+  if (dialect == EdnDialect::kJson) {
+    const std::string list = absl::StrCat("[", text, "]");
+    if (Edn json; EdnStream(list, dialect).Next(&json)) value = json;
+    MakeIntegerIfWhole(&value);
+  }
+  return value.type == Edn::Type::kSymbol ? absl::StrCat("\"", value.text, "\"")
+                                          : EdnText(value);
+}
 
 absl::StatusOr<ForeignHistory> ImportJepsenEdn(Slice text,
                                                const ImportOptions& options) {
@@ -405,10 +411,11 @@ absl::StatusOr<ForeignHistory> ImportJepsenJson(Slice text,
 // Porcupine's key-value histories: the EDN of Jepsen with a :key, strings as
 // values, and no failures. An absent key reads as "".
 absl::StatusOr<ForeignHistory> ImportPorcupineKv(
-    Slice text, std::optional<std::string> initial) {
+    Slice text, std::optional<std::string> initial, EventOrder order) {
   return ImportJepsenEdn(text, {.model = ForeignModel::kKv,
                                 .initial = std::move(initial),
-                                .nil_read_is_absent = true});
+                                .nil_read_is_absent = true,
+                                .order = order});
 }
 
 absl::StatusOr<ForeignHistory> ImportForeign(Slice format, Slice text,
@@ -416,7 +423,7 @@ absl::StatusOr<ForeignHistory> ImportForeign(Slice format, Slice text,
   if (format == "jepsen-edn") return ImportJepsenEdn(text, options);
   if (format == "jepsen-json") return ImportJepsenJson(text, options);
   if (format == "jepsen-log") return ImportJepsenLog(text, options);
-  return ImportPorcupineKv(text, options.initial);
+  return ImportPorcupineKv(text, options.initial, options.order);
 }
 
 Slice GuessFormat(Slice text) {

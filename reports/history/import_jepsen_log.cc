@@ -66,8 +66,10 @@ class LogImporter {
     return false;
   }
 
-  ForeignHistory Finish() {
-    pairing_.Finish();
+  absl::StatusOr<ForeignHistory> Finish() {
+    // One logger wrote all lines, so they are in order.
+    const absl::Status ordered = pairing_.Finish(EventOrder::kLines);
+    if (!ordered.ok()) return ordered;
     return std::move(history_);
   }
 
@@ -126,7 +128,7 @@ class LogImporter {
     if (op->kind == ForeignKind::kCas && Arguments(value, op)) {
       call->kind = ForeignKind::kRefusedCas;
     } else {
-      pairing_.Drop(call, &history_.left_out.failed);
+      pairing_.Fail(call);
     }
     return added;
   }

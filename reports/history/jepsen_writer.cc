@@ -1,12 +1,15 @@
 #include "reports/history/jepsen_writer.h"
 
 #include <limits>
+#include <map>
+#include <set>
 #include <tuple>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
@@ -23,7 +26,7 @@ struct Event {
   // that event comes last.
   std::uint64_t seq = kNeverSeq;
   Phase phase = Phase::kCall;
-  std::uint32_t index = 0;  // index of the operation or the fault
+  std::uint32_t index = 0;  // index of the operation, transaction or fault
 };
 
 std::string Quoted(Slice text) {
@@ -53,24 +56,27 @@ class Writer {
     }
   }
 
-  std::string Write() {
-    processes_.resize(history_.size());
-    for (const Event& event : Events()) {
+  // `calls` are the operations or the transactions of the history.
+  template <typename Call>
+  std::string Write(const std::vector<Call>& calls) {
+    processes_.resize(calls.size());
+    for (const Event& event : Events(calls)) {
       if (event.phase == Phase::kFaultStart ||
           event.phase == Phase::kFaultStop) {
         Fault(event);
       } else {
-        Op(event);
+        Op(event, calls[event.index]);
       }
     }
     return std::move(text_);
   }
 
  private:
-  std::vector<Event> Events() const {
+  template <typename Call>
+  std::vector<Event> Events(const std::vector<Call>& calls) const {
     std::vector<Event> events;
-    for (std::uint32_t i = 0; i < history_.size(); ++i) {
-      const Operation& op = history_.op(i);
+    for (std::uint32_t i = 0; i < calls.size(); ++i) {
+      const Call& op = calls[i];
       events.push_back({op.call_ns, op.call_seq, Phase::kCall, i});
       if (op.return_ns == kNeverNs) continue;
       events.push_back({op.return_ns, op.return_seq, Phase::kReturn, i});
@@ -119,8 +125,8 @@ class Writer {
                     process, ", :type :", type);
   }
 
-  void Op(const Event& event) {
-    const Operation& op = history_.op(event.index);
+  template <typename Call>
+  void Op(const Event& event, const Call& op) {
     std::uint32_t& process = processes_[event.index];
     if (event.phase == Phase::kCall) {
       process = ProcessOf(op.client);
@@ -161,6 +167,25 @@ class Writer {
     }
   }
 
+  void Function(const Transaction& txn, bool answered) {
+    std::vector<std::string> steps;
+    const auto add = [&](Slice f, KeyId key, Tag tag) {
+      steps.push_back(
+          absl::StrCat("[", f, " ", Quoted(history_.key_name(key)), " ",
+                       tag == kInitialTag ? "nil" : absl::StrCat(tag), "]"));
+    };
+    for (const TxnAccess& access : txn.accesses) {
+      if (access.reads) {
+        add(":r", access.key, answered ? access.seen : kInitialTag);
+      }
+    }
+    for (const TxnAccess& access : txn.accesses) {
+      if (access.writes) add(":w", access.key, txn.op_id);
+    }
+    absl::StrAppend(&text_, ", :f :txn, :value [", absl::StrJoin(steps, " "),
+                    "]");
+  }
+
   void Detail(Slice name, NameId text) {
     absl::StrAppend(&text_, ", :", name, " ", Quoted(history_.name(text)));
   }
@@ -186,7 +211,26 @@ class Writer {
 }  // namespace
 
 std::string WriteJepsenEdn(const History& history) {
-  return Writer(history).Write();
+  return Writer(history).Write(history.ops());
+}
+
+// The history lists no keys for a transaction that was still running at the
+// end. It wrote at least the keys in which others saw its version.
+std::string WriteElleEdn(const History& history) {
+  std::vector<Transaction> txns = history.transactions();
+  std::map<Tag, std::set<KeyId>> seen;
+  for (const Transaction& txn : txns) {
+    for (const TxnAccess& access : txn.accesses) {
+      if (access.reads) seen[access.seen].insert(access.key);
+    }
+  }
+  for (Transaction& txn : txns) {
+    if (txn.outcome != Outcome::kUnknown || !txn.accesses.empty()) continue;
+    for (const KeyId key : seen[txn.op_id]) {
+      txn.accesses.push_back({.key = key, .writes = true});
+    }
+  }
+  return Writer(history).Write(txns);
 }
 
 }  // namespace wringer::reports

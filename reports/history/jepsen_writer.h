@@ -7,6 +7,7 @@
 // also has `:found false`, which tells `wringer check` that it saw no value.
 //
 // Scans and transactions are left out, because the register model has neither.
+// WriteElleEdn writes the transactions.
 #ifndef WR_REPORTS_HISTORY_JEPSEN_WRITER_H_
 #define WR_REPORTS_HISTORY_JEPSEN_WRITER_H_
 
@@ -18,6 +19,11 @@ namespace wringer::reports {
 
 // Writes one EDN map per line, in order of time. REQUIRES: history is sealed.
 std::string WriteJepsenEdn(const History& history);
+
+// Writes only the transactions and faults, for Elle's model rw-register. A
+// transaction writes its id to its keys, after all its reads. REQUIRES: history
+// is sealed.
+std::string WriteElleEdn(const History& history);
 
 }  // namespace wringer::reports
 

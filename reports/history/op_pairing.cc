@@ -1,5 +1,9 @@
 #include "reports/history/op_pairing.h"
 
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -18,6 +22,20 @@ bool UnknownAndPure(const ForeignOp& op) {
     if (micro.write) return false;
   }
   return true;
+}
+
+std::optional<double> TimeOf(const Edn* time) {
+  if (time == nullptr) return std::nullopt;
+  auto number = static_cast<double>(time->integer);
+  const bool read =
+      time->type == Edn::Type::kInteger ||
+      (absl::SimpleAtod(time->text, &number) && !std::isnan(number));
+  return read ? std::optional(number) : std::nullopt;
+}
+
+// The times of :fail and :info do not order operations.
+bool OrdersOperations(EventType type) {
+  return type == EventType::kInvoke || type == EventType::kOk;
 }
 
 }  // namespace
@@ -52,6 +70,12 @@ absl::Status ReadEventType(const Edn* member, std::uint32_t line,
 
 bool IsNemesis(const Edn* process) {
   return process != nullptr && process->IsName() && process->text == "nemesis";
+}
+
+bool IsSetup(const Edn& event) {
+  const Edn* const f = event.Find("f");
+  return f != nullptr &&
+         (f->text == "init" || f->text == "setup" || f->text == "teardown");
 }
 
 absl::Status ForEachEvent(Slice text, EdnDialect dialect,
@@ -96,36 +120,36 @@ absl::StatusOr<PairedEvent> EventPairing::Add(EventType type, Slice process,
   if (first) open = {.line = line, .op = ops_++, .f = std::string(f)};
   if (!call) open.line = 0;
   without_call_ += !call && first;
-  // The times of :fail and :info do not order operations.
-  if (time != nullptr && (call || type == EventType::kOk)) {
-    CompareTime(call, *time, line);
+  events_.push_back({type, id, line, TimeOf(time)});
+  if (events_.back().time && OrdersOperations(type)) {
+    CompareTime(call, *events_.back().time, line);
   }
-  return PairedEvent{type, line, id, ++events_, open.op, first};
+  return PairedEvent{type, line, id, events_.size(), open.op, first};
 }
 
 // Only the order of a call and a return matters, not that of two calls or of
 // two returns.
-void EventPairing::CompareTime(bool call, const Edn& time, std::uint32_t line) {
-  auto now = static_cast<double>(time.integer);
-  if (time.type != Edn::Type::kInteger && !absl::SimpleAtod(time.text, &now))
-    return;
+void EventPairing::CompareTime(bool call, double now, std::uint32_t line) {
   Latest& same = call ? latest_call_ : latest_return_;
   const Latest& other = call ? latest_return_ : latest_call_;
   if (same.line == 0 || now > same.time) same = {line, now};
-  if (other.line == 0 || now >= other.time || !time_note_.empty()) return;
-  time_note_ = absl::StrCat(
-      "line ", line, " has an earlier :time than line ", other.line,
-      "; the check uses the order of the lines, so sort them by :time if "
-      "that is the real order");
+  if (other.line == 0 || now >= other.time || !contradiction_.empty()) return;
+  contradiction_ = absl::StrCat("line ", line,
+                                " has an earlier :time than line ", other.line);
 }
 
 absl::Status EventPairing::AddAll(
     Slice text, EdnDialect dialect,
-    absl::FunctionRef<absl::Status(const Edn&, const PairedEvent&)> handle) {
+    absl::FunctionRef<absl::Status(const Edn&, const PairedEvent&)> handle,
+    absl::FunctionRef<bool(const Edn&)> leave_out) {
   return ForEachEvent(text, dialect, [&](const Edn& event) {
     const Edn* const process = event.Find("process");
     const Edn* const f = event.Find("f");
     if (IsNemesis(process)) return absl::OkStatus();
+    if (f != nullptr && leave_out(event)) {
+      LeaveOut(f->text);
+      return absl::OkStatus();
+    }
     EventType type{};
     const absl::Status read =
         ReadEventType(event.Find("type"), event.line, &type);
@@ -138,16 +162,108 @@ absl::Status EventPairing::AddAll(
   });
 }
 
-std::vector<std::string> EventPairing::Notes() const {
-  std::vector<std::string> notes;
-  if (!time_note_.empty()) notes.push_back(time_note_);
+absl::StatusOr<std::vector<double>> EventPairing::Times() const {
+  std::vector<double> times;
+  std::vector<std::optional<double>> last(open_.size());  // by process
+  for (const Event& event : events_) {
+    std::optional<double>& before = last[event.process];
+    if (OrdersOperations(event.type)) {
+      if (!event.time || event.time < before) {
+        return LineError(
+            event.line,
+            absl::StrCat(
+                event.time ? "the :time of this process goes back" : "no :time",
+                ", so the events cannot be sorted",
+                contradiction_.empty() ? "" : ", although ", contradiction_,
+                "; if the lines are in order, give --sort-by lines"));
+      }
+      before = event.time;
+    }
+    times.push_back(before.value_or(0));
+  }
+  return times;
+}
+
+std::vector<double> EventPairing::Progress() const {
+  std::vector<double> all(open_.size());
+  std::vector<double> done(open_.size());
+  for (const Event& event : events_) ++all[event.process];
+  std::vector<double> shares;
+  for (const Event& event : events_) {
+    shares.push_back(++done[event.process] / all[event.process]);
+  }
+  return shares;
+}
+
+// A short example that someone wrote by hand has this form too, and means its
+// lines as they are. So does a test with one client, which gets a new process
+// after each :info.
+bool EventPairing::ListedByProcess() const {
+  constexpr std::size_t kLongRun = 16;  // events
+  std::vector<std::size_t> counts(open_.size());
+  std::size_t long_runs = 0;
+  bool only_after_info = true;
+  for (std::size_t i = 0; i < events_.size(); ++i) {
+    const Event& event = events_[i];
+    const bool changes = i > 0 && events_[i - 1].process != event.process;
+    if (event.time || (changes && counts[event.process] > 0)) return false;
+    if (changes) only_after_info &= events_[i - 1].type == EventType::kInfo;
+    long_runs += ++counts[event.process] == kLongRun;
+  }
+  return long_runs >= 2 && !only_after_info;
+}
+
+// At equal times, calls come first, so that the operations overlap.
+std::vector<std::uint64_t> EventPairing::Positions(
+    const std::vector<double>& times) const {
+  std::vector<std::size_t> sorted(events_.size());
+  std::iota(sorted.begin(), sorted.end(), 0);
+  SortBy(sorted, [&](std::size_t i) {
+    return std::tuple(times[i], events_[i].type != EventType::kInvoke, i);
+  });
+  std::vector<std::uint64_t> positions(events_.size() + 1);
+  for (std::size_t i = 0; i < sorted.size(); ++i) {
+    positions[sorted[i] + 1] = i + 1;
+  }
+  return positions;
+}
+
+absl::StatusOr<EventOrdering> EventPairing::Finish(EventOrder order) const {
+  EventOrdering ordering;
+  std::vector<std::string>& notes = ordering.notes;
+  const bool choose = order == EventOrder::kAuto;
+  if (order == EventOrder::kTime || (choose && !contradiction_.empty())) {
+    const absl::StatusOr<std::vector<double>> times = Times();
+    if (!times.ok()) return times.status();
+    ordering.real_time = RealTime::kTimes;
+    ordering.positions = Positions(*times);
+    if (choose) {
+      notes.push_back(absl::StrCat(
+          contradiction_,
+          ", so the check orders the events by :time; if the clocks of the "
+          "clients differ and the lines are in order, give --sort-by lines"));
+    }
+  } else if (choose && ListedByProcess()) {
+    ordering.real_time = RealTime::kUnknown;
+    ordering.positions = Positions(Progress());
+    notes.push_back(
+        "the order in real time is not known, because the file lists one "
+        "process after the other and has no :time; if they really ran in "
+        "turn, give --sort-by lines");
+  }
+  for (std::uint32_t i = 0; i < std::min<std::size_t>(left_out_.size(), 8);
+       ++i) {
+    notes.push_back(absl::StrCat(
+        "the operations with :f :", PrintableText(left_out_.Text(i)),
+        " were left out"));
+  }
   if (without_call_ > 0) {
     notes.push_back(absl::StrCat(
         "operations without an :invoke event: ", without_call_,
         "; the check assumes that they took no time, so add these events if "
         "operations overlapped"));
   }
-  return notes;
+  return ordering;
 }
 
 absl::Status OpPairing::Add(EventType type, Slice process, Slice f,
@@ -180,8 +296,16 @@ void OpPairing::Drop(ForeignOp* op, std::size_t* reason) {
   ++*reason;
 }
 
-void OpPairing::Finish() {
-  history_->notes = events_.Notes();
+void OpPairing::Fail(ForeignOp* op) {
+  history_->failed.push_back(*op);
+  Drop(op, &history_->left_out.failed);
+}
+
+absl::Status OpPairing::Finish(EventOrder order) {
+  const absl::StatusOr<EventOrdering> ordering = events_.Finish(order);
+  if (!ordering.ok()) return ordering.status();
+  history_->notes = ordering->notes;
+  history_->real_time = ordering->real_time;
   std::vector<ForeignOp>& ops = history_->ops;
   std::vector<bool> drop(ops.size(), false);
   for (const std::size_t i : dropped_) drop[i] = true;
@@ -196,6 +320,9 @@ void OpPairing::Finish() {
     ++kept;
   }
   ops.erase(ops.begin() + static_cast<std::ptrdiff_t>(kept), ops.end());
+  ordering->Apply(&ops);
+  ordering->Apply(&history_->failed);
+  return absl::OkStatus();
 }
 
 }  // namespace wringer::reports

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "reports/history/edn_reader.h"
 #include "reports/history/foreign.h"
 #include "reports/history/slice.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 
@@ -33,6 +35,8 @@ absl::Status ReadEventType(const Edn* member, std::uint32_t line,
                            EventType* out);
 // `process` is the :process of an event, or null.
 bool IsNemesis(const Edn* process);
+// True if the :f of `event` is :init, :setup or :teardown.
+bool IsSetup(const Edn& event);
 
 // Calls `handle` for each event of a file. Stops at the first error; an event
 // that is not a map is an error.
@@ -49,6 +53,26 @@ struct PairedEvent {
   bool first = false;          // the first event of its operation
 };
 
+// The order of a file's events in real time.
+struct EventOrdering {
+  RealTime real_time = RealTime::kLines;
+  // The new position of each event, by its PairedEvent::position. Empty for
+  // kLines. For kUnknown, the processes advance evenly, which is only a hint.
+  std::vector<std::uint64_t> positions{};
+  std::vector<std::string> notes{};  // what was assumed or left out
+
+  // Gives the operations their new positions, and sorts them by call.
+  template <typename Op>
+  void Apply(std::vector<Op>* ops) const {
+    if (positions.empty()) return;
+    for (Op& op : *ops) {
+      op.call = positions[op.call];
+      if (op.ret != Op::kNever) op.ret = positions[op.ret];
+    }
+    StableSortBy(*ops, &Op::call);
+  }
+};
+
 class EventPairing {
  public:
   // Without `needs_call`, a completion may be the only event of its operation.
@@ -59,14 +83,18 @@ class EventPairing {
   // and `f` are empty, and `time` is null.
   absl::StatusOr<PairedEvent> Add(EventType type, Slice process, Slice f,
                                   const Edn* time, std::uint32_t line);
-  // Reads a file, and calls `handle` for each event of a client.
+  // Reads a file, and calls `handle` for each event of a client, except for
+  // those that `leave_out` chooses. It may choose only events that have an :f.
   absl::Status AddAll(
       Slice text, EdnDialect dialect,
-      absl::FunctionRef<absl::Status(const Edn&, const PairedEvent&)> handle);
+      absl::FunctionRef<absl::Status(const Edn&, const PairedEvent&)> handle,
+      absl::FunctionRef<bool(const Edn&)> leave_out);
+  // Notes that the events with this :f are not checked.
+  void LeaveOut(Slice f) { left_out_.Intern(f); }
 
-  // Says why the order of the lines may not be the real order, if there is a
-  // sign of that. Each check shows these notes with its result.
-  std::vector<std::string> Notes() const;
+  // Call at the end of the file. Returns InvalidArgument if the events must be
+  // sorted by :time, and one has none, or the time of a process goes back.
+  absl::StatusOr<EventOrdering> Finish(EventOrder order) const;
 
  private:
   struct Open {
@@ -79,17 +107,30 @@ class EventPairing {
     double time = 0;
   };
 
-  void CompareTime(bool call, const Edn& time, std::uint32_t line);
+  struct Event {
+    EventType type{};
+    std::uint32_t process = 0;
+    std::uint32_t line = 0;
+    std::optional<double> time{};
+  };
+
+  void CompareTime(bool call, double now, std::uint32_t line);
+  // Both return a time for each event.
+  absl::StatusOr<std::vector<double>> Times() const;
+  std::vector<double> Progress() const;
+  bool ListedByProcess() const;
+  std::vector<std::uint64_t> Positions(const std::vector<double>& times) const;
 
   Interner* processes_;
   bool needs_call_;
   std::vector<Open> open_;  // by process
-  std::uint64_t events_ = 0;
+  std::vector<Event> events_;
   std::size_t ops_ = 0;
   std::size_t without_call_ = 0;
   Latest latest_call_;
   Latest latest_return_;
-  std::string time_note_;
+  std::string contradiction_;  // the first one between :time and the lines
+  Interner left_out_;
 };
 
 // Collects the operations of a ForeignHistory.
@@ -109,10 +150,14 @@ class OpPairing {
   // Marks `op` for removal by Finish(), because it says nothing about the
   // state. Increments the counter `*reason`.
   void Drop(ForeignOp* op, std::size_t* reason);
+  // Drops `op`, and keeps a copy in ForeignHistory::failed.
+  void Fail(ForeignOp* op);
+  void LeaveOut(Slice f) { events_.LeaveOut(f); }
 
   // Call at the end of the file. Erases the operations passed to Drop(), and
-  // reads without an answer. The outcome of open writes stays unknown.
-  void Finish();
+  // reads without an answer. The outcome of open writes stays unknown. Returns
+  // the errors of EventPairing::Finish.
+  absl::Status Finish(EventOrder order);
 
  private:
   ForeignHistory* history_;

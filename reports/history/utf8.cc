@@ -1,5 +1,7 @@
 #include "reports/history/utf8.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 
 namespace wringer::reports {
@@ -82,6 +84,30 @@ std::string PrintableText(Slice text) {
       out.append(text.data(), taken);
     }
     text.remove_prefix(taken);
+  }
+  return out;
+}
+
+std::string HtmlEscaped(Slice text) {
+  std::string out;
+  out.reserve(text.size());
+  while (!text.empty()) {
+    const std::size_t length = Utf8Length(text);
+    const char c = text.front();
+    if (length == 0) {
+      absl::StrAppend(&out, "\ufffd");
+    } else if (c == '&') {
+      absl::StrAppend(&out, "&amp;");
+    } else if (c == '<') {
+      absl::StrAppend(&out, "&lt;");
+    } else if (c == '>') {
+      absl::StrAppend(&out, "&gt;");
+    } else if (c == '"') {
+      absl::StrAppend(&out, "&quot;");
+    } else {
+      out.append(text.data(), length);
+    }
+    text.remove_prefix(std::max<std::size_t>(1, length));
   }
   return out;
 }

@@ -6,6 +6,8 @@ wringer_library(
     annotations.cc
     check_lines.cc
     curves.cc
+    figures/order_figure.cc
+    figures/txn_figure.cc
     foreign_timeline.cc
     gallery.cc
     html.cc
@@ -19,6 +21,8 @@ wringer_library(
     story.cc
     style.cc
     timeline.cc
+  HEADERS
+    figures/svg.h
   DEPS
     reports_check
     reports_history

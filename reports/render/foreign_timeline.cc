@@ -176,7 +176,10 @@ std::vector<std::string> ForeignFaults(const ForeignHistory& history,
 
 std::string ForeignTimelineText(const ForeignHistory& history,
                                 const Finding& finding, const Style& style) {
-  if (finding.ops.empty() || finding.ops.size() > kLanesMost) return "";
+  if (finding.ops.empty() || finding.ops.size() > kLanesMost ||
+      history.real_time != RealTime::kLines) {
+    return "";
+  }
   std::vector<Stretch> lanes;
   for (const OpIndex i : finding.ops) {
     const ForeignOp& op = history.ops[i];

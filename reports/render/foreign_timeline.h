@@ -24,7 +24,8 @@ namespace wringer::reports {
 std::vector<std::string> ForeignFaults(const ForeignHistory& history,
                                        const Finding& finding);
 
-// Ends in a newline; empty if the finding has no operations, or too many.
+// Ends in a newline; empty if the finding has no operations, or too many, or if
+// the lines are not in the order of time.
 std::string ForeignTimelineText(const ForeignHistory& history,
                                 const Finding& finding, const Style& style);
 

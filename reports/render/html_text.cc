@@ -4,11 +4,13 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
+#include "reports/render/figures/txn_figure.h"
 #include "reports/report/figures.h"
 
 namespace wringer::reports {
@@ -20,6 +22,17 @@ std::string Element(Slice tag, Slice kind, Slice text) {
       kind.empty() ? "" : absl::StrCat(" class=\"", kind, "\"");
   return absl::StrCat("<", tag, attribute, ">", HtmlEscaped(text), "</", tag,
                       ">");
+}
+
+// The link holds the file, so that the reader needs nothing but the page.
+std::string Download(const RunReport& r) {
+  if (r.scenario_text.empty()) return "";
+  return absl::StrCat(
+      "<p class=\"download\"><a download=\"scenario.toml\" "
+      "href=\"data:application/toml;base64,",
+      absl::Base64Escape(r.scenario_text),
+      "\">Download the scenario</a> with its seed and all settings. "
+      "<code>wringer run scenario.toml</code> repeats this run.</p>\n");
 }
 
 std::string Header(const RunReport& r) {
@@ -44,7 +57,8 @@ std::string Header(const RunReport& r) {
                   "<code id=\"command\">",
                   HtmlEscaped(r.repro),
                   "</code><button type=\"button\" id=\"copy\" hidden>Copy"
-                  "</button></div>\n");
+                  "</button></div>\n",
+                  Download(r));
   if (!r.left_out.empty()) {
     absl::StrAppend(&out, Element("p", "left-out", r.left_out), "\n");
   }
@@ -242,6 +256,19 @@ std::string Shards(const RunReport& r) {
   return r.shards.empty() ? "" : ShardPicture(r).Html();
 }
 
+// The first one is shown, and the others unfold.
+std::string Anomalies(const RunReport& r) {
+  std::string out;
+  for (const ReportStory& story : r.stories) {
+    if (story.picture.rows.empty()) continue;
+    absl::StrAppend(&out, "<details class=\"finding\"",
+                    out.empty() ? " open" : "", "><summary>",
+                    Element("h2", "", "The transactions of " + story.kind),
+                    "</summary>\n", TxnFigure(story.picture), "</details>\n");
+  }
+  return out;
+}
+
 std::string Stage(const RunReport& r) {
   std::string out =
       "<section class=\"stage\" aria-label=\"Time line and steps\">\n"
@@ -394,30 +421,6 @@ std::string Figures(const RunReport& r) {
 
 }  // namespace
 
-std::string HtmlEscaped(Slice text) {
-  std::string out;
-  out.reserve(text.size());
-  while (!text.empty()) {
-    const std::size_t length = Utf8Length(text);
-    const char c = text.front();
-    if (length == 0) {
-      absl::StrAppend(&out, "\ufffd");
-    } else if (c == '&') {
-      absl::StrAppend(&out, "&amp;");
-    } else if (c == '<') {
-      absl::StrAppend(&out, "&lt;");
-    } else if (c == '>') {
-      absl::StrAppend(&out, "&gt;");
-    } else if (c == '"') {
-      absl::StrAppend(&out, "&quot;");
-    } else {
-      out.append(text.data(), length);
-    }
-    text.remove_prefix(std::max<std::size_t>(1, length));
-  }
-  return out;
-}
-
 std::string InTag(Slice tag, Slice text) { return Element(tag, "", text); }
 
 std::string DataElement(Slice json) {
@@ -437,7 +440,7 @@ std::string PageTitle(const RunReport& report) {
 
 std::string PageText(const RunReport& r) {
   return absl::StrCat(
-      "<main>\n", Header(r), Stage(r),
+      "<main>\n", Header(r), Anomalies(r), Stage(r),
       "<section id=\"curves\" aria-label=\"Curves over time\"></section>\n"
       "<div class=\"two\">\n<section>",
       Checks(r), Figures(r), "</section>\n<section>", Faults(r), Settings(r),

@@ -9,6 +9,7 @@
 //   [data-fault]       a row of the table of faults, by index
 //   #command, #copy    the command that repeats the run, and a button that
 //                      copies it; the button is hidden without scripts
+//   figure.anomaly     the transactions of a story (figures/txn_figure.h)
 //   #curves            the script draws throughput and latency here
 #ifndef WR_REPORTS_RENDER_HTML_TEXT_H_
 #define WR_REPORTS_RENDER_HTML_TEXT_H_
@@ -16,13 +17,10 @@
 #include <string>
 
 #include "reports/history/slice.h"
+#include "reports/history/utf8.h"
 #include "reports/report/run_report.h"
 
 namespace wringer::reports {
-
-// Escapes `text`, so that it cannot form a tag or entity, or end an attribute
-// value in double quotes.
-std::string HtmlEscaped(Slice text);
 
 // Returns <tag>text</tag>, with `text` escaped.
 std::string InTag(Slice tag, Slice text);

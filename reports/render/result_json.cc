@@ -18,6 +18,8 @@ void WriteFinding(const Finding& finding, const OpWriter& write_op,
                   const FaultsOf& faults_of, JsonWriter* json) {
   json->Object().Field("kind", finding.kind);
   json->Field("key", finding.key_text).Field("at_ns", finding.at_ns);
+  json->Field("count", finding.count).Field("counted_all", finding.counted_all);
+  if (!finding.lines.empty()) json->List("lines", finding.lines);
   json->Key("ops").Array();
   for (const OpIndex op : finding.ops) write_op(op, json);
   json->End();
@@ -40,6 +42,13 @@ void WriteAll(const std::vector<CheckResult>& results, const OpWriter& write_op,
     json->Field("method", result.method).Field("steps", result.steps);
     json->Field("summary", result.summary);
     json->Field("notes", result.notes);
+    if (!result.levels.empty()) {
+      json->Key("levels").Object();
+      for (const LevelResult& level : result.levels) {
+        json->Field(level.name, CheckStatusName(level.status));
+      }
+      json->End();
+    }
     json->Key("findings").Array();
     for (const Finding& finding : result.findings) {
       WriteFinding(finding, write_op, faults_of, json);

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "reports/check/check_result.h"
 #include "reports/scene/scene.h"
 
 namespace wringer::reports {
@@ -195,6 +196,7 @@ struct ReportStory {
   std::string wrong_word;           // label of the wrong answer: "old value"
   std::vector<ReportStep> steps;
   std::vector<ReportCopy> copies;
+  TxnPicture picture{};  // of an anomaly of transactions
 };
 
 struct ReportCheck {
@@ -340,7 +342,8 @@ struct RunReport {
   std::vector<ReportRole> roles;  // by node, then by time
   std::vector<ReportWork> works;  // sorted by end time
   std::vector<ReportSetting> settings;
-  std::string text;  // the report as a terminal shows it
+  std::string text;           // the report as a terminal shows it
+  std::string scenario_text;  // a file that repeats the run; may be empty
 
   // ---- data for the charts ----
   std::int64_t load_to_ns = 0;  // clients were active until here

@@ -97,6 +97,7 @@ class Describer {
                        ? "What happened"
                        : absl::StrCat("What happened to ", finding_.key_text);
     story_.kind = finding_.kind;
+    story_.picture = finding_.picture;
     story_.wrong_word = WrongWord(finding_.kind);
     for (const std::string& sentence : finding_.explanation) {
       if (absl::StartsWith(sentence, kRuleBroken)) {

@@ -2,17 +2,20 @@ wringer_library(
   reports_transactions
   SOURCES
     collections.cc
+    decide_levels.cc
     dependency_graph.cc
-    explain_cycle.cc
+    explanation.cc
     fencing.cc
+    forced_order.cc
+    foreign_versions.cc
+    foreign_words.cc
     import_calls.cc
     import_txns.cc
     judge_imported.cc
     levels.cc
     serial_order.cc
     transactions.cc
-  HEADERS
-    writes_in_time.h
+    visibility.cc
   DEPS
     reports_check
     reports_history)

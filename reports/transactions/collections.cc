@@ -9,17 +9,22 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/numeric/int128.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "absl/types/span.h"
+#include "reports/check/check_foreign.h"
 #include "reports/history/op_pairing.h"
+#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
 namespace {
 
-constexpr Slice kNames[] = {"bank", "set", "counter", "queue"};
+constexpr Slice kNames[] = {"bank", "set", "counter", "queue",
+                            "linearizable set"};
 
 std::string TextOf(const ForeignCall& call) {
   constexpr std::size_t kMost = 120;
@@ -37,7 +42,7 @@ class CollectionChecker {
                     std::optional<std::int64_t> initial)
       : calls_(calls), collection_(collection), initial_(initial) {
     result_.name = std::string(kNames[std::size_t(collection)]);
-    result_.id = result_.name;
+    result_.id = absl::StrReplaceAll(result_.name, {{" ", "-"}});
     result_.method = "counts";
   }
 
@@ -48,6 +53,7 @@ class CollectionChecker {
         status = Bank();
         break;
       case Collection::kSet:
+      case Collection::kLinearizableSet:
         status = Set();
         break;
       case Collection::kCounter:
@@ -89,11 +95,12 @@ class CollectionChecker {
     Finding finding{.kind = kind, .key_text = PrintableText(calls_[0].key)};
     if (call != nullptr) {
       finding.at_ns = call->line;
+      finding.lines = {call->line};
       finding.Say(TextOf(*call), ".");
     }
     finding.Say(std::move(what));
     finding.Say("Rule broken: ", rule, ".");
-    result_.AddOfMany(std::move(finding));
+    result_.AddExample(std::move(finding));
   }
 
   // ---- bank ----
@@ -109,8 +116,18 @@ class CollectionChecker {
       }
       ++reads;
       absl::int128 sum = 0;
+      bool complete = true;
       for (std::size_t i = 1; i < call.value.items.size(); i += 2) {
         const Edn& balance = call.value.items[i];
+        if (balance.IsNil()) {
+          complete = false;
+          Add("lost-balance", &call,
+              absl::StrCat("The account ",
+                           PrintableText(EdnText(call.value.items[i - 1])),
+                           " has no balance: the database lost it."),
+              "every account has a balance");
+          continue;
+        }
         if (balance.type != Edn::Type::kInteger) {
           return LineError(call.line, "a balance is a whole number");
         }
@@ -121,6 +138,7 @@ class CollectionChecker {
               "no balance is below 0");
         }
       }
+      if (!complete) continue;
       if (!total) total = sum;
       if (sum == *total) continue;
       Add("changed-sum", &call,
@@ -131,7 +149,7 @@ class CollectionChecker {
     }
     result_.summary = absl::StrCat(reads, " reads of all accounts");
     if (reads == 0) SetUntested("no account was read", &result_);
-    if (initial_ || reads == 0) return absl::OkStatus();
+    if (initial_ || !total) return absl::OkStatus();
     if (reads == 1)
       SetUntested("one read cannot show that the sum changed", &result_);
     result_.notes.push_back(
@@ -185,6 +203,7 @@ class CollectionChecker {
           absl::StrCat("duplicate elements in the last read: ", extra));
     }
     CheckElementsRead(added, *last, found, &reported);
+    FindStaleReads(reported);
     result_.summary = absl::StrCat(added.size(), " elements added, ",
                                    found.size(), " in the last read");
     if (found.empty()) SetUntested("nothing was added before a read", &result_);
@@ -245,6 +264,61 @@ class CollectionChecker {
             "the set has only what was added");
       }
     }
+  }
+
+  // Returns for each element the operation that first proved it to be in the
+  // set, sorted by the time of its answer. Leaves out the elements of `except`.
+  std::vector<std::pair<std::string, const ForeignCall*>> Proofs(
+      const std::set<std::string>& except) const {
+    std::map<std::string, const ForeignCall*> first;
+    for (const ForeignCall& call : calls_) {
+      if (call.outcome != Outcome::kOk) continue;
+      const auto note = [&](const Edn& element) {
+        const ForeignCall*& known = first[EdnText(element)];
+        if (known == nullptr || call.ret < known->ret) known = &call;
+      };
+      if (call.f == "add") {
+        note(call.value);
+      } else {
+        absl::c_for_each(call.value.items, note);
+      }
+    }
+    for (const std::string& element : except) first.erase(element);
+    std::vector<std::pair<std::string, const ForeignCall*>> proofs(
+        first.begin(), first.end());
+    StableSortBy(proofs, [](const auto& proof) { return proof.second->ret; });
+    return proofs;
+  }
+
+  // Finds the reads that lack an element which was in the set before they
+  // began. The elements of `reported` have another finding already.
+  void FindStaleReads(const std::set<std::string>& reported) {
+    const auto proofs = Proofs(reported);
+    std::size_t stale = 0;
+    std::string example;
+    for (const ForeignCall& read : calls_) {
+      if (read.f != "read" || read.outcome != Outcome::kOk) continue;
+      absl::flat_hash_set<std::string> has;
+      for (const Edn& item : read.value.items) has.insert(EdnText(item));
+      for (const auto& [element, proof] : proofs) {
+        if (proof->ret >= read.call) break;
+        if (has.contains(element)) continue;
+        const std::string lack =
+            absl::StrCat("lacks ", PrintableText(element), ", although the ",
+                         proof->f, " of line ", proof->line, " had returned");
+        if (collection_ == Collection::kLinearizableSet) {
+          Add("stale-read", &read, absl::StrCat("It ", lack, " before."),
+              "a read has every element that was in the set when it began");
+        } else if (stale++ == 0) {
+          example = absl::StrCat("the read of line ", read.line, " ", lack);
+        }
+        break;
+      }
+    }
+    if (stale == 0) return;
+    result_.notes.push_back(
+        absl::StrCat("stale reads: ", stale, "; ", example,
+                     "; --model set-full --level linearizable forbids this"));
   }
 
   // ---- counter ----
@@ -440,8 +514,7 @@ void Merge(Slice key, CheckResult one, CheckResult* all) {
     at = 1 + all->notes.insert(
                  at, absl::StrCat("key ", PrintableText(key), ": ", note));
   }
-  all->violations += one.violations;
-  absl::c_move(one.findings, std::back_inserter(all->findings));
+  for (Finding& finding : one.findings) all->AddExample(std::move(finding));
   Finish(all);
 }
 
@@ -453,7 +526,7 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
   }
   const std::string name(kNames[std::size_t(collection)]);
   CheckResult all{.name = name,
-                  .id = name,
+                  .id = absl::StrReplaceAll(name, {{" ", "-"}}),
                   .status = CheckStatus::kNotApplicable,
                   .coverage = calls.size(),
                   .steps = calls.size(),
@@ -481,9 +554,10 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
 }  // namespace
 
 bool ParseCollection(Slice name, Collection* out) {
+  const auto* const end = &kNames[std::size_t(Collection::kLinearizableSet)];
   const auto* const found =
-      std::find(std::begin(kNames), std::end(kNames), name);
-  if (found == std::end(kNames)) return false;
+      std::find(std::begin(kNames), end, name == "set-full" ? "set" : name);
+  if (found == end) return false;
   *out = Collection(found - std::begin(kNames));
   return true;
 }
@@ -493,8 +567,12 @@ absl::StatusOr<CheckResult> CheckCollection(
     std::optional<std::int64_t> initial) {
   absl::StatusOr<CheckResult> result =
       CheckEachKey(history.calls, collection, initial);
-  if (result.ok())
-    absl::c_copy(history.notes, std::back_inserter(result->notes));
+  if (!result.ok()) return result;
+  if (history.real_time == RealTime::kUnknown &&
+      collection != Collection::kBank) {
+    WithholdVerdict(&*result);
+  }
+  absl::c_copy(history.notes, std::back_inserter(result->notes));
   return result;
 }
 

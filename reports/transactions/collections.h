@@ -1,10 +1,11 @@
 // Checks Jepsen's simple models, which do not need the order of versions:
 //
 //   bank     :read returns all balances: their sum never changes, and none is
-//            below 0
+//            below 0 or nil
 //   set      :add one element, :read the whole set: the last read has every
 //            element whose :add was answered or that an earlier read had, and
-//            all reads have only added elements
+//            all reads have only added elements. A note says if another read
+//            lacks an element. In a linearizable set, that is a violation
 //   counter  :add a number, :read the sum: it counts every :add that was
 //            answered before the read, and none that began after it
 //   queue    :enqueue, :dequeue, :drain: every dequeued element was enqueued,
@@ -22,9 +23,15 @@
 
 namespace wringer::reports {
 
-enum class Collection : std::uint8_t { kBank, kSet, kCounter, kQueue };
-// Parses "bank", "set", "counter" or "queue". For any other name, returns false
-// and leaves `*out` unchanged.
+enum class Collection : std::uint8_t {
+  kBank,
+  kSet,
+  kCounter,
+  kQueue,
+  kLinearizableSet
+};
+// Parses "bank", "set" (or "set-full"), "counter" or "queue". For any other
+// name, returns false and leaves `*out` unchanged.
 bool ParseCollection(Slice name, Collection* out);
 
 // Checks each key separately. Returns InvalidArgument "line N: ..." if an

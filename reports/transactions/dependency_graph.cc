@@ -3,80 +3,137 @@
 #include <algorithm>
 #include <deque>
 #include <limits>
+#include <numeric>
 #include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "reports/history/sort_by.h"
 
 namespace wringer::reports {
 namespace {
 
-constexpr std::uint64_t kNeverReturned =
-    std::numeric_limits<std::uint64_t>::max();
 // After a cycle is found, up to this many edges are tried for a shorter one.
 constexpr std::size_t kTriedForShorter = 256;
+constexpr std::uint64_t kStepsToCount = 500'000;
+constexpr std::uint64_t kStepsToExplain = 20'000'000;
+constexpr std::size_t kAnyLength = std::numeric_limits<std::size_t>::max();
+
+bool InSessionOrder(const TxnTimes& a, const TxnTimes& b) {
+  return a.process == b.process && a.ret != kNeverSeq &&
+         (a.in_turn ? a.call < b.call : a.ret <= b.call);
+}
+
+// Joins neighbours that say no more than one edge would: two of an order, or a
+// chain of ever newer versions of one key. The first `kept` edges stay.
+std::vector<Dependency> JoinEdges(const std::vector<Dependency>& edges,
+                                  std::size_t kept) {
+  std::vector<Dependency> joined;
+  for (std::size_t i = 0; i < edges.size(); ++i) {
+    const Dependency& edge = edges[i];
+    const Dependency& next = edges[(i + 1) % edges.size()];
+    Dependency* const last = joined.size() > kept ? &joined.back() : nullptr;
+    const auto shown = [](const Dependency& one) {
+      return one.reason == 0 && one.needs == TxnOrder::kNone;
+    };
+    const bool joins =
+        last != nullptr && last->from != edge.to &&
+        (edge.IsOrder()
+             ? last->IsOrder()
+             : edge.kind == EdgeKind::kWw && edge.key == last->key &&
+                   last->kind != EdgeKind::kWr && shown(edge) && shown(*last));
+    // If the versions form a circle, the chain may end at the one that was
+    // read.
+    const bool circles = joins && !edge.IsOrder() &&
+                         next.kind == EdgeKind::kWr && next.key == edge.key &&
+                         next.to == last->from;
+    if (!joins || circles) {
+      joined.push_back(edge);
+      continue;
+    }
+    last->to = edge.to;
+    last->kind = std::max(last->kind, edge.kind);
+    last->needs = std::max(last->needs, edge.needs);
+  }
+  return joined;
+}
 
 }  // namespace
 
-DependencyGraph::DependencyGraph(std::vector<TxnTimes> transactions)
-    : txns_(std::move(transactions)), nodes_(txns_.size()) {}
-
-void DependencyGraph::Add(std::uint32_t from, std::uint32_t to, EdgeKind kind,
-                          std::uint32_t key, bool by_time) {
-  if (from != to) edges_.push_back({from, to, key, kind, by_time});
+DependencyGraph::DependencyGraph(std::vector<TxnTimes> transactions,
+                                 TxnOrder known)
+    : txns_(std::move(transactions)),
+      known_(known),
+      nodes_(txns_.size()),
+      reasons_{{.round = 0}} {
+  if (known >= TxnOrder::kSession) AddSessions();
+  if (known == TxnOrder::kRealTime) AddRealTime();
 }
 
-void DependencyGraph::AddTimes() {
-  const std::size_t count = txns_.size();
-  std::vector<std::uint32_t> order(count);
-  for (std::uint32_t i = 0; i < count; ++i) order[i] = i;
-  const auto by_return = [this](std::uint32_t a, std::uint32_t b) {
-    return std::pair(txns_[a].ret, a) < std::pair(txns_[b].ret, b);
+void DependencyGraph::Add(const Dependency& edge) {
+  if (edge.from != edge.to) edges_.push_back(edge);
+}
+
+std::uint32_t DependencyGraph::AddReason(const WriteOrder& reason) {
+  reasons_.push_back(reason);
+  return static_cast<std::uint32_t>(reasons_.size() - 1);
+}
+
+// No edge leaves a transaction that never returned, because it may take effect
+// at any later time.
+void DependencyGraph::AddSessions() {
+  std::vector<std::uint32_t> order(txns_.size());
+  std::iota(order.begin(), order.end(), 0);
+  SortBy(order, [this](std::uint32_t i) {
+    return std::tuple(txns_[i].process, txns_[i].call, i);
+  });
+  for (std::size_t last = 0, i = 1; i < order.size(); ++i) {
+    const TxnTimes& after = txns_[order[i]];
+    if (InSessionOrder(txns_[order[last]], after)) {
+      Add({order[last], order[i], EdgeKind::kProcess, TxnOrder::kSession});
+    }
+    if (after.ret != kNeverSeq) last = i;
+  }
+}
+
+void DependencyGraph::AddRealTime() {
+  const auto count = static_cast<std::uint32_t>(txns_.size());
+  const auto add = [this](std::uint32_t from, std::uint32_t to) {
+    Add({from, to, EdgeKind::kRealtime, TxnOrder::kRealTime});
   };
-  absl::c_sort(order, by_return);
+  std::vector<std::uint32_t> order(count);
+  std::iota(order.begin(), order.end(), 0);
+  SortBy(order, [this](std::uint32_t i) { return std::pair(txns_[i].ret, i); });
   std::vector<std::uint64_t> returns;
   for (const std::uint32_t txn : order) {
-    if (txns_[txn].ret == kNeverReturned) break;
-    const auto moment = static_cast<std::uint32_t>(count + returns.size());
+    if (txns_[txn].ret == kNeverSeq) break;
+    const auto moment = static_cast<std::uint32_t>(nodes_++);
     returns.push_back(txns_[txn].ret);
-    edges_.push_back({txn, moment, 0, EdgeKind::kRealtime});
-    if (returns.size() > 1) {
-      edges_.push_back({moment - 1, moment, 0, EdgeKind::kRealtime});
-    }
+    add(txn, moment);
+    if (returns.size() > 1) add(moment - 1, moment);
   }
-  nodes_ = count + returns.size();
   for (std::uint32_t txn = 0; txn < count; ++txn) {
-    const auto before =
-        absl::c_lower_bound(returns, txns_[txn].call) - returns.begin();
-    if (before == 0) continue;
-    const auto moment = static_cast<std::uint32_t>(
-        count + static_cast<std::size_t>(before) - 1);
-    edges_.push_back({moment, txn, 0, EdgeKind::kRealtime});
-  }
-  // Add an edge from each transaction to the next one of the same client.
-  absl::c_sort(order, [this](std::uint32_t a, std::uint32_t b) {
-    return std::tuple(txns_[a].process, txns_[a].call, a) <
-           std::tuple(txns_[b].process, txns_[b].call, b);
-  });
-  // No edge leaves a transaction that never returned, because it may take
-  // effect at any later time.
-  for (std::size_t last = 0, i = 1; i < count; ++i) {
-    const TxnTimes& before = txns_[order[last]];
-    const TxnTimes& after = txns_[order[i]];
-    if (before.process == after.process && before.ret <= after.call) {
-      edges_.push_back({order[last], order[i], 0, EdgeKind::kProcess});
-    }
-    if (after.ret != kNeverReturned) last = i;
+    const auto before = static_cast<std::uint32_t>(
+        absl::c_lower_bound(returns, txns_[txn].call) - returns.begin());
+    if (before > 0) add(count + before - 1, txn);
   }
 }
 
-void DependencyGraph::Sort() {
+void DependencyGraph::Prepare() {
+  excluded_.assign(nodes_, false);
+  component_.assign(nodes_, 1);
+  if (!first_.empty() && first_.back() == edges_.size()) return;
   first_.assign(nodes_ + 1, 0);
-  for (const Edge& edge : edges_) ++first_[edge.from + 1];
+  for (const Dependency& edge : edges_) ++first_[edge.from + 1];
   for (std::size_t i = 1; i <= nodes_; ++i) first_[i] += first_[i - 1];
-  std::vector<Edge> sorted(edges_.size());
+  std::vector<Dependency> sorted(edges_.size());
   std::vector<std::uint32_t> next(first_.begin(), first_.end() - 1);
-  for (const Edge& edge : edges_) sorted[next[edge.from]++] = edge;
+  // Of two cycles of equal length, the search then takes the one of data.
+  for (const bool order : {false, true}) {
+    for (const Dependency& edge : edges_) {
+      if (edge.IsOrder() == order) sorted[next[edge.from]++] = edge;
+    }
+  }
   edges_ = std::move(sorted);
 }
 
@@ -110,7 +167,7 @@ bool DependencyGraph::FindComponents(const Shape& shape) {
     }
   };
   for (std::uint32_t root = 0; root < nodes_; ++root) {
-    if (number[root] != kNew) continue;
+    if (number[root] != kNew || excluded_[root]) continue;
     enter(root);
     while (!path.empty()) {
       const std::uint32_t node = path.back().first;
@@ -123,8 +180,8 @@ bool DependencyGraph::FindComponents(const Shape& shape) {
         }
         continue;
       }
-      const Edge& edge = edges_[path.back().second++];
-      if (!Begins(shape, edge) && !Allows(shape, edge)) continue;
+      const Dependency& edge = edges_[path.back().second++];
+      if (!Allows(shape, edge) && !Begins(shape, edge)) continue;
       const std::uint32_t to = edge.to;
       if (number[to] == kNew) {
         enter(to);
@@ -136,50 +193,97 @@ bool DependencyGraph::FindComponents(const Shape& shape) {
   return components > 0;
 }
 
-bool DependencyGraph::Begins(const Shape& shape, const Edge& edge) {
-  return edge.kind == shape.must && (shape.realtime || !edge.by_time);
+bool DependencyGraph::FindCyclicNodes(TxnOrder order) {
+  if (!FindComponents({.rw = Shape::Rw::kAny, .order = order})) return false;
+  for (std::size_t i = 0; i < nodes_; ++i) excluded_[i] = component_[i] == 0;
+  return true;
 }
 
-bool DependencyGraph::Allows(const Shape& shape, const Edge& edge) {
-  if (edge.by_time && !shape.realtime) return false;
-  switch (edge.kind) {
-    case EdgeKind::kWw:
-      return true;
-    case EdgeKind::kWr:
-      return shape.wr;
-    case EdgeKind::kRw:
-      return shape.rw != Shape::Rw::kNone;
-    case EdgeKind::kProcess:
-      return shape.process;
-    case EdgeKind::kRealtime:
-      return shape.realtime;
+bool DependencyGraph::Begins(const Shape& shape, const Dependency& edge) const {
+  const bool fits = shape.must ? edge.kind == *shape.must
+                               : !edge.IsOrder() && Allows(shape, edge);
+  return fits && edge.needs <= shape.order && !excluded_[edge.from] &&
+         !excluded_[edge.to] &&
+         reasons_[edge.reason].round >= shape.first_round;
+}
+
+bool DependencyGraph::Allows(const Shape& shape, const Dependency& edge) const {
+  const bool fits = edge.kind == EdgeKind::kWw   ? shape.ww
+                    : edge.kind == EdgeKind::kWr ? shape.wr
+                    : edge.kind == EdgeKind::kRw ? shape.rw != Shape::Rw::kNone
+                                                 : true;
+  return fits && edge.needs <= shape.order && !excluded_[edge.to] &&
+         reasons_[edge.reason].round < shape.rounds;
+}
+
+DependencyGraph::Shape DependencyGraph::ShapeOf(TxnLevel level) {
+  const TxnIsolation isolation = IsolationOf(level);
+  return {.wr = isolation > TxnIsolation::kReadUncommitted,
+          .rw = isolation < TxnIsolation::kSnapshot    ? Shape::Rw::kNone
+                : isolation == TxnIsolation::kSnapshot ? Shape::Rw::kApart
+                                                       : Shape::Rw::kAny,
+          .order = OrderOf(level)};
+}
+
+// Of G0, G1c, G-single, G-nonadjacent and G2.
+std::vector<DependencyGraph::Shape> DependencyGraph::ShapesOfKinds() {
+  return {{.must = EdgeKind::kWw, .wr = false},
+          {.must = EdgeKind::kWr},
+          {.must = EdgeKind::kRw},
+          {.must = EdgeKind::kRw, .rw = Shape::Rw::kApart},
+          {.must = EdgeKind::kRw, .rw = Shape::Rw::kAny}};
+}
+
+// An order is the simplest reason, and a second rw edge the weakest.
+std::optional<Dependency> DependencyGraph::Closing(const Shape& shape,
+                                                   const Dependency& edge) {
+  const TxnTimes& first = txns_[edge.to];
+  const TxnTimes& second = txns_[edge.from];
+  const TxnOrder order = std::min(shape.order, known_);
+  if (order >= TxnOrder::kSession && InSessionOrder(first, second)) {
+    return Dependency{edge.to, edge.from, EdgeKind::kProcess,
+                      TxnOrder::kSession};
   }
-  return false;
+  if (order == TxnOrder::kRealTime && first.ret < second.call) {
+    return Dependency{edge.to, edge.from, EdgeKind::kRealtime, order};
+  }
+  std::optional<Dependency> closing;
+  for (const Dependency& back : From(edge.to)) {
+    if (steps_left_ == 0) break;
+    --steps_left_;
+    if (back.to != edge.from || !Allows(shape, back)) continue;
+    if (back.kind != EdgeKind::kRw) return back;
+    if (shape.rw == Shape::Rw::kAny || edge.kind != EdgeKind::kRw) {
+      closing = back;
+    }
+  }
+  return closing;
 }
 
 // Breadth-first search from the end of the first edge back to its beginning.
 // Edges to time nodes have length 0, so the cycle has the fewest transactions.
-bool DependencyGraph::FindThrough(const Shape& shape, std::uint32_t first,
-                                  std::size_t below,
-                                  std::vector<CycleStep>* steps) {
-  const Edge& start = edges_[first];
+std::vector<Dependency> DependencyGraph::FindThrough(const Shape& shape,
+                                                     const Dependency& start,
+                                                     std::size_t below) {
   const bool apart = shape.rw == Shape::Rw::kApart;
+  seen_.resize(nodes_ * 2);
+  came_by_.resize(nodes_ * 2);
+  came_from_.resize(nodes_ * 2);
   ++search_;
   std::deque<std::pair<std::uint64_t, std::size_t>> queue;  // state, length
   const std::uint64_t begin =
       std::uint64_t{start.to} * 2 + (start.kind == EdgeKind::kRw ? 1 : 0);
   seen_[begin] = search_;
-  came_by_[begin] = first;
   came_from_[begin] = begin;
   queue.emplace_back(begin, 1);
   while (!queue.empty()) {
     const auto [state, length] = queue.front();
     queue.pop_front();
     const auto node = static_cast<std::uint32_t>(state / 2);
-    if (length + 1 >= below) return false;
+    if (length + 1 >= below) return {};
     for (std::uint32_t i = first_[node]; i < first_[node + 1]; ++i) {
-      const Edge& edge = edges_[i];
-      if (steps_left_ == 0) return false;
+      const Dependency& edge = edges_[i];
+      if (steps_left_ == 0) return {};
       --steps_left_;
       const bool is_rw = edge.kind == EdgeKind::kRw;
       if (!Allows(shape, edge) ||
@@ -190,8 +294,7 @@ bool DependencyGraph::FindThrough(const Shape& shape, std::uint32_t first,
       if (edge.to == start.from) {
         // In the cycle, this last edge is adjacent to the first edge.
         if (apart && is_rw && start.kind == EdgeKind::kRw) continue;
-        Collect(i, state, steps);
-        return true;
+        return Collect(start, edge, state);
       }
       const std::uint64_t next = std::uint64_t{edge.to} * 2 + (is_rw ? 1 : 0);
       if (seen_[next] == search_) continue;
@@ -205,118 +308,86 @@ bool DependencyGraph::FindThrough(const Shape& shape, std::uint32_t first,
       }
     }
   }
-  return false;
+  return {};
 }
 
-// Builds `steps` by following the search backwards from the state `last`. The
-// edge `closing` leads from `last` back to the start of the cycle.
-void DependencyGraph::Collect(std::uint32_t closing, std::uint64_t last,
-                              std::vector<CycleStep>* steps) const {
-  std::vector<std::uint32_t> edges = {closing};
-  std::uint64_t state = last;
-  while (came_from_[state] != state) {
-    edges.push_back(came_by_[state]);
-    state = came_from_[state];
+// Follows the search backwards from the state `last`, from which `closing`
+// leads back to the start of the cycle.
+std::vector<Dependency> DependencyGraph::Collect(const Dependency& start,
+                                                 const Dependency& closing,
+                                                 std::uint64_t last) const {
+  std::vector<Dependency> edges = {closing};
+  for (std::uint64_t state = last; came_from_[state] != state;
+       state = came_from_[state]) {
+    const Dependency& edge = edges_[came_by_[state]];
+    if (IsTime(edge.to)) {
+      edges.back().from = edge.from;
+    } else {
+      edges.push_back(edge);
+    }
   }
-  edges.push_back(came_by_[state]);
+  edges.push_back(start);
   absl::c_reverse(edges);
-  for (const std::uint32_t i : edges) {
-    const Edge& edge = edges_[i];
-    if (IsTime(edge.from)) continue;  // a time node is not a step
-    steps->push_back({.txn = edge.from,
-                      .kind = edge.kind,
-                      .key = edge.key,
-                      .by_time = edge.by_time});
-  }
+  return edges;
 }
 
-bool DependencyGraph::FindShape(const Shape& shape, Cycle* cycle) {
+std::vector<Dependency> DependencyGraph::FindShape(const Shape& shape) {
   std::size_t tried = 0;
-  std::size_t below = std::numeric_limits<std::size_t>::max();
-  for (std::uint32_t i = 0; i < edges_.size(); ++i) {
-    const Edge& edge = edges_[i];
-    const std::uint32_t component = component_[edge.from];
-    if (!Begins(shape, edge) || component == 0 ||
-        component_[edge.to] != component) {
-      continue;
-    }
+  std::vector<Dependency> best;
+  for (const Dependency& edge : edges_) {
+    if (!InComponent(edge) || !Begins(shape, edge)) continue;
     if (steps_left_ == 0) break;
-    std::vector<CycleStep> steps;
-    if (FindThrough(shape, i, below, &steps)) {
-      below = steps.size();
-      cycle->steps = std::move(steps);
+    std::vector<Dependency> found =
+        FindThrough(shape, edge, best.empty() ? kAnyLength : best.size());
+    if (!found.empty()) best = std::move(found);
+    if (!best.empty() && (best.size() <= 2 || ++tried == kTriedForShorter)) {
+      break;
     }
-    const bool found = !cycle->steps.empty();
-    if (found && (below <= 2 || ++tried == kTriedForShorter)) break;
   }
-  return !cycle->steps.empty();
+  return best;
 }
 
-// The anomaly that the cycle shows, by its wr and rw edges and its variant.
-Anomaly DependencyGraph::Classify(const Cycle& cycle, Variant variant) {
-  const std::vector<CycleStep>& steps = cycle.steps;
+// Names the cycle by its wr and rw edges, and by the order that it needs.
+Cycle DependencyGraph::Classify(std::vector<Dependency> edges) {
   std::size_t rw = 0;
   bool adjacent = false;
   bool wr = false;
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    const bool is_rw = steps[i].kind == EdgeKind::kRw;
+  TxnOrder order = TxnOrder::kNone;
+  for (std::size_t i = 0; i < edges.size(); ++i) {
+    const bool is_rw = edges[i].kind == EdgeKind::kRw;
     rw += is_rw;
-    wr |= steps[i].kind == EdgeKind::kWr;
-    adjacent |= is_rw && steps[(i + 1) % steps.size()].kind == EdgeKind::kRw;
+    wr |= edges[i].kind == EdgeKind::kWr;
+    adjacent |= is_rw && edges[(i + 1) % edges.size()].kind == EdgeKind::kRw;
+    order = std::max(order, edges[i].needs);
   }
-  const bool one_key = absl::c_all_of(
-      steps, [&](const auto& s) { return s.key == steps.front().key; });
-  const std::size_t kind = rw > 1    ? (adjacent ? 4 : 3)
-                           : rw == 1 ? 2
-                           : wr      ? 1
-                                     : 0;
-  constexpr Anomaly kAnomalies[][3] = {
-      {Anomaly::kG0, Anomaly::kG0Process, Anomaly::kG0Realtime},
-      {Anomaly::kG1c, Anomaly::kG1cProcess, Anomaly::kG1cRealtime},
-      {Anomaly::kGSingle, Anomaly::kGSingleProcess, Anomaly::kGSingleRealtime},
-      {Anomaly::kGNonadjacent, Anomaly::kGNonadjacentProcess,
-       Anomaly::kGNonadjacentRealtime},
-      {Anomaly::kG2, Anomaly::kG2Process, Anomaly::kG2Realtime}};
+  const Anomaly kind = adjacent  ? Anomaly::kG2
+                       : rw > 1  ? Anomaly::kGNonadjacent
+                       : rw == 1 ? Anomaly::kGSingle
+                       : wr      ? Anomaly::kG1c
+                                 : Anomaly::kG0;
   // A lost update: one transaction read a key, the other replaced that version,
   // and the first then wrote the key too.
-  const bool lost = rw > 0 && steps.size() == 2 && !wr && one_key &&
-                    variant == Variant::kPlain;
-  return lost ? Anomaly::kLostUpdate : kAnomalies[kind][std::size_t(variant)];
+  const bool lost = rw > 0 && edges.size() == 2 && !wr &&
+                    edges[0].key == edges[1].key && order == TxnOrder::kNone;
+  return {lost ? Anomaly::kLostUpdate : Variant(kind, order),
+          JoinEdges(edges, 0)};
 }
 
 std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,
                                                bool* all_tried) {
-  AddTimes();
-  Sort();
+  Prepare();
   *all_tried = true;
   std::vector<Cycle> cycles;
-  using Rw = Shape::Rw;
-  const Shape all{.must = EdgeKind::kRw,
-                  .wr = true,
-                  .rw = Rw::kAny,
-                  .process = true,
-                  .realtime = true};
-  if (!FindComponents(all)) return cycles;
-  seen_.assign(nodes_ * 2, 0);
-  came_by_.assign(nodes_ * 2, 0);
-  came_from_.assign(nodes_ * 2, 0);
-  const Shape shapes[] = {{.must = EdgeKind::kWw},
-                          {.must = EdgeKind::kWr, .wr = true},
-                          {.must = EdgeKind::kRw, .wr = true},
-                          {.must = EdgeKind::kRw, .wr = true, .rw = Rw::kApart},
-                          {.must = EdgeKind::kRw, .wr = true, .rw = Rw::kAny}};
-  for (Shape shape : shapes) {
-    for (const Variant variant :
-         {Variant::kPlain, Variant::kProcess, Variant::kRealtime}) {
-      shape.process = variant != Variant::kPlain;
-      shape.realtime = variant == Variant::kRealtime;
-      if (!FindComponents(shape)) continue;
-      steps_left_ = most_steps;
-      Cycle cycle;
-      const bool found = FindShape(shape, &cycle);
-      *all_tried &= found || steps_left_ > 0;
-      if (!found) continue;
-      cycle.anomaly = Classify(cycle, variant);
+  if (!FindCyclicNodes(known_)) return cycles;
+  for (Shape shape : ShapesOfKinds()) {
+    for (const TxnOrder order : kTxnOrders) {
+      shape.order = order;
+      if (order > known_ || !FindComponents(shape)) continue;
+      steps_left_ = std::max<std::uint64_t>(most_steps, 4 * edges_.size());
+      std::vector<Dependency> edges = FindShape(shape);
+      *all_tried &= !edges.empty() || steps_left_ > 0;
+      if (edges.empty()) continue;
+      Cycle cycle = Classify(std::move(edges));
       const bool known = absl::c_any_of(cycles, [&](const Cycle& other) {
         return other.anomaly == cycle.anomaly;
       });
@@ -324,20 +395,105 @@ std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,
       break;
     }
   }
-  // Cycles without kProcess or kRealtime edges come first, because they violate
-  // more isolation levels. Cycles with a kWw edge that is known only from real
-  // time come last. They explain the error as two writes in the wrong order,
-  // which is harder to understand than a stale read.
-  const auto place = [](const Cycle& cycle) {
-    const bool writes = absl::c_any_of(cycle.steps, [](const CycleStep& step) {
-      return step.by_time && step.kind == EdgeKind::kWw;
-    });
-    return std::pair(writes, cycle.anomaly);
-  };
-  absl::c_sort(cycles, [&](const Cycle& a, const Cycle& b) {
-    return place(a) < place(b);
-  });
   return cycles;
+}
+
+void DependencyGraph::Tally(std::vector<Dependency> edges, TxnLevel level,
+                            bool add_kinds, std::vector<Cycle>* cycles) {
+  if (edges.empty()) return;
+  Cycle cycle = Classify(std::move(edges));
+  const auto same = absl::c_find_if(*cycles, [&](const Cycle& other) {
+    return other.anomaly == cycle.anomaly;
+  });
+  if (!Forbids(level, cycle.anomaly) || (same == cycles->end() && !add_kinds)) {
+    return;
+  }
+  excluded_[cycle.edges[0].from] = true;
+  if (same == cycles->end()) return cycles->push_back(std::move(cycle));
+  ++same->count;
+  if (cycle.edges.size() < same->edges.size()) same->edges = cycle.edges;
+}
+
+void DependencyGraph::Count(TxnLevel level, bool add_kinds,
+                            std::vector<Cycle>* cycles) {
+  Prepare();
+  for (Cycle& cycle : *cycles) cycle.count = 0;
+  steps_left_ = kStepsToCount + 8 * edges_.size();
+  Shape widest = ShapeOf(level);
+  FindCyclicNodes(widest.order);
+  for (const EdgeKind kind : {EdgeKind::kRw, EdgeKind::kWr, EdgeKind::kWw}) {
+    widest.must = kind;
+    for (const Dependency& edge : edges_) {
+      if (!InComponent(edge) || !Begins(widest, edge)) continue;
+      if (const auto closing = Closing(widest, edge)) {
+        Tally({edge, *closing}, level, add_kinds, cycles);
+      }
+    }
+  }
+  for (const TxnOrder order : kTxnOrders) {
+    for (Shape shape : ShapesOfKinds()) {
+      shape.order = order;
+      const bool forbidden =
+          order <= widest.order && shape.wr <= widest.wr &&
+          shape.rw <= widest.rw &&
+          (shape.must != EdgeKind::kRw || widest.rw != Shape::Rw::kNone);
+      if (!forbidden || steps_left_ == 0 || !FindComponents(shape)) continue;
+      for (const Dependency& edge : edges_) {
+        if (steps_left_ == 0) break;
+        if (!InComponent(edge) || !Begins(shape, edge)) continue;
+        Tally(FindThrough(shape, edge, kAnyLength), level, add_kinds, cycles);
+      }
+    }
+  }
+  for (Cycle& cycle : *cycles) {
+    cycle.count = std::max<std::uint64_t>(cycle.count, 1);
+    cycle.counted_all = steps_left_ > 0;
+  }
+}
+
+std::optional<Cycle> DependencyGraph::FindCycle(TxnLevel level,
+                                                std::uint32_t round) {
+  Prepare();
+  Shape shape = ShapeOf(level);
+  shape.first_round = round;
+  if (!FindComponents(shape)) return std::nullopt;
+  steps_left_ = kStepsToExplain;
+  for (const Dependency& edge : edges_) {
+    if (!InComponent(edge) || !Begins(shape, edge)) continue;
+    if (const auto back = Closing(shape, edge)) return Classify({edge, *back});
+  }
+  steps_left_ = kStepsToExplain;
+  std::vector<Dependency> edges = FindShape(shape);
+  if (edges.empty()) return std::nullopt;
+  return Classify(std::move(edges));
+}
+
+std::vector<Dependency> DependencyGraph::Through(const Shape& shape,
+                                                 const Dependency& edge) {
+  Prepare();
+  steps_left_ = 4 * edges_.size() + 1;
+  if (const auto closing = Closing(shape, edge)) return {edge, *closing};
+  return JoinEdges(FindThrough(shape, edge, kAnyLength), 1);
+}
+
+std::vector<Dependency> DependencyGraph::CycleThrough(const Dependency& edge,
+                                                      TxnLevel level) {
+  Shape shape = ShapeOf(level);
+  shape.ww = IsolationOf(level) >= TxnIsolation::kSnapshot;
+  return Through(shape, edge);
+}
+
+// The path is the rest of the cycle that the opposite order would close.
+std::vector<Dependency> DependencyGraph::PathOf(const WriteOrder& reason) {
+  Shape shape = ShapeOf(reason.level);
+  shape.ww = IsolationOf(reason.level) >= TxnIsolation::kSnapshot;
+  shape.rounds = reason.round;
+  std::vector<Dependency> path = Through(
+      shape, reason.reader == kNoTxn
+                 ? Dependency{reason.newer, reason.older, EdgeKind::kWw}
+                 : Dependency{reason.reader, reason.older, EdgeKind::kRw});
+  if (!path.empty()) path.erase(path.begin());
+  return path;
 }
 
 }  // namespace wringer::reports

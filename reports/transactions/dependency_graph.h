@@ -4,22 +4,32 @@
 // The real-time order would need n^2 edges. Instead, each return of a
 // transaction gets an extra "time node". The time nodes are linked in order,
 // and each transaction gets an edge from the last time node before its call.
-// This needs only 3 * n edges. A cycle may pass through time nodes.
+// This needs only 3 * n edges. A cycle may pass through time nodes, but they
+// are not part of the result.
 #ifndef WR_REPORTS_TRANSACTIONS_DEPENDENCY_GRAPH_H_
 #define WR_REPORTS_TRANSACTIONS_DEPENDENCY_GRAPH_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "reports/transactions/levels.h"
 
 namespace wringer::reports {
 
+inline constexpr std::uint32_t kNoTxn = ~std::uint32_t{0};
+
+// Two numbers as one key of a hash table.
+inline std::uint64_t PairOf(std::uint32_t first, std::uint32_t second) {
+  return std::uint64_t{first} << 32 | second;
+}
+
 enum class EdgeKind : std::uint8_t {
-  kWw = 0,  // `to` overwrote a version that `from` wrote
+  kWw = 0,  // `to` wrote a newer version than `from`
   kWr = 1,  // `to` read a version that `from` wrote
-  kRw = 2,  // `to` overwrote a version that `from` read
+  kRw = 2,  // `to` wrote a newer version than the one that `from` read
   kProcess = 3,
   kRealtime = 4,
 };
@@ -27,87 +37,147 @@ enum class EdgeKind : std::uint8_t {
 struct TxnTimes {
   std::uint32_t process = 0;
   std::uint64_t call = 0;
-  std::uint64_t ret = 0;  // UINT64_MAX: it never returned
+  std::uint64_t ret = 0;  // kNeverSeq: it never returned
+  // True if the process makes one transaction at a time. Its order is then
+  // known even if a coarse clock lets its transactions overlap.
+  bool in_turn = false;
 };
 
-struct CycleStep {
-  std::uint32_t txn = 0;
-  EdgeKind kind = EdgeKind::kWw;  // to the transaction of the next step
-  std::uint32_t key = 0;          // unused for kProcess and kRealtime
-  bool by_time = false;           // see DependencyGraph::Add
+// `from` comes before `to`.
+struct Dependency {
+  std::uint32_t from = 0;
+  std::uint32_t to = 0;
+  EdgeKind kind = EdgeKind::kWw;
+  TxnOrder needs = TxnOrder::kNone;  // only levels with this order have it
+  std::uint32_t key = 0;             // unused for kProcess and kRealtime
+  std::uint32_t reason = 0;  // from AddReason; 0: the history shows it directly
+
+  bool IsOrder() const { return kind >= EdgeKind::kProcess; }
+};
+
+// Why one write of a key is older than another, if no read shows that. Either
+// `older` comes before `newer`, or it comes before a reader of `newer`'s write.
+struct WriteOrder {
+  std::uint32_t older = 0;
+  std::uint32_t newer = 0;
+  std::uint32_t key = 0;
+  std::uint32_t reader = kNoTxn;
+  TxnLevel level = TxnLevel::kStrict;  // it holds at this level
+  std::uint32_t round = 1;  // it rests only on reasons of earlier rounds
 };
 
 struct Cycle {
   Anomaly anomaly = Anomaly::kG0;
-  std::vector<CycleStep> steps{};  // each transaction once
+  std::vector<Dependency> edges{};  // each begins where the one before it ends
+  std::uint64_t count = 1;          // see DependencyGraph::Count
+  bool counted_all = false;
 };
 
 class DependencyGraph {
  public:
-  // Transactions are numbered from 0.
-  explicit DependencyGraph(std::vector<TxnTimes> transactions);
+  // Transactions are numbered from 0. Adds the edges of the orders up to
+  // `known`.
+  explicit DependencyGraph(std::vector<TxnTimes> transactions,
+                           TxnOrder known = TxnOrder::kRealTime);
 
-  // `from` comes before `to`. Edges from a transaction to itself are ignored.
-  // `by_time` is true if the order of the two versions is known only from real
-  // time.
-  void Add(std::uint32_t from, std::uint32_t to, EdgeKind kind,
-           std::uint32_t key, bool by_time = false);
+  // Ignores an edge from a transaction to itself.
+  void Add(const Dependency& edge);
+  std::uint32_t AddReason(const WriteOrder& reason);
+  const WriteOrder& reason(std::uint32_t number) const {
+    return reasons_[number];
+  }
 
   // Returns the shortest cycle found for each kind of anomaly. A kind has
   // variants, such as G0, G0-process and G0-realtime (levels.h). Only the first
   // variant that the graph has is returned, because it violates the most
-  // isolation levels. Call only once. Each search visits at most `most_steps`
-  // edges. Sets `*all_tried` to false if a search reached this limit without
-  // finding a cycle.
+  // isolation levels. Each search visits at most `most_steps` edges, but enough
+  // to find G0 and G1c. Sets `*all_tried` to false if a search reached this
+  // limit without finding a cycle.
   std::vector<Cycle> FindCycles(std::uint64_t most_steps, bool* all_tried);
 
-  std::size_t edges() const { return edges_.size(); }
+  // Counts the cases of the kinds in `*cycles` that `level` forbids, and keeps
+  // the shortest example. With `add_kinds`, adds the other forbidden kinds that
+  // it meets. One wrong read can be part of thousands of cycles. So the count
+  // takes short cycles first, blames one transaction of each, and goes on
+  // without the edges of that transaction.
+  void Count(TxnLevel level, bool add_kinds, std::vector<Cycle>* cycles);
+
+  // Returns a short cycle that `level` forbids, through an edge with a reason
+  // of `round`; with 0, through any edge.
+  std::optional<Cycle> FindCycle(TxnLevel level, std::uint32_t round);
+  // Returns the shortest cycle that `level` forbids and that begins with
+  // `edge`, which need not be in the graph. At read atomic and causal, the
+  // other edges say what was seen, so none is kWw. Empty if there is none.
+  std::vector<Dependency> CycleThrough(const Dependency& edge, TxnLevel level);
+  // The path from the older writer to the newer one, or to its reader.
+  std::vector<Dependency> PathOf(const WriteOrder& reason);
+
+  std::size_t transactions() const { return txns_.size(); }
+  std::size_t nodes() const { return nodes_; }  // with the time nodes
+  const TxnTimes& times(std::uint32_t txn) const { return txns_[txn]; }
+  const std::vector<Dependency>& edges() const { return edges_; }
 
  private:
-  struct Edge {
-    std::uint32_t from = 0;
-    std::uint32_t to = 0;
-    std::uint32_t key = 0;
-    EdgeKind kind = EdgeKind::kWw;
-    bool by_time = false;
-  };
   // What a cycle must look like.
   struct Shape {
-    EdgeKind must = EdgeKind::kWw;  // it has an edge of this kind
-    bool wr = false;                // it may have wr edges
+    std::optional<EdgeKind> must{};  // its first edge; any dependency if unset
+    bool ww = true;                  // it may have other edges of these kinds
+    bool wr = true;
     enum class Rw : std::uint8_t { kNone, kApart, kAny } rw = Rw::kNone;
-    bool process = false;
-    bool realtime = false;
+    TxnOrder order = TxnOrder::kNone;
+    std::uint32_t first_round = 0;  // the first edge is of this round or later
+    std::uint32_t rounds = kNoTxn;  // the others are of rounds below this one
   };
 
-  void AddTimes();
-  void Sort();
-  // Whether a cycle may also have kProcess edges, or kProcess and kRealtime
-  // edges.
-  enum class Variant : std::uint8_t { kPlain, kProcess, kRealtime };
+  static Shape ShapeOf(TxnLevel level);
+  static std::vector<Shape> ShapesOfKinds();
+  static Cycle Classify(std::vector<Dependency> edges);
 
+  void AddSessions();
+  void AddRealTime();
+  // Sorts the edges, and forgets the components and the blame.
+  void Prepare();
+  absl::Span<const Dependency> From(std::uint32_t node) const {
+    return {edges_.data() + first_[node], first_[node + 1] - first_[node]};
+  }
+  bool Allows(const Shape& shape, const Dependency& edge) const;
+  // True if `edge` can be the first edge of a cycle.
+  bool Begins(const Shape& shape, const Dependency& edge) const;
+  bool InComponent(const Dependency& edge) const {
+    return component_[edge.from] != 0 &&
+           component_[edge.from] == component_[edge.to];
+  }
   // Numbers the strongly connected components, using only the edges that
   // `shape` allows. Single-node components get 0. Returns false if all
   // components are single nodes.
   bool FindComponents(const Shape& shape);
-  static Anomaly Classify(const Cycle& cycle, Variant variant);
-  static bool Allows(const Shape& shape, const Edge& edge);
-  // True if `edge` can be the required edge (Shape::must) of the cycle.
-  static bool Begins(const Shape& shape, const Edge& edge);
-  // Finds the shortest cycle of `shape` through edge `first`, if it has fewer
-  // than `below` steps.
-  bool FindThrough(const Shape& shape, std::uint32_t first, std::size_t below,
-                   std::vector<CycleStep>* steps);
-  bool FindShape(const Shape& shape, Cycle* cycle);
-  void Collect(std::uint32_t closing, std::uint64_t last,
-               std::vector<CycleStep>* steps) const;
+  // The same for all edges up to `order`. Later calls of FindComponents look
+  // only at the nodes that are in a component now.
+  bool FindCyclicNodes(TxnOrder order);
+  // The edge that makes a cycle of two with `edge`, if there is one.
+  std::optional<Dependency> Closing(const Shape& shape, const Dependency& edge);
+  // The shortest cycle of `shape` that begins with `start`; empty unless it has
+  // fewer than `below` edges.
+  std::vector<Dependency> FindThrough(const Shape& shape,
+                                      const Dependency& start,
+                                      std::size_t below);
+  std::vector<Dependency> Collect(const Dependency& start,
+                                  const Dependency& closing,
+                                  std::uint64_t last) const;
+  std::vector<Dependency> Through(const Shape& shape, const Dependency& edge);
+  std::vector<Dependency> FindShape(const Shape& shape);
+  void Tally(std::vector<Dependency> edges, TxnLevel level, bool add_kinds,
+             std::vector<Cycle>* cycles);
   bool IsTime(std::uint32_t node) const { return node >= txns_.size(); }
 
-  const std::vector<TxnTimes> txns_;
+  std::vector<TxnTimes> txns_;
+  TxnOrder known_;
   std::size_t nodes_ = 0;
-  std::vector<Edge> edges_;           // by `from` once sorted
+  std::vector<Dependency> edges_;     // by `from` after Prepare
   std::vector<std::uint32_t> first_;  // index of each node's first edge
+  std::vector<WriteOrder> reasons_;   // number 0 has round 0
   std::vector<std::uint32_t> component_;
+  std::vector<bool> excluded_;  // blamed nodes, and those outside all cycles
   std::uint64_t steps_left_ = 0;
   // The next three vectors are indexed by search state. The state is node * 2,
   // plus 1 if the node was reached over an rw edge.

@@ -57,7 +57,8 @@ absl::Status ReadValue(const Edn& event, bool tuples, ForeignCall* call) {
 
 }  // namespace
 
-absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect) {
+absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect,
+                                         EventOrder order) {
   std::vector<ForeignCall> calls;
   Interner processes;
   EventPairing pairing(&processes, /*needs_call=*/false);
@@ -82,8 +83,11 @@ absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect) {
     }
     return event.first || ok ? ReadValue(map, tuples, &call) : absl::OkStatus();
   };
-  const absl::Status read = pairing.AddAll(text, dialect, add);
+  const absl::Status read = pairing.AddAll(text, dialect, add, IsSetup);
   if (!read.ok()) return read;
+  const absl::StatusOr<EventOrdering> ordering = pairing.Finish(order);
+  if (!ordering.ok()) return ordering.status();
+  ordering->Apply(&calls);
   absl::c_stable_sort(calls, [](const ForeignCall& a, const ForeignCall& b) {
     return a.key < b.key;
   });
@@ -92,7 +96,7 @@ absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect) {
     return LineError(calls.front().line,
                      "no :key, which other operations of the file have");
   }
-  return ForeignCalls{std::move(calls), pairing.Notes()};
+  return ForeignCalls{std::move(calls), ordering->real_time, ordering->notes};
 }
 
 }  // namespace wringer::reports

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "reports/history/edn_reader.h"
+#include "reports/history/foreign.h"
 #include "reports/history/history.h"
 #include "reports/history/slice.h"
 
@@ -22,7 +23,7 @@ struct ForeignCall {
   std::string f{};
   std::string key{};  // "": the file has only one object
   Outcome outcome = Outcome::kUnknown;
-  std::uint64_t call = 0;  // positions of the events in the file
+  std::uint64_t call = 0;  // positions in the order of events
   std::uint64_t ret = kNever;
   std::uint32_t line = 0;  // line of the answer, else of the call
   // The result of a read, dequeue or drain. For other operations the argument
@@ -32,13 +33,15 @@ struct ForeignCall {
 
 struct ForeignCalls {
   std::vector<ForeignCall> calls{};  // sorted by key, and then by call
-  std::vector<std::string> notes{};  // doubts about the order of the lines
+  RealTime real_time = RealTime::kLines;
+  std::vector<std::string> notes{};  // what the import assumed or left out
 };
 
 // The key of an operation is in :key, or in :value [key value] as in
 // jepsen.independent. An answer without a call counts as an operation that took
 // no time. Returns InvalidArgument "line N: ..." if `text` is malformed.
-absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect);
+absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect,
+                                         EventOrder order = EventOrder::kAuto);
 
 }  // namespace wringer::reports
 

@@ -8,11 +8,20 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "reports/history/import.h"
 #include "reports/history/op_pairing.h"
-#include "reports/history/utf8.h"
 
 namespace wringer::reports {
 namespace {
+
+// Jepsen's long-fork test calls its transactions :read and :write.
+bool IsNoTransaction(const Edn& event) {
+  const std::string& f = event.Find("f")->text;
+  if (f == "txn" || f == "read" || f == "write") return false;
+  const Edn* const value = event.Find("value");
+  return value == nullptr || !value->IsSequence() || value->items.empty() ||
+         !value->items[0].IsSequence();
+}
 
 class TxnImporter {
  public:
@@ -21,14 +30,27 @@ class TxnImporter {
     history_.values.Intern("nil");
   }
 
-  absl::Status Read(Slice text, EdnDialect dialect) {
+  absl::Status Read(Slice text, EdnDialect dialect,
+                    const TxnImportOptions& options) {
+    if (options.initial) {
+      const auto initial = InitialValueText(*options.initial, dialect);
+      if (!initial.ok()) return initial.status();
+      history_.initial = history_.values.Intern(*initial);
+    }
     EventPairing pairing(&history_.processes, /*needs_call=*/false);
-    const absl::Status read = pairing.AddAll(
-        text, dialect, [this](const Edn& map, const PairedEvent& event) {
-          return Event(map, event);
-        });
-    history_.notes = pairing.Notes();
-    return read;
+    const auto add = [this](const Edn& map, const PairedEvent& event) {
+      return Event(map, event);
+    };
+    const absl::Status read =
+        pairing.AddAll(text, dialect, add, IsNoTransaction);
+    if (!read.ok()) return read;
+    const absl::StatusOr<EventOrdering> ordering =
+        pairing.Finish(options.order);
+    if (!ordering.ok()) return ordering.status();
+    ordering->Apply(&history_.txns);
+    history_.real_time = ordering->real_time;
+    history_.notes = ordering->notes;
+    return absl::OkStatus();
   }
 
   ForeignTxns Finish() {
@@ -43,7 +65,9 @@ class TxnImporter {
   void AddWriters() {
     std::set<std::pair<std::uint32_t, std::uint32_t>> seen;
     for (const TxnStep& step : history_.steps) {
-      if (step.value != 0) seen.emplace(step.key, step.value);
+      if (step.known && step.value != history_.initial.value_or(0)) {
+        seen.emplace(step.key, step.value);
+      }
     }
     const std::uint32_t process = history_.processes.Intern("");
     for (const auto& [key, value] : seen) {
@@ -105,12 +129,13 @@ class TxnImporter {
 
   // Returns an error message, or an empty string on success.
   Slice Step(const Edn& item, const std::string& prefix, bool answered) {
-    if (!item.IsSequence() || item.items.size() != 3 ||
+    const bool short_read = IsPair(&item) && item.items[0].text == "r";
+    if (!item.IsSequence() || (item.items.size() != 3 && !short_read) ||
         !item.items[0].IsName()) {
       return "a step is [:r key value], [:w key value] or [:append key value]";
     }
     const std::string& name = item.items[0].text;
-    const Edn& value = item.items[2];
+    const Edn& value = short_read ? nil_ : item.items[2];
     TxnStep step{.key = history_.keys.Intern(prefix + EdnText(item.items[1]))};
     if (name == "append" && history_.lists) {
       step.kind = TxnStep::Kind::kAppend;
@@ -144,6 +169,7 @@ class TxnImporter {
                                                          : EdnText(value));
   }
 
+  const Edn nil_{};
   ForeignTxns history_;
   // For each transaction, its :key and a slash, or "". Transactions with
   // different :key belong to independent tests, and share no data.
@@ -153,53 +179,12 @@ class TxnImporter {
 }  // namespace
 
 absl::StatusOr<ForeignTxns> ImportTxns(Slice text, EdnDialect dialect,
-                                       bool lists) {
+                                       bool lists,
+                                       const TxnImportOptions& options) {
   TxnImporter importer(lists);
-  const absl::Status read = importer.Read(text, dialect);
+  const absl::Status read = importer.Read(text, dialect, options);
   if (!read.ok()) return read;
   return importer.Finish();
-}
-
-std::string ForeignTxnText(const ForeignTxns& history, const ForeignTxn& txn) {
-  constexpr std::uint32_t kStepsShown = 8;
-  constexpr std::uint32_t kElementsShown = 6;
-  const Slice process = history.processes.Text(txn.process);
-  std::string text = txn.line == 0 ? "not recorded"
-                     : process.empty()
-                         ? "a client"
-                         : absl::StrCat("process ", PrintableText(process));
-  absl::StrAppend(&text, ":");
-  for (std::uint32_t i = 0; i < txn.count && i < kStepsShown; ++i) {
-    const TxnStep& step = history.steps[txn.first + i];
-    const std::string key = PrintableText(history.keys.Text(step.key));
-    const std::string value = PrintableText(history.values.Text(step.value));
-    absl::StrAppend(&text, i == 0 ? " " : ", ");
-    if (step.kind == TxnStep::Kind::kAppend) {
-      absl::StrAppend(&text, "append ", value, " to ", key);
-    } else if (step.kind == TxnStep::Kind::kWrite) {
-      absl::StrAppend(&text, "write ", key, " = ", value);
-    } else if (!step.known) {
-      absl::StrAppend(&text, "read ", key);
-    } else if (!history.lists) {
-      absl::StrAppend(&text, "read ", key, " = ", value);
-    } else {
-      absl::StrAppend(&text, "read ", key, " = [");
-      const std::uint32_t skipped =
-          step.count > kElementsShown ? step.count - kElementsShown : 0;
-      if (skipped > 0) absl::StrAppend(&text, "... ");
-      for (std::uint32_t j = skipped; j < step.count; ++j) {
-        absl::StrAppend(&text, j == skipped ? "" : " ",
-                        PrintableText(history.values.Text(
-                            history.elements[step.first + j])));
-      }
-      absl::StrAppend(&text, "]");
-    }
-  }
-  if (txn.count > kStepsShown) {
-    absl::StrAppend(&text, " and ", txn.count - kStepsShown, " more");
-  }
-  if (txn.line > 0) absl::StrAppend(&text, " (line ", txn.line, ")");
-  return text;
 }
 
 }  // namespace wringer::reports

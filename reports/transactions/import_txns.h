@@ -9,6 +9,9 @@
 // each register value in such a file, the import adds a transaction that wrote
 // the value. This transaction has an unknown outcome and no line number.
 //
+// `[:r key]` means `[:r key nil]`. Operations that are no transactions, such as
+// `:f :init`, are left out with a note.
+//
 // Reads EDN or JSON. A completion without a call is accepted, as in Elle's
 // examples: then the transaction took no time. Keys and values are interned,
 // and all lists share one array, so that a large file fits into memory.
@@ -17,11 +20,13 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "reports/history/edn_reader.h"
+#include "reports/history/foreign.h"
 #include "reports/history/history.h"
 #include "reports/history/interner.h"
 #include "reports/history/slice.h"
@@ -43,7 +48,7 @@ struct ForeignTxn {
       std::numeric_limits<std::uint64_t>::max();
   std::uint32_t process = 0;
   Outcome outcome = Outcome::kUnknown;
-  std::uint64_t call = 0;  // positions of the events in the file
+  std::uint64_t call = 0;  // positions in the order of events
   std::uint64_t ret = kNever;
   std::uint32_t line = 0;   // line of completion, else of call; 0: none
   std::uint32_t first = 0;  // index in ForeignTxns::steps
@@ -56,17 +61,23 @@ struct ForeignTxns {
   std::vector<TxnStep> steps{};
   std::vector<std::uint32_t> elements{};
   Interner keys;
-  Interner values;                   // nil is number 0
-  Interner processes;                // "": the file names no process
-  std::vector<std::string> notes{};  // doubts about the order of the lines
+  Interner values;     // nil is number 0
+  Interner processes;  // "": the file names no process
+  // The value with which every register starts, if the caller has named one.
+  std::optional<std::uint32_t> initial{};
+  RealTime real_time = RealTime::kLines;
+  std::vector<std::string> notes{};  // what the import assumed or left out
+};
+
+struct TxnImportOptions {
+  std::optional<std::string> initial{};  // of registers, in the file's syntax
+  EventOrder order = EventOrder::kAuto;
 };
 
 // Returns InvalidArgument "line N: ..." if `text` is malformed.
 absl::StatusOr<ForeignTxns> ImportTxns(Slice text, EdnDialect dialect,
-                                       bool lists);
-
-// "process 3: read x = [1 2], append 7 to y (line 12)". Safe to print.
-std::string ForeignTxnText(const ForeignTxns& history, const ForeignTxn& txn);
+                                       bool lists,
+                                       const TxnImportOptions& options = {});
 
 }  // namespace wringer::reports
 

@@ -1,120 +1,214 @@
 #include "reports/transactions/levels.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 
 namespace wringer::reports {
 namespace {
 
-struct AnomalyRow {
+namespace anomalies {
+
+using enum TxnIsolation;
+using enum TxnOrder;
+
+struct Row {
   Slice name;
   Slice text;
-  // The weakest levels that forbid the anomaly. All stronger levels forbid it
-  // too.
-  TxnLevel first;
-  TxnLevel second;
+  TxnIsolation isolation;  // the weakest level that forbids it
+  TxnOrder order = kNone;
 };
 
-constexpr AnomalyRow kAnomalies[kAnomalyCount] = {
-    {"G0", "interleaved writes of transactions", TxnLevel::kReadUncommitted,
-     TxnLevel::kReadUncommitted},
-    {"G1a", "a read of a value whose transaction was aborted",
-     TxnLevel::kReadCommitted, TxnLevel::kReadCommitted},
-    {"G1b", "a read of a value that its transaction replaced itself",
-     TxnLevel::kReadCommitted, TxnLevel::kReadCommitted},
-    {"G1c", "transactions that each saw something of the other",
-     TxnLevel::kReadCommitted, TxnLevel::kReadCommitted},
-    {"internal", "a transaction that does not see its own reads and writes",
-     TxnLevel::kRepeatableRead, TxnLevel::kSnapshot},
-    {"duplicate-elements", "a list that has one element twice",
-     TxnLevel::kReadUncommitted, TxnLevel::kReadUncommitted},
-    {"incompatible-order", "reads of a list that no single order explains",
-     TxnLevel::kReadCommitted, TxnLevel::kReadCommitted},
+constexpr Row kRows[kAnomalyCount] = {
+    {"lost-write", "an acknowledged write that the last read lacks",
+     kReadAtomic, kRealTime},
+    {"G1a", "a read of a value whose transaction was aborted", kReadCommitted},
+    {"internal", "a transaction that does not see its own write",
+     kReadUncommitted},
     {"garbage-read", "a read of a value that no transaction wrote",
-     TxnLevel::kReadUncommitted, TxnLevel::kReadUncommitted},
+     kReadUncommitted},
+    {"G1b", "a read of a value that its transaction replaced itself",
+     kReadCommitted},
     {"future-read", "a read of a value that the same transaction writes later",
-     TxnLevel::kReadCommitted, TxnLevel::kReadCommitted},
+     kReadCommitted},
+    {"duplicate-elements", "a list that has one element twice",
+     kReadUncommitted},
+    {"incompatible-order", "reads of a list that no single order explains",
+     kReadCommitted},
+    {"non-repeatable-read",
+     "two reads of one key in one transaction that differ", kReadAtomic},
     {"lost-update", "an update that overwrote another one without seeing it",
-     TxnLevel::kRepeatableRead, TxnLevel::kSnapshot},
+     kReadUncommitted},
+    {"lost-update", "an update that overwrote another one without seeing it",
+     kSnapshot},
+    {"fractured-read", "a transaction that saw only some writes of another one",
+     kReadAtomic},
+    {"stale-read-process", "a client that does not see what it wrote before",
+     kReadAtomic, kSession},
+    {"stale-read-realtime",
+     "a read that misses what was committed before it began", kReadAtomic,
+     kRealTime},
+    {"causality-violation", "a read that sees an effect, but not its cause",
+     kCausal},
+    {"causality-violation-process",
+     "a read that misses what its client had seen, or a cause of that", kCausal,
+     kSession},
+    {"causality-violation-realtime",
+     "a read that misses what others had seen before it began", kCausal,
+     kRealTime},
+    {"G0", "interleaved writes of transactions", kReadUncommitted},
+    {"G0-process", "writes against the order of a client", kReadUncommitted,
+     kSession},
+    {"G0-realtime", "writes against the order in real time", kReadUncommitted,
+     kRealTime},
+    {"G1c", "transactions that each saw something of the other",
+     kReadCommitted},
+    {"G1c-process", "a read against the order of a client", kReadCommitted,
+     kSession},
+    {"G1c-realtime", "a read against the order in real time", kReadCommitted,
+     kRealTime},
     {"G-single", "a transaction that read from two moments (read skew)",
-     TxnLevel::kRepeatableRead, TxnLevel::kSnapshot},
+     kSnapshot},
+    {"G-single-process",
+     "a client that does not see what it saw or wrote before", kSnapshot,
+     kSession},
+    {"G-single-realtime",
+     "a read that misses what was committed before it began", kSnapshot,
+     kRealTime},
     {"G-nonadjacent",
      "transactions that saw two updates in different orders (long fork)",
-     TxnLevel::kRepeatableRead, TxnLevel::kSnapshot},
+     kSnapshot},
+    {"G-nonadjacent-process", "updates seen against the order of a client",
+     kSnapshot, kSession},
+    {"G-nonadjacent-realtime", "updates seen against the order in real time",
+     kSnapshot, kRealTime},
     {"G2-item",
      "transactions that each missed the write of the other (write skew)",
-     TxnLevel::kRepeatableRead, TxnLevel::kSerializable},
-    {"G0-process", "writes against the order of a client",
-     TxnLevel::kStrongSession, TxnLevel::kStrongSession},
-    {"G1c-process", "a read against the order of a client",
-     TxnLevel::kStrongSession, TxnLevel::kStrongSession},
-    {"G-single-process",
-     "a client that does not see what it saw or wrote before",
-     TxnLevel::kStrongSession, TxnLevel::kStrongSession},
-    {"G-nonadjacent-process", "updates seen against the order of a client",
-     TxnLevel::kStrongSession, TxnLevel::kStrongSession},
+     kRepeatableRead},
     {"G2-item-process", "missed writes, against the order of a client",
-     TxnLevel::kStrongSession, TxnLevel::kStrongSession},
-    {"G0-realtime", "writes against the order in real time", TxnLevel::kStrict,
-     TxnLevel::kStrict},
-    {"G1c-realtime", "a read against the order in real time", TxnLevel::kStrict,
-     TxnLevel::kStrict},
-    {"G-single-realtime",
-     "a read that misses what was committed before it began", TxnLevel::kStrict,
-     TxnLevel::kStrict},
-    {"G-nonadjacent-realtime", "updates seen against the order in real time",
-     TxnLevel::kStrict, TxnLevel::kStrict},
+     kRepeatableRead, kSession},
     {"G2-item-realtime", "missed writes, against the order in real time",
-     TxnLevel::kStrict, TxnLevel::kStrict},
+     kRepeatableRead, kRealTime},
 };
 
-constexpr Slice kLevels[kTxnLevelCount] = {
-    "read uncommitted",   "read committed", "repeatable read",
-    "snapshot isolation", "serializable",   "strong session serializable",
-    "strict serializable"};
+const Row& Of(Anomaly anomaly) { return kRows[std::size_t(anomaly)]; }
 
-// True if `stronger` gives every guarantee of `weaker`.
-bool Implies(TxnLevel stronger, TxnLevel weaker) {
-  const bool apart =
-      stronger == TxnLevel::kSnapshot && weaker == TxnLevel::kRepeatableRead;
-  return stronger >= weaker && !apart;
-}
+}  // namespace anomalies
+
+constexpr Slice kIsolationNames[kTxnIsolationCount] = {
+    "read uncommitted",   "read committed",  "read atomic", "causal",
+    "snapshot isolation", "repeatable read", "serializable"};
+
+constexpr std::pair<Slice, Slice> kOtherLevelNames[] = {
+    {"pl-1", "read-uncommitted"},
+    {"pl-2", "read-committed"},
+    {"pl-2.99", "repeatable-read"},
+    {"pl-si", "snapshot-isolation"},
+    {"pl-3", "serializable"},
+    {"1sr", "serializable"},
+    {"conflict-serializable", "serializable"},
+    {"pl-ss", "strict-serializable"},
+    {"strict-1sr", "strict-serializable"},
+    {"strong-serializable", "strict-serializable"},
+    {"strong-session-pl-1", "strong-session-read-uncommitted"},
+    {"strong-session-pl-2", "strong-session-read-committed"},
+    {"strong-pl-1", "strong-read-uncommitted"},
+    {"strong-pl-2", "strong-read-committed"},
+    {"causal-cerone", "causal-without-sessions"},
+    {"strong-session-causal", "causal"}};
 
 }  // namespace
 
-Slice AnomalyName(Anomaly anomaly) {
-  return kAnomalies[std::size_t(anomaly)].name;
+bool Implies(TxnLevel stronger, TxnLevel weaker) {
+  return OrderOf(stronger) >= OrderOf(weaker) &&
+         IsolationOf(stronger) >=
+             std::min(IsolationOf(weaker), TxnIsolation::kRepeatableRead);
 }
+
+Slice IsolationName(TxnIsolation isolation) {
+  return kIsolationNames[std::size_t(isolation)];
+}
+
+std::string TxnLevelName(TxnLevel level) {
+  if (level == TxnLevel::kStrict) return "strict serializable";
+  const TxnOrder order = OrderOf(level);
+  if (IsolationOf(level) == TxnIsolation::kCausal &&
+      order != TxnOrder::kRealTime) {
+    return order == TxnOrder::kNone ? "causal without sessions" : "causal";
+  }
+  constexpr Slice kPrefixes[] = {"", "strong session ", "strong "};
+  return absl::StrCat(kPrefixes[std::size_t(order)],
+                      IsolationName(IsolationOf(level)));
+}
+
+std::optional<TxnLevel> ParseTxnLevel(Slice name) {
+  std::string wanted = absl::AsciiStrToLower(absl::StripPrefix(name, ":"));
+  for (const auto& [other, usual] : kOtherLevelNames) {
+    if (wanted == other) wanted = std::string(usual);
+  }
+  absl::StrReplaceAll({{"-", " "}}, &wanted);
+  for (std::size_t i = 0; i < kTxnLevelCount; ++i) {
+    if (wanted == TxnLevelName(TxnLevel(i))) return TxnLevel(i);
+  }
+  return std::nullopt;
+}
+
+Slice AnomalyName(Anomaly anomaly) { return anomalies::Of(anomaly).name; }
+
+Slice AnomalyText(Anomaly anomaly) { return anomalies::Of(anomaly).text; }
 
 std::string AnomalyNames(const std::vector<Anomaly>& found) {
   std::vector<Slice> names;
   for (std::size_t i = 0; i < kAnomalyCount; ++i) {
-    if (!absl::c_linear_search(found, Anomaly(i))) continue;
-    names.push_back(kAnomalies[i].name);
+    const Slice name = AnomalyName(Anomaly(i));
+    if (absl::c_linear_search(found, Anomaly(i)) &&
+        !absl::c_linear_search(names, name)) {
+      names.push_back(name);
+    }
   }
   return absl::StrJoin(names, ", ");
 }
 
-Slice AnomalyText(Anomaly anomaly) {
-  return kAnomalies[std::size_t(anomaly)].text;
+TxnLevel WeakestAgainst(Anomaly anomaly) {
+  const anomalies::Row& row = anomalies::Of(anomaly);
+  return LevelOf(row.isolation, row.order);
 }
 
-Slice TxnLevelName(TxnLevel level) { return kLevels[std::size_t(level)]; }
-
-bool Forbids(TxnLevel level, Anomaly anomaly) {
-  const AnomalyRow& row = kAnomalies[std::size_t(anomaly)];
-  return Implies(level, row.first) || Implies(level, row.second);
-}
-
-std::vector<TxnLevel> LevelsThatHold(const std::vector<Anomaly>& found) {
-  std::vector<TxnLevel> hold;
+void LevelVerdicts::Refute(TxnLevel level) {
   for (std::size_t i = 0; i < kTxnLevelCount; ++i) {
-    const auto level = TxnLevel(i);
-    const bool broken = absl::c_any_of(
-        found, [level](Anomaly anomaly) { return Forbids(level, anomaly); });
-    if (!broken) hold.push_back(level);
+    if (Implies(TxnLevel(i), level)) status_[i] = CheckStatus::kViolated;
   }
-  return hold;
+}
+
+void LevelVerdicts::Prove(TxnLevel level) {
+  for (std::size_t i = 0; i < kTxnLevelCount; ++i) {
+    if (Open(TxnLevel(i)) && Implies(level, TxnLevel(i))) {
+      status_[i] = CheckStatus::kHolds;
+    }
+  }
+}
+
+std::vector<TxnLevel> LevelVerdicts::Named(CheckStatus status) const {
+  std::vector<TxnLevel> named;
+  for (const TxnLevel level : kCommonTxnLevels) {
+    if (Of(level) == status) named.push_back(level);
+  }
+  for (std::size_t i = kTxnLevelCount; i-- > 0;) {
+    const auto covers = [&](TxnLevel one) {
+      return status == CheckStatus::kHolds ? Implies(one, TxnLevel(i))
+                                           : one == TxnLevel(i);
+    };
+    if (status_[i] == status && absl::c_none_of(named, covers)) {
+      named.push_back(TxnLevel(i));
+    }
+  }
+  return named;
 }
 
 }  // namespace wringer::reports

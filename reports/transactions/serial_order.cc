@@ -1,7 +1,6 @@
 #include "reports/transactions/serial_order.h"
 
 #include <algorithm>
-#include <limits>
 #include <numeric>
 #include <optional>
 #include <utility>
@@ -15,16 +14,15 @@
 namespace wringer::reports {
 namespace {
 
-constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
 constexpr std::size_t kMostDeadEnds = 1'000'000;  // limits the memory
 
 using Txns = absl::Span<const std::uint32_t>;
 
-class Search {
+class OrderSearch {
  public:
   // `in_time`: the order must follow real time.
-  Search(const std::vector<RegisterTxn>& txns, std::size_t keys, TxnLevel level,
-         bool in_time)
+  OrderSearch(const std::vector<RegisterTxn>& txns, std::size_t keys,
+              bool in_time)
       : txns_(txns),
         in_time_(in_time),
         nodes_(txns.size()),
@@ -35,17 +33,8 @@ class Search {
     std::iota(by_return_.begin(), by_return_.end(), 0);
     SortBy(by_return_,
            [&](std::uint32_t i) { return std::pair(txns[i].times.ret, i); });
-    absl::flat_hash_map<std::uint32_t, std::uint32_t> last_of_process;
     for (std::uint32_t rank = 0; rank < txns.size(); ++rank) {
       nodes_[by_return_[rank]].rank = rank;
-    }
-    for (std::uint32_t i = 0; i < txns.size(); ++i) {
-      const TxnTimes& times = txns[i].times;
-      const auto last = last_of_process.find(times.process);
-      if (level >= TxnLevel::kStrongSession && last != last_of_process.end()) {
-        nodes_[i].earlier.push_back(last->second);
-      }
-      if (times.ret != kNever) last_of_process[times.process] = i;
     }
     AddVersions();
   }
@@ -82,7 +71,7 @@ class Search {
 
  private:
   struct Version {
-    std::uint32_t writer = RegisterTxn::kInitial;
+    std::uint32_t writer = kNoTxn;
     std::vector<std::uint32_t> readers{};
     std::size_t done = 0;  // the readers before this index are placed
   };
@@ -128,8 +117,9 @@ class Search {
       }
     }
     for (const std::uint32_t i : by_return_) {
-      for (const auto& [key, writer] : txns_[i].reads) {
-        const bool initial = writer == RegisterTxn::kInitial;
+      nodes_[i].earlier = txns_[i].earlier;
+      for (const auto& [key, writer, implied] : txns_[i].reads) {
+        const bool initial = writer == kNoTxn;
         if (!initial) nodes_[i].earlier.push_back(writer);
         nodes_[i].reads.push_back(initial ? key : written.at({writer, key}));
         versions_[nodes_[i].reads.back()].readers.push_back(i);
@@ -151,7 +141,7 @@ class Search {
     }
     for (const Write& write : node.writes) {
       Version& old = versions_[newest_[write.key]];
-      const bool initial = old.writer == RegisterTxn::kInitial;
+      const bool initial = old.writer == kNoTxn;
       for (std::size_t i = old.done; i < old.readers.size(); ++i, ++steps_) {
         if (Placed(old.readers[i])) {
           old.done += old.done == i;
@@ -267,12 +257,13 @@ std::vector<RegisterTxn> Halves(const std::vector<RegisterTxn>& txns,
   for (std::uint32_t i = 0; i < txns.size(); ++i) {
     RegisterTxn first{.times = txns[i].times, .reads = txns[i].reads};
     RegisterTxn second{.times = txns[i].times, .writes = txns[i].writes};
-    first.times.call = 0;  // the snapshot may be older than the call
     for (RegisterTxn::Read& read : first.reads) {
-      if (read.writer != RegisterTxn::kInitial) {
-        read.writer = 2 * read.writer + 1;
-      }
+      if (read.writer != kNoTxn) read.writer = 2 * read.writer + 1;
     }
+    for (const std::uint32_t txn : txns[i].earlier) {
+      first.earlier.push_back(2 * txn + 1);
+    }
+    second.earlier.push_back(2 * i);
     for (const std::uint32_t key : second.writes) {
       first.writes.push_back(keys + key);
       second.reads.push_back({keys + key, 2 * i});
@@ -283,40 +274,58 @@ std::vector<RegisterTxn> Halves(const std::vector<RegisterTxn>& txns,
   return halves;
 }
 
-// Most databases commit writes in real-time order, even if their reads are
-// stale. An order that follows real time is much easier to find, so the first
-// three searches try only these orders. The recorded times may be inexact, so
-// each search moves all calls earlier by another `slack` events. The last
-// search ignores real time.
-SerialOrder SearchNearTimeFirst(std::vector<RegisterTxn> txns, std::size_t keys,
-                                TxnLevel level, std::uint64_t budget) {
-  for (RegisterTxn& txn : txns) {
-    if (txn.writes.empty()) txn.times.call = 0;
+// Returns what the search has to place at `level`. Doubles `*keys` for halves.
+std::vector<RegisterTxn> NodesAt(TxnLevel level, std::vector<RegisterTxn> txns,
+                                 std::size_t* keys) {
+  absl::flat_hash_map<std::uint32_t, std::uint32_t> last_of_process;
+  for (std::uint32_t i = 0;
+       i < txns.size() && OrderOf(level) != TxnOrder::kNone; ++i) {
+    const TxnTimes& times = txns[i].times;
+    const auto last = last_of_process.find(times.process);
+    if (last != last_of_process.end()) txns[i].earlier.push_back(last->second);
+    if (times.ret != kNeverSeq) last_of_process[times.process] = i;
   }
-  for (const std::uint64_t slack : {0u, 16u, 48u}) {
-    for (RegisterTxn& txn : txns) {
-      txn.times.call -= std::min(txn.times.call, slack);
-    }
-    const SerialOrder order =
-        Search(txns, keys, level, /*in_time=*/true).Run(budget);
-    if (order.result == SerialOrder::Result::kFound) return order;
-  }
-  return Search(txns, keys, level, /*in_time=*/false).Run(budget);
+  if (IsolationOf(level) != TxnIsolation::kSnapshot) return txns;
+  return Halves(txns, std::uint32_t(std::exchange(*keys, *keys * 2)));
 }
 
 }  // namespace
 
+// The recorded times may be inexact, so each further search moves all calls
+// earlier by another `slack` events.
+bool HasOrderNearRealTime(const std::vector<RegisterTxn>& txns,
+                          std::size_t keys, TxnLevel level,
+                          std::uint64_t budget) {
+  std::vector<RegisterTxn> nodes = NodesAt(level, txns, &keys);
+  const auto found = [&] {
+    return OrderSearch(nodes, keys, /*in_time=*/true).Run(budget).result ==
+           SerialOrder::Result::kFound;
+  };
+  if (OrderOf(level) == TxnOrder::kRealTime) return found();
+  const bool halves = nodes.size() > txns.size();
+  for (const std::uint64_t slack : {0u, 16u, 48u}) {
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+      const bool reads = halves ? i % 2 == 0 : nodes[i].writes.empty();
+      std::uint64_t& call = nodes[i].times.call;
+      call = reads ? 0 : call - std::min(call, slack);
+    }
+    if (found()) return true;
+  }
+  return false;
+}
+
 SerialOrder FindSerialOrder(const std::vector<RegisterTxn>& txns,
                             std::size_t keys, TxnLevel level,
-                            std::uint64_t budget) {
-  if (level == TxnLevel::kStrict) {
-    return Search(txns, keys, level, /*in_time=*/true).Run(budget);
+                            const OrderHints& hints, std::uint64_t budget) {
+  std::vector<RegisterTxn> nodes = NodesAt(level, txns, &keys);
+  const std::uint32_t parts = nodes.size() > txns.size() ? 2 : 1;
+  const bool in_time = OrderOf(level) == TxnOrder::kRealTime;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    nodes[i].earlier = hints.earlier[i];
+    if (!in_time) nodes[i].times.ret = hints.places[i / parts];
   }
-  if (level != TxnLevel::kSnapshot)
-    return SearchNearTimeFirst(txns, keys, level, budget);
-  SerialOrder order = SearchNearTimeFirst(Halves(txns, std::uint32_t(keys)),
-                                          2 * keys, level, budget);
-  for (std::uint32_t& half : order.stuck) half /= 2;
+  SerialOrder order = OrderSearch(nodes, keys, in_time).Run(budget);
+  for (std::uint32_t& node : order.stuck) node /= parts;
   SortUnique(order.stuck);
   return order;
 }

@@ -23,14 +23,25 @@
 namespace wringer::reports {
 
 struct RegisterTxn {
-  static constexpr std::uint32_t kInitial = ~std::uint32_t{0};
   struct Read {
     std::uint32_t key = 0;
-    std::uint32_t writer = kInitial;  // index of another transaction
+    std::uint32_t writer = kNoTxn;  // another transaction; none: initial value
+    // True if it is no real read, but an append that follows this version.
+    bool implied = false;
   };
-  TxnTimes times;
+  TxnTimes times{};
   std::vector<Read> reads{};
-  std::vector<std::uint32_t> writes{};  // each key at most once
+  std::vector<std::uint32_t> writes{};   // each key at most once
+  std::vector<std::uint32_t> earlier{};  // they come before it in every order
+};
+
+// What is known before the search (forced_order.h).
+struct OrderHints {
+  // For each node, those that come before it in every order. The nodes are the
+  // transactions; under snapshot isolation, the start (2 * i) and the commit
+  // (2 * i + 1) of each.
+  std::vector<std::vector<std::uint32_t>> earlier{};
+  std::vector<std::uint32_t> places{};  // the order to try first
 };
 
 struct SerialOrder {
@@ -40,13 +51,22 @@ struct SerialOrder {
   std::vector<std::uint32_t> stuck{};
 };
 
-// `level` is kSnapshot or a higher one. At kSnapshot, a transaction may read at
-// an earlier moment than it writes. Runs up to four searches of `budget` steps.
+// For both functions, the isolation of `level` is kSnapshot or stronger. At
+// kSnapshot, a transaction may read at an earlier moment than it writes.
 // REQUIRES: all keys are below `keys`, and the transactions of each process are
 // in the order of their calls.
+
+// True if a valid order exists in which the writes about follow real time. Most
+// databases commit them so, even if their reads are stale, and such an order is
+// easy to find. Runs up to three searches of `budget` steps.
+bool HasOrderNearRealTime(const std::vector<RegisterTxn>& txns,
+                          std::size_t keys, TxnLevel level,
+                          std::uint64_t budget);
+
+// Searches all orders, in at most `budget` steps.
 SerialOrder FindSerialOrder(const std::vector<RegisterTxn>& txns,
                             std::size_t keys, TxnLevel level,
-                            std::uint64_t budget);
+                            const OrderHints& hints, std::uint64_t budget);
 
 }  // namespace wringer::reports
 

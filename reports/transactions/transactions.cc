@@ -14,13 +14,13 @@
 #include "absl/strings/str_join.h"
 #include "reports/history/describe.h"
 #include "reports/transactions/dependency_graph.h"
-#include "reports/transactions/explain_cycle.h"
+#include "reports/transactions/explanation.h"
 #include "reports/transactions/fencing.h"
+#include "reports/transactions/visibility.h"
 
 namespace wringer::reports {
 namespace {
 
-constexpr std::uint32_t kNoTxn = ~std::uint32_t{0};
 constexpr std::uint64_t kMostSteps = 50'000'000;
 
 std::string SpanText(const Transaction& txn) {
@@ -29,37 +29,101 @@ std::string SpanText(const Transaction& txn) {
       txn.return_ns == kNeverNs ? "the end" : MomentText(txn.return_ns));
 }
 
-// "client 3 read x = v5, y = v9, and wrote y, 1.204 s to 1.215 s". If there are
-// many keys, only those in `about` are shown.
-std::string TransactionText(const History& history, const Transaction& txn,
-                            const std::vector<KeyId>& about) {
-  constexpr std::size_t kShown = 6;
-  const bool all = txn.accesses.size() <= kShown;
-  std::vector<std::string> reads;
-  std::vector<std::string> writes;
-  for (const TxnAccess& access : txn.accesses) {
-    const bool meant = absl::c_linear_search(about, access.key);
-    if (!all && !meant) continue;
-    const std::string key = KeyText(history, access.key);
-    if (access.reads) {
-      reads.push_back(absl::StrCat(key, " = ", VersionText(access.seen),
-                                   access.expired ? " (expired)" : ""));
+// Step i is the read of access i, and the writes follow the reads.
+class OwnWords final : public TxnWords {
+ public:
+  // `numbers` gives the index in the history of each transaction.
+  OwnWords(const History* history, const std::vector<std::uint32_t>* numbers)
+      : history_(*history), numbers_(*numbers) {}
+
+  std::string About(std::uint32_t txn) const override {
+    const Transaction& one = Txn(txn);
+    std::string text = absl::StrCat("client ", one.client, ", ", SpanText(one));
+    if (one.outcome != Outcome::kOk) return text + ", outcome unknown";
+    if (one.node == 0) return text;
+    return absl::StrCat(text, one.Writes() ? ", acknowledged" : ", answered",
+                        " by ", history_.name(one.node));
+  }
+
+  std::vector<std::size_t> Steps(std::uint32_t txn) const override {
+    const std::vector<TxnAccess>& accesses = Txn(txn).accesses;
+    std::vector<std::size_t> steps;
+    for (std::size_t i = 0; i < 2 * accesses.size(); ++i) {
+      const TxnAccess& access = accesses[i % accesses.size()];
+      if (i < accesses.size() ? access.reads : access.writes)
+        steps.push_back(i);
     }
-    if (access.writes) writes.push_back(key);
+    return steps;
   }
-  std::string text = absl::StrCat("client ", txn.client);
-  if (!all) {
-    absl::StrAppend(&text, " used ", txn.accesses.size(), " keys:");
+
+  std::string StepText(std::uint32_t txn, std::size_t step) const override {
+    const TxnAccess& access = AccessOf(txn, step);
+    const std::string key = KeyName(access.key);
+    if (step < Txn(txn).accesses.size()) {
+      return absl::StrCat("read ", key, " = ", VersionText(access.seen),
+                          access.expired ? " (expired)" : "");
+    }
+    return absl::StrCat("write ", key, " = ", VersionText(Txn(txn).op_id));
   }
-  if (!reads.empty()) {
-    absl::StrAppend(&text, " read ", absl::StrJoin(reads, ", "));
+
+  std::string KeyName(std::uint32_t key) const override {
+    return KeyText(history_, key);
   }
-  if (!writes.empty()) {
-    absl::StrAppend(&text, reads.empty() ? " wrote " : ", and wrote ",
-                    absl::StrJoin(writes, ", "));
+
+  Link LinkOf(const Dependency& edge, Slice from, Slice to) const override {
+    const bool wrote = edge.kind != EdgeKind::kRw;
+    Link link{StepOn(edge.from, edge.key, wrote),
+              StepOn(edge.to, edge.key, edge.kind != EdgeKind::kWr)};
+    const Tag old =
+        wrote ? Txn(edge.from).op_id : AccessOf(edge.from, link.from_step).seen;
+    const std::string version =
+        absl::StrCat(KeyName(edge.key), " = ", VersionText(old));
+    if (edge.kind == EdgeKind::kWr) {
+      link.why =
+          absl::StrCat(to, " read ", version, ", which ", from, " wrote");
+      return link;
+    }
+    const bool replaced = Txn(edge.to).outcome == Outcome::kOk &&
+                          AccessOf(edge.to, link.to_step).replaced == old;
+    link.why =
+        absl::StrCat(from, wrote ? " wrote " : " read ", version, ", which ",
+                     replaced ? absl::StrCat(to, " replaced by ")
+                              : absl::StrCat("is older than ", to, "'s "),
+                     VersionText(Txn(edge.to).op_id),
+                     edge.needs == TxnOrder::kRealTime && edge.reason == 0
+                         ? ", as the order in real time shows"
+                         : "");
+    return link;
   }
-  return absl::StrCat(text, ", ", SpanText(txn));
-}
+
+  void Locate(std::uint32_t txn, Finding* finding) const override {
+    finding->calls.push_back(Txn(txn).op_id);
+    if (Txn(txn).return_ns == kNeverNs) return;
+    finding->at_ns = std::max(finding->at_ns, Txn(txn).return_ns);
+  }
+
+  // REQUIRES: the transaction has an access of `key`.
+  std::size_t StepOn(std::uint32_t txn, KeyId key, bool write) const {
+    const std::vector<TxnAccess>& accesses = Txn(txn).accesses;
+    const auto found =
+        std::ranges::find_if(accesses, [&](const TxnAccess& one) {
+          return one.key == key && (write ? one.writes : one.reads);
+        });
+    return std::size_t(found - accesses.begin()) +
+           (write ? accesses.size() : 0);
+  }
+
+ private:
+  const Transaction& Txn(std::uint32_t txn) const {
+    return history_.transactions()[numbers_[txn]];
+  }
+  const TxnAccess& AccessOf(std::uint32_t txn, std::size_t step) const {
+    return Txn(txn).accesses[step % Txn(txn).accesses.size()];
+  }
+
+  const History& history_;
+  const std::vector<std::uint32_t>& numbers_;
+};
 
 class TransactionChecker {
  public:
@@ -80,10 +144,21 @@ class TransactionChecker {
     DependencyGraph graph(std::move(times_));
     AddEdges(&graph);
     bool all_tried = true;
-    for (const Cycle& cycle : graph.FindCycles(kMostSteps, &all_tried)) {
-      Add(cycle);
+    std::vector<Cycle> cycles = graph.FindCycles(kMostSteps, &all_tried);
+    // After a fork, every use of one branch is out of order with the other.
+    if (absl::c_linear_search(found_, Anomaly::kForkedVersions)) {
+      std::erase_if(cycles, [](const Cycle& cycle) {
+        return OrderOf(WeakestAgainst(cycle.anomaly)) != TxnOrder::kNone;
+      });
     }
-    result_.steps = graph.edges();
+    if (absl::c_any_of(cycles, [this](const Cycle& cycle) {
+          return Forbids(level_, cycle.anomaly);
+        })) {
+      graph.Count(level_, /*add_kinds=*/false, &cycles);
+    }
+    for (const Cycle& cycle : cycles) Add(cycle, &graph);
+    all_tried &= CheckWhatIsSeen(&graph);
+    result_.steps = graph.edges().size();
     result_.coverage = numbers_.size();
     if (!all_tried && result_.holds()) {
       result_.status = CheckStatus::kInconclusive;
@@ -157,19 +232,21 @@ class TransactionChecker {
       if (txn.outcome != Outcome::kOk) continue;
       const std::uint32_t self = number_of_[i];
       for (const TxnAccess& access : txn.accesses) {
-        if (access.writes) CheckReplaced(txn, access);
+        if (access.writes) CheckReplaced(self, access);
         if (!access.reads) continue;
         const std::uint32_t writer = WriterOf(access.key, access.seen);
         if (writer != kNoTxn) {
-          graph->Add(writer, self, EdgeKind::kWr, access.key);
+          graph->Add(
+              {writer, self, EdgeKind::kWr, TxnOrder::kNone, access.key});
           dependent_ |= writer != self;
         } else if (access.seen != kInitialTag &&
                    !running_.contains(access.seen)) {
-          NeverCommitted(txn, access.key, access.seen, "read");
+          NeverCommitted(self, access.key, access.seen, /*replaced=*/false);
         }
         const auto next = next_.find({access.key, access.seen});
         if (next != next_.end()) {
-          graph->Add(self, next->second, EdgeKind::kRw, access.key);
+          graph->Add(
+              {self, next->second, EdgeKind::kRw, TxnOrder::kNone, access.key});
         }
       }
     }
@@ -242,17 +319,18 @@ class TransactionChecker {
     chains.insert(chains.begin(), ChainFrom(key, kNoTxn));
     for (auto a = chains.begin(); a != chains.end(); ++a) {
       const bool by_time = a != chains.begin();
+      const TxnOrder needs = by_time ? TxnOrder::kRealTime : TxnOrder::kNone;
       const std::uint32_t writer = WriterOf(key, a->last);
       std::size_t left = kMostSuccessors;
       for (auto b = a + 1; b != chains.end() && left > 0; ++b) {
         if (by_time && a->earliest_return >= b->latest_call) continue;
         --left;
         if (writer != kNoTxn) {
-          graph->Add(writer, b->first, EdgeKind::kWw, key, by_time);
+          graph->Add({writer, b->first, EdgeKind::kWw, needs, key});
         }
         for (const Transaction* txn : readers_[{key, a->last}]) {
-          graph->Add(number_of_[std::size_t(txn - txns_.data())], b->first,
-                     EdgeKind::kRw, key, by_time);
+          graph->Add({number_of_[std::size_t(txn - txns_.data())], b->first,
+                      EdgeKind::kRw, needs, key});
         }
       }
     }
@@ -262,85 +340,128 @@ class TransactionChecker {
     const auto [next, is_first] = next_.try_emplace(KeyTag{key, replaced}, by);
     const std::uint32_t writer = WriterOf(key, replaced);
     if (writer != kNoTxn) {
-      graph->Add(writer, by, EdgeKind::kWw, key);
+      graph->Add({writer, by, EdgeKind::kWw, TxnOrder::kNone, key});
       dependent_ |= writer != by;
     }
-    if (is_first || next->second == by) return;
-    // Two transactions replaced the same version. Record that each of them
-    // overwrote the other (ww: write-write), which makes a cycle.
-    graph->Add(next->second, by, EdgeKind::kWw, key);
-    graph->Add(by, next->second, EdgeKind::kWw, key);
+    if (!is_first && next->second != by) {
+      BothReplaced(key, replaced, next->second, by);
+    }
+  }
+
+  // Counts a case of `anomaly`. Returns true if it needs an explanation.
+  bool IsFirstForbidden(Anomaly anomaly) {
+    const bool first = !absl::c_linear_search(found_, anomaly);
+    if (first) found_.push_back(anomaly);
+    if (!Forbids(level_, anomaly)) return false;
+    if (!first) result_.AddExample({.kind = std::string(AnomalyName(anomaly))});
+    return first;
+  }
+
+  // The versions of the key have forked, so one branch was lost.
+  void BothReplaced(KeyId key, Tag replaced, std::uint32_t a, std::uint32_t b) {
+    if (!IsFirstForbidden(Anomaly::kForkedVersions)) return;
+    const Transaction* first = &txns_[numbers_[a]];
+    const Transaction* second = &txns_[numbers_[b]];
+    if (second->return_seq < first->return_seq) {
+      std::swap(a, b);
+      std::swap(first, second);
+    }
+    Explanation text(&words_);
+    text.Name(a);
+    text.Arrow(b, words_.StepOn(b, key, true), a, words_.StepOn(a, key, true),
+               absl::StrCat("also replaced ", VersionText(replaced)));
+    text.Say("T1 and T2 both replaced ", KeyText(history_, key), " = ",
+             VersionText(replaced), ", and both were acknowledged.");
+    if (first->return_seq < second->call_seq) {
+      text.Say(text.Edge({a, b, EdgeKind::kRealtime}), ".");
+      text.Say(
+          "So the write that was acknowledged to T1 was missing where T2 ran, "
+          "and T2 did not see it. This is a lost update.");
+    } else {
+      text.Say(
+          "So one of them did not see the other's write. This is a lost "
+          "update.");
+    }
+    Finding finding = text.Finish(Anomaly::kForkedVersions, key);
+    finding.Say("Rule broken: a write replaces the newest committed version.");
+    result_.AddExample(std::move(finding));
   }
 
   // Reports a write that replaced a version of an uncommitted transaction.
   // Ignores tags that belong to no recorded transaction, because they may come
   // from writes outside transactions.
-  void CheckReplaced(const Transaction& txn, const TxnAccess& access) {
+  void CheckReplaced(std::uint32_t txn, const TxnAccess& access) {
     // A transaction that replaced its own version was executed twice.
-    if (access.replaced == txn.op_id) {
-      return NeverCommitted(txn, access.key, access.replaced, "replaced");
+    if (access.replaced == txns_[numbers_[txn]].op_id) {
+      return NeverCommitted(txn, access.key, access.replaced, true);
     }
     // AddEdges checks a version that was also read.
     if (access.reads && access.seen == access.replaced) return;
     if (WriterOf(access.key, access.replaced) == kNoTxn &&
         recorded_.contains(access.replaced)) {
-      NeverCommitted(txn, access.key, access.replaced, "replaced");
+      NeverCommitted(txn, access.key, access.replaced, true);
     }
   }
 
-  void NeverCommitted(const Transaction& txn, KeyId key, Tag tag, Slice verb) {
-    found_.push_back(Anomaly::kG1a);
-    if (!Forbids(level_, Anomaly::kG1a)) return;
-    Finding finding{.kind = std::string(AnomalyName(Anomaly::kG1a)),
-                    .key = key,
-                    .calls = {txn.op_id}};
-    Complete(history_, &finding);
-    finding.at_ns = txn.return_ns;
-    finding.explanation = {
-        absl::StrCat("T1: ", TransactionText(history_, txn, {key}), "."),
-        absl::StrCat(tag == txn.op_id ? "No earlier" : "No committed",
-                     " transaction wrote ", VersionText(tag), " to ",
-                     finding.key_text, ", which T1 ", verb, "."),
-        "Rule broken: a transaction sees only what was committed."};
-    result_.AddOfMany(std::move(finding));
+  void NeverCommitted(std::uint32_t txn, KeyId key, Tag tag, bool replaced) {
+    if (!IsFirstForbidden(Anomaly::kG1a)) return;
+    Explanation text(&words_);
+    text.Show(txn, words_.StepOn(txn, key, replaced));
+    text.Say(tag == txns_[numbers_[txn]].op_id ? "No earlier" : "No committed",
+             " transaction wrote ", VersionText(tag), " to ",
+             KeyText(history_, key), ", which T1 ",
+             replaced ? "replaced." : "read.");
+    Finding finding = text.Finish(Anomaly::kG1a, key);
+    finding.Say("Rule broken: a transaction sees only what was committed.");
+    result_.AddExample(std::move(finding));
   }
 
-  void Add(const Cycle& cycle) {
+  void Add(const Cycle& cycle, DependencyGraph* graph) {
     found_.push_back(cycle.anomaly);
     if (!Forbids(level_, cycle.anomaly)) return;
-    Finding finding{.kind = std::string(AnomalyName(cycle.anomaly)),
-                    .key = cycle.steps.front().key};
-    Complete(history_, &finding);
-    std::vector<KeyId> keys;
-    for (const CycleStep& step : cycle.steps) {
-      if (step.kind < EdgeKind::kProcess) keys.push_back(step.key);
-      const Transaction& txn = txns_[numbers_[step.txn]];
-      if (txn.return_ns != kNeverNs) {
-        finding.at_ns = std::max(finding.at_ns, txn.return_ns);
-      }
-    }
-    // The explanation begins with one sentence for each transaction shown, and
-    // ExplainCycle calls `describe` for each. So `calls[i]` matches sentence i.
-    const auto describe = [&](std::uint32_t number) {
-      const Transaction& txn = txns_[numbers_[number]];
-      finding.calls.push_back(txn.op_id);
-      return TransactionText(history_, txn, keys);
-    };
-    finding.explanation = ExplainCycle(
-        cycle, {.transaction = describe,
-                .key = [this](KeyId key) { return KeyText(history_, key); }});
-    finding.Say("Rule broken: transactions are ", TxnLevelName(level_), ".");
-    result_.AddOfMany(std::move(finding));
+    Finding finding = ExplainCycle(cycle, words_, graph);
+    finding.Say("Rule broken: the level is ", TxnLevelName(level_), ".");
+    result_.AddExample(std::move(finding));
   }
 
+  // Read atomic and causal allow some cycles of each kind, so they need a check
+  // of their own. Returns false if it ran out of its budget.
+  bool CheckWhatIsSeen(DependencyGraph* graph) {
+    const TxnIsolation isolation = IsolationOf(level_);
+    if (!result_.holds() || (isolation != TxnIsolation::kReadAtomic &&
+                             isolation != TxnIsolation::kCausal)) {
+      return true;
+    }
+    std::vector<RegisterTxn> txns(numbers_.size());
+    for (std::size_t i = 0; i < txns.size(); ++i) {
+      const Transaction& txn = txns_[numbers_[i]];
+      for (const TxnAccess& access : txn.accesses) {
+        if (access.writes) txns[i].writes.push_back(access.key);
+        const std::uint32_t writer = WriterOf(access.key, access.seen);
+        if (access.reads && txn.outcome == Outcome::kOk &&
+            (writer != kNoTxn || access.seen == kInitialTag)) {
+          txns[i].reads.push_back({access.key, writer});
+        }
+      }
+    }
+    const Visibility seen =
+        CheckVisibility(txns, {}, level_, 50 * kMostSteps, graph);
+    if (seen.cycle) Add(*seen.cycle, graph);
+    return seen.status != CheckStatus::kInconclusive;
+  }
+
+  // Names only a common level, because the others were not all checked.
   void Summarise() {
     result_.summary = absl::StrCat(result_.coverage, " transactions");
     if (found_.empty()) return;
-    const std::vector<TxnLevel> hold = LevelsThatHold(found_);
-    absl::StrAppend(
-        &result_.summary, "; ", AnomalyNames(found_), "; ",
-        hold.empty() ? "no level holds"
-                     : absl::StrCat("they keep ", TxnLevelName(hold.back())));
+    std::string holds = "no level holds";
+    for (const TxnLevel level : kCommonTxnLevels) {
+      const auto breaks = [level](Anomaly one) { return Forbids(level, one); };
+      if (absl::c_none_of(found_, breaks)) {
+        holds = absl::StrCat(TxnLevelName(level), " holds");
+      }
+    }
+    absl::StrAppend(&result_.summary, "; ", AnomalyNames(found_), "; ", holds);
   }
 
   const History& history_;
@@ -352,6 +473,7 @@ class TransactionChecker {
   absl::flat_hash_set<Tag> running_;   // unfinished; may have written any key
   std::vector<std::uint32_t> number_of_;  // graph node, by index in txns_
   std::vector<std::uint32_t> numbers_;    // index in txns_, by graph node
+  const OwnWords words_{&history_, &numbers_};
   std::vector<TxnTimes> times_;
   absl::flat_hash_map<KeyTag, std::uint32_t> next_;  // replacer of each version
   // The readers of each version, only for the keys that LinkChains gets.
@@ -424,7 +546,7 @@ void AddTransactionChecks(const History& history, std::optional<TxnLevel> level,
   // At levels below kSnapshot, a transaction may overwrite a change that it has
   // not seen. So the last two checks can fail a run only from kSnapshot on.
   for (std::size_t i = results->size() - 2; i < results->size(); ++i) {
-    (*results)[i].promised = level >= TxnLevel::kSnapshot;
+    (*results)[i].promised = level && Implies(*level, TxnLevel::kSnapshot);
   }
 }
 

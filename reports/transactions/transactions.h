@@ -20,8 +20,9 @@
 
 namespace wringer::reports {
 
-// The check fails if the history has an anomaly that `level` forbids. If there
-// is any anomaly, the summary names the strongest level that still holds.
+// The check fails if the history has an anomaly that `level` forbids. It gives
+// one finding for each kind, the earliest first. If there is any anomaly, the
+// summary names the strongest level that still holds.
 // REQUIRES: history is sealed.
 CheckResult CheckTransactions(const History& history, TxnLevel level);
 

@@ -89,6 +89,7 @@ wringer_library(
     campaign/sweep_report.cc
     campaign/sweep_screen.cc
     check/check_command.cc
+    check/check_page.cc
     check/check_txns.cc
     run/crashcheck_command.cc
     run/crashcheck_scenario.cc

@@ -174,7 +174,10 @@ struct CheckOptionsCli {
   std::optional<std::string> initial;  // first value of a register
   std::string nil_reads;               // "any" or "absent"; empty: not given
   std::string isolation;               // of transactions; empty: the strictest
+  std::string order;                   // of transactions; empty: not given
+  std::string sort_by;                 // "lines" or "time"; empty: not given
   std::uint64_t budget = 0;            // steps; 0: the default
+  std::string html;                    // --html; empty: no page
 };
 
 struct ScenarioOptions {

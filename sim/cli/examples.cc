@@ -44,6 +44,7 @@ constexpr Example kExamples[] = {
     {"playground", "--port 8000"},
     {"check", "history.jsonl"},
     {"check", "jepsen/history.edn --model cas-register"},
+    {"check", "txns.edn --isolation snapshot-isolation --html page.html"},
     {"help", "sweep"},
     {"help", "--completion bash"},
     {"scenario", "check FILE"},

@@ -337,7 +337,8 @@ void AddCheck(CommandLine* line) {
   app->add_option(
       "--model", options->model,
       "Model of a Jepsen history: cas-register, multi-register, mutex, kv; of "
-      "transactions: list-append, rw-register, bank, set, counter, queue");
+      "transactions: list-append, rw-register, bank, set, set-full, counter, "
+      "queue");
   app->add_option("--level", options->level,
                   "linearizable (the default) or all");
   app->add_option(
@@ -354,7 +355,16 @@ void AddCheck(CommandLine* line) {
   app->add_option(
       "--isolation", options->isolation,
       "What transactions must satisfy: strict-serializable (the default), "
-      "serializable, snapshot-isolation, repeatable-read, read-committed, ...");
+      "serializable, snapshot-isolation, repeatable-read, causal, read-atomic, "
+      "read-committed, read-uncommitted, or a name of Elle");
+  app->add_option("--order", options->order,
+                  "The order that transactions must also respect: none, "
+                  "session or real-time");
+  app->add_option("--sort-by", options->sort_by,
+                  "What orders the events of a Jepsen history: lines or time. "
+                  "By default the lines, unless :time contradicts them");
+  app->add_option("--html", options->html,
+                  "Write a page with a picture of each finding");
   app->add_option("--budget", options->budget, "Steps of search");
   line->AddCommon(app);
 }

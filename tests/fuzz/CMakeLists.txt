@@ -69,7 +69,7 @@ wringer_fuzzer(
 wringer_fuzzer(
   histories_fuzz
   SOURCE histories_fuzz.cc
-  DEPS reports_render
+  DEPS reports_render reports_transactions
   CORPUS tests/testdata/fuzz/histories)
 wringer_fuzzer(
   scenario_fuzz

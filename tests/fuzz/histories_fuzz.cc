@@ -7,8 +7,13 @@
 #include "reports/check/check_history.h"
 #include "reports/history/import.h"
 #include "reports/history/jsonl.h"
+#include "reports/render/figures/order_figure.h"
+#include "reports/render/figures/txn_figure.h"
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
+#include "reports/transactions/collections.h"
+#include "reports/transactions/judge_imported.h"
+#include "reports/transactions/transactions.h"
 
 namespace wringer::reports {
 namespace {
@@ -19,6 +24,23 @@ void JudgeForeign(const absl::StatusOr<ForeignHistory>& history) {
       CheckForeign(*history, {.steps = 20000, .bytes = 1 << 24});
   for (const Finding& finding : result.findings) {
     ForeignStoryText(*history, finding, {});
+    OrderFigure(*history, finding);
+  }
+}
+
+void JudgeTxns(Slice text, bool lists) {
+  const auto history = ImportTxns(text, EdnDialect::kEdn, lists);
+  if (!history.ok()) return;
+  const auto level = TxnLevel(text.size() % kTxnLevelCount);
+  const auto result = CheckForeignTxns(*history, level, /*budget=*/20000);
+  if (!result.ok()) return;
+  for (const Finding& finding : result->findings) TxnFigure(finding.picture);
+}
+
+void JudgeCollections(Slice text) {
+  const auto calls = ImportCalls(text, EdnDialect::kEdn);
+  for (int i = 0; calls.ok() && i <= int(Collection::kLinearizableSet); ++i) {
+    CheckCollection(*calls, Collection(i)).IgnoreError();
   }
 }
 
@@ -34,13 +56,20 @@ void JudgeOwn(Slice text) {
     for (const Finding& finding : result.findings) {
       StoryText(*history, finding, {});
       TimelineText(*history, finding, {});
+      OrderFigure(*history, finding);
     }
   }
+  CheckTransactions(*history, TxnLevel(text.size() % kTxnLevelCount));
   if (!ReadJsonl(WriteJsonl(*history)).ok()) __builtin_trap();
 }
 
 void Judge(unsigned format, Slice text) {
-  switch (format % 7) {
+  switch (format % 10) {
+    case 7:
+    case 8:
+      return JudgeTxns(text, /*lists=*/format % 10 == 7);
+    case 9:
+      return JudgeCollections(text);
     case 0:
       return JudgeOwn(text);
     case 1:
@@ -49,7 +78,7 @@ void Judge(unsigned format, Slice text) {
       return JudgeForeign(ImportPorcupineKv(text));
     default:
       return JudgeForeign(ImportJepsenEdn(
-          text, {.model = static_cast<ForeignModel>(format % 7 - 3)}));
+          text, {.model = static_cast<ForeignModel>(format % 10 - 3)}));
   }
 }
 

@@ -8,6 +8,7 @@ wringer_test(
     history_test.cc
     import_test.cc
     junit_test.cc
+    own_transactions_test.cc
     page_test.cc
     scans_test.cc
     stats_test.cc
@@ -23,7 +24,8 @@ wringer_test(
     metamorphic_test.cc
     search_property_test.cc
     sessions_property_test.cc
-  DEPS reports_check
+    txn_property_test.cc
+  DEPS reports_check reports_transactions
   LABEL property)
 wringer_test(
   reports_judged_histories_test

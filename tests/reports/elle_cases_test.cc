@@ -246,7 +246,7 @@ TEST(ElleCases, ALongForkIsNamedFirst) {
   const Finding& first = result->findings.front();
   EXPECT_EQ(first.kind, "G-nonadjacent");
   EXPECT_EQ(first.explanation[0],
-            "T1: a client: read 0 = 1, read 1 = 1, read 2 = nil (line 1).");
+            "T1: line 1: read 1 = 1, read 2 = nil (2 of 3 steps).");
 }
 
 // Their licence does not allow copies here: see judged_histories_test.cc.

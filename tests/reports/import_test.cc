@@ -221,8 +221,10 @@ TEST(JepsenEdn, TransactionsOfOtherKeysAreOnOtherRegisters) {
         key, " :value [[:read :x nil]]}{:process 0 :type :ok :f :txn :key ",
         key, " :value [[:read :x 0]]}");
   };
-  EXPECT_EQ(OfEdn(text("2"), ForeignModel::kMultiRegister), kLegal);
-  EXPECT_EQ(OfEdn(text("1"), ForeignModel::kMultiRegister), kIllegal);
+  const ImportOptions zero{.model = ForeignModel::kMultiRegister,
+                           .initial = "0"};
+  EXPECT_EQ(Verdict(ImportJepsenEdn(text("2"), zero)), kLegal);
+  EXPECT_EQ(Verdict(ImportJepsenEdn(text("1"), zero)), kIllegal);
 }
 
 TEST(Untested, WithoutReadsOrWithoutWritesNothingHolds) {

@@ -1,8 +1,5 @@
-// Each anomaly of transactions is found and named, in our own histories and in
-// those of Jepsen. Levels that allow it are said to hold.
-#include "reports/transactions/transactions.h"
-
-#include <algorithm>
+// Each anomaly of transactions is found and named in the histories of Jepsen.
+// Levels that allow it are said to hold.
 #include <string>
 #include <vector>
 
@@ -12,21 +9,12 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "gtest/gtest.h"
-#include "reports/history/jsonl.h"
 #include "reports/transactions/collections.h"
-#include "reports/transactions/fencing.h"
 #include "reports/transactions/judge_imported.h"
+#include "tests/reports/finding_kinds.h"
 
 namespace wringer::reports {
 namespace {
-
-std::string KindsOf(const CheckResult& result) {
-  std::vector<std::string> kinds;
-  for (const Finding& finding : result.findings) kinds.push_back(finding.kind);
-  std::sort(kinds.begin(), kinds.end());
-  kinds.erase(std::unique(kinds.begin(), kinds.end()), kinds.end());
-  return absl::StrJoin(kinds, " ");
-}
 
 // ---- Jepsen's list-append and rw-register ----
 
@@ -170,8 +158,7 @@ TEST(ForeignTransactions, RealTimeMattersAtTheStrictLevelOnly) {
   EXPECT_EQ(KindsOf(result), "G-single-realtime");
   EXPECT_EQ(KindsOf(Judge(text, true, TxnLevel::kStrongSession)), "");
   const std::string story = absl::StrJoin(result.findings[0].explanation, "\n");
-  EXPECT_TRUE(absl::StrContains(story, "T1 would have to come before itself"))
-      << story;
+  EXPECT_TRUE(absl::StrContains(story, "So T2 made a stale read")) << story;
 }
 
 TEST(ForeignTransactions, UnknownOutcomesCountIfSomebodySawThem) {
@@ -201,7 +188,8 @@ TEST(ForeignTransactions, ASecondReadIsJudgedLikeTheFirst) {
   const std::vector<std::string> fuzzy = {"[:append x 1]",
                                           "[:r x []] [:r x [1]]"};
   EXPECT_EQ(Lists(fuzzy, level), "");
-  EXPECT_EQ(Lists(fuzzy, TxnLevel::kRepeatableRead), "G-single internal");
+  EXPECT_EQ(Lists(fuzzy, TxnLevel::kRepeatableRead),
+            "G-single non-repeatable-read");
 }
 
 TEST(ForeignTransactions, AValueMustBeWrittenBeforeItIsRead) {
@@ -267,24 +255,27 @@ TEST(ForeignTransactions, ManyUnreadWritesHideNoWriteSkew) {
   }
 }
 
-TEST(ForeignTransactions, ASpentBudgetIsInconclusive) {
+TEST(ForeignTransactions, TheSearchDecidesIfEdgesWereLeftOut) {
   const std::string text = Many(2100, "[:r x nil]") + Many(2100, "[:w x #]");
-  EXPECT_EQ(Judge(text, /*lists=*/false).status, CheckStatus::kInconclusive);
-  EXPECT_TRUE(Judge(text, false, TxnLevel::kReadCommitted).holds());
+  EXPECT_TRUE(Judge(text, /*lists=*/false).holds());
+  const std::string skew =
+      Done("[:r y nil] [:w x 0]") + Done("[:r x nil] [:w y 0]");
+  EXPECT_EQ(KindsOf(Judge(text + skew, false, TxnLevel::kSerializable)),
+            "G2-item");
 }
 
 TEST(ForeignTransactions, OtherTransactionsHideNoWrongOrderOfWrites) {
   const std::string others = Many(200, "[:w # 1]") + Many(200, "[:r # 1]");
   const std::string fractured =
       Events({"[:w x 1] [:w y 1]", "[:w x 2] [:w y 2]", "[:r x 1] [:r y 2]"});
-  // Only the search finds this one.
+  // Here the writers share only one key.
   const std::string crossed =
       Events({"[:w z 1] [:w a 1]", "[:w z 2] [:w b 1]", "[:r z 1] [:r b 1]",
               "[:r z 2] [:r a 1]"});
   for (const TxnLevel level : {TxnLevel::kRepeatableRead, TxnLevel::kSnapshot,
                                TxnLevel::kSerializable}) {
     EXPECT_EQ(KindsOf(Judge(others + fractured, false, level)), "G-single");
-    EXPECT_EQ(KindsOf(Judge(others + crossed, false, level)), "G-nonadjacent");
+    EXPECT_EQ(KindsOf(Judge(others + crossed, false, level)), "G-single");
   }
   EXPECT_TRUE(
       Judge(others + fractured + crossed, false, TxnLevel::kReadCommitted)
@@ -315,8 +306,9 @@ TEST(ForeignTransactions, ASearchThatEndsEarlyIsInconclusive) {
   for (std::size_t i = 0; i < kTxnLevelCount; ++i) {
     const auto level = TxnLevel(i);
     EXPECT_EQ(CheckForeignTxns(*history, level, /*budget=*/1)->status,
-              level <= TxnLevel::kReadCommitted ? CheckStatus::kHolds
-                                                : CheckStatus::kInconclusive);
+              IsolationOf(level) <= TxnIsolation::kCausal
+                  ? CheckStatus::kHolds
+                  : CheckStatus::kInconclusive);
   }
 }
 
@@ -325,11 +317,11 @@ TEST(ForeignTransactions, WritersOfOneKeyDoNotOverlapInSnapshotIsolation) {
   EXPECT_EQ(Lists({"[:r y []] [:append x 1] [:append z 1]",
                    "[:r x []] [:append y 2] [:append z 2]"},
                   TxnLevel::kSnapshot),
-            "G-nonadjacent");
+            "G-single");
   EXPECT_EQ(Registers({"[:r y nil] [:w x 1] [:w z 1]",
                        "[:r x nil] [:w y 2] [:w z 2]"},
                       TxnLevel::kSnapshot),
-            "G-nonadjacent");
+            "G-single");
   EXPECT_TRUE(Judge(Events({"[:r y nil] [:w x 1] [:w z 1]",
                             "[:r x nil] [:w y 2]", "[:w z 2]"}),
                     /*lists=*/false, TxnLevel::kSnapshot)
@@ -380,13 +372,13 @@ TEST(ForeignTransactions, ATimeoutDoesNotEndTheOrderOfAClient) {
               Event(0, "ok", "[:r x []]") + Event(1, "ok", "[:r y [1]]"),
           /*lists=*/true, level)),
       "G-single-process");
-  // Only the search knows that 1 is older than 2.
+  // Only the order of the client says that 1 is older than 2.
   EXPECT_EQ(
       KindsOf(Judge(Event(0, "ok", "[:w x 1]") + Event(0, "ok", "[:w x 2]") +
                         Event(0, "info", "[:w y 1]") +
                         Event(0, "ok", "[:r x 1]") + Event(1, "ok", "[:r y 1]"),
                     /*lists=*/false, level)),
-      "G2-item-process");
+      "G-single-process");
 }
 
 TEST(ForeignTransactions, ManyLostUpdatesNeedFewEdges) {
@@ -404,6 +396,60 @@ TEST(ForeignTransactions, AWriteSkewHidesNoLostUpdate) {
             "lost-update");
 }
 
+TEST(ForeignTransactions, ReadAtomicAndCausalForbidOnlyWhatWasSeen) {
+  const TxnLevel atomic = *ParseTxnLevel("read-atomic");
+  const TxnLevel causal = *ParseTxnLevel("causal-cerone");
+  EXPECT_EQ(Registers({"[:w x 1] [:w y 1]", "[:r x 1] [:r y nil]"}, atomic),
+            "fractured-read");
+  const std::vector<std::string> effect = {"[:w x 1]", "[:r x 1] [:w y 1]",
+                                           "[:r y 1] [:r x nil]"};
+  EXPECT_EQ(Registers(effect, atomic), "");
+  EXPECT_EQ(Registers(effect, causal), "causality-violation");
+  EXPECT_EQ(Registers({"[:r x nil] [:w x 1]", "[:r x nil] [:w x 2]"}, causal),
+            "");
+}
+
+// The writers fill several blocks, and cause and effect are in different ones.
+TEST(ForeignTransactions, CausesAreFollowedThroughALongHistory) {
+  std::string text = Done("[:w x 1] [:w 0 1]");
+  for (int i = 1; i <= 1200; ++i) {
+    text += Done(absl::StrCat("[:r ", i - 1, " 1] [:w ", i, " 1]"));
+  }
+  const TxnLevel causal = *ParseTxnLevel("causal");
+  // The lost update keeps a stronger level from deciding this one.
+  text += Many(2, "[:r z nil] [:w z #]");
+  EXPECT_TRUE(
+      Judge(text + Done("[:r 1200 1] [:r x 1]"), false, causal).holds());
+  EXPECT_EQ(
+      KindsOf(Judge(text + Done("[:r 1200 1] [:r x nil]"), false, causal)),
+      "causality-violation");
+}
+
+// Two pairs of writes, and no single choice of their order closes a cycle.
+TEST(ForeignTransactions, TheSearchRefutesWhatNoForcedOrderDoes) {
+  const CheckResult result = Judge(
+      Events({"[:w x 1] [:w a 1]", "[:w x 2] [:w b 1]", "[:w y 1] [:w c 1]",
+              "[:w y 2] [:w d 1]", "[:r x 1] [:r c 1] [:r d 1]",
+              "[:r x 2] [:r c 1] [:r d 1]", "[:r y 1] [:r a 1] [:r b 1]",
+              "[:r y 2] [:r a 1] [:r b 1]"}),
+      /*lists=*/false, TxnLevel::kSnapshot);
+  ASSERT_EQ(KindsOf(result), "G-nonadjacent");
+  EXPECT_TRUE(
+      absl::StrContains(absl::StrJoin(result.findings[0].explanation, " "),
+                        "The search found no order"));
+}
+
+TEST(ForeignTransactions, NoVersionIsSaidToBeOlderThanItself) {
+  const CheckResult result =
+      Judge(Events({"[:r x 2] [:w x 1]", "[:r x 1] [:w x 2]", "[:r x 1]"}),
+            /*lists=*/false, TxnLevel::kSerializable);
+  for (const Finding& finding : result.findings) {
+    const std::string story = absl::StrJoin(finding.explanation, "\n");
+    EXPECT_FALSE(absl::StrContains(story, "x = 1, which is older than T2's 1"))
+        << story;
+  }
+}
+
 TEST(ForeignTransactions, IndependentTransactionsProveNothing) {
   EXPECT_EQ(Judge(Events({"[:append x 1]", "[:append y 1]"}), true).status,
             CheckStatus::kNotApplicable);
@@ -417,8 +463,8 @@ TEST(ForeignTransactions, AWriteOfNilIsRefused) {
 }
 
 TEST(ForeignTransactions, MalformedFilesNameTheLine) {
-  for (const char* text : {"{:type :ok :value [[:r x]]}", "{:type :ok}", "[1]",
-                           "{:type :odd :value []}"}) {
+  for (const char* text : {"{:type :ok :value [[:append x]]}", "{:type :ok}",
+                           "[1]", "{:type :odd :value []}"}) {
     const auto history = ImportTxns(text, EdnDialect::kEdn, /*lists=*/true);
     ASSERT_FALSE(history.ok()) << text;
     EXPECT_TRUE(absl::StrContains(history.status().message(), "line 1"))
@@ -632,9 +678,9 @@ bool HasNote(const CheckResult& result, Slice text) {
 
 TEST(ForeignOrder, NotesSayWhyTheLinesMayBeInTheWrongOrder) {
   const auto late_call = [](Slice f, Slice value) {
-    return Op("invoke", f, value) +
+    return Op("invoke", f, absl::StrCat(value, " :time 1")) +
            Op("ok", f, absl::StrCat(value, " :time 9")) +
-           Op("invoke", f, absl::StrCat(value, " :time 5"));
+           Op("invoke", f, absl::StrCat(value, " :time 5 :process 1"));
   };
   const Slice time = "line 3 has an earlier :time than line 2";
   const Slice call = "without an :invoke event: 1";
@@ -655,214 +701,6 @@ TEST(Collections, SumsDoNotOverflow) {
   const std::string add = Op("info", "add", "4611686018427387904");
   EXPECT_EQ(Collect(Collection::kCounter, add + add + Op("ok", "read", "0")),
             "");
-}
-
-// ---- our own histories ----
-
-// Transactions on keys 0, 1, ... that are called one event after the other, and
-// all return later.
-struct Txns {
-  struct Read {
-    KeyId key = 0;
-    Tag seen = 0;
-  };
-  struct Write {
-    KeyId key = 0;
-    Tag replaced = 0;
-  };
-  // Returns its tag.
-  Tag Add(const std::vector<Read>& reads, const std::vector<Write>& writes,
-          Outcome outcome = Outcome::kOk) {
-    const Tag tag = history.transactions().size() + 1;
-    Transaction txn{.op_id = tag, .client = std::uint32_t(tag)};
-    const auto access = [&txn](KeyId key) -> TxnAccess& {
-      for (TxnAccess& one : txn.accesses) {
-        if (one.key == key) return one;
-      }
-      return txn.accesses.emplace_back(TxnAccess{.key = key});
-    };
-    for (const Read& read : reads) {
-      access(read.key).reads = true;
-      access(read.key).seen = read.seen;
-    }
-    for (const Write& write : writes) {
-      access(write.key).writes = true;
-      access(write.key).replaced = write.replaced;
-    }
-    for (const TxnAccess& one : txn.accesses) {
-      while (history.key_count() <= one.key) {
-        history.InternKey(absl::StrCat("k", history.key_count()));
-      }
-    }
-    const std::uint64_t call = overlap ? tag : 2 * tag;
-    const std::size_t place = history.CallTxn(txn, {call, 0});
-    history.CompleteTxn(place, outcome, {call + (overlap ? 1000 : 1), 1000});
-    return tag;
-  }
-  std::string Kinds(TxnLevel level = TxnLevel::kStrict) {
-    history.Seal();
-    // The result must be the same after writing and reading the history.
-    const std::string text = WriteJsonl(history);
-    const auto again = ReadJsonl(text);
-    EXPECT_TRUE(again.ok()) << again.status();
-    EXPECT_EQ(WriteJsonl(*again), text);
-    const std::string kinds = KindsOf(CheckTransactions(history, level));
-    EXPECT_EQ(KindsOf(CheckTransactions(*again, level)), kinds);
-    return kinds;
-  }
-  History history;
-  bool overlap = true;  // false: each returns before the next one is called
-};
-
-TEST(Transactions, KnownVersionsShowEachAnomaly) {
-  Txns fine;
-  const Tag first = fine.Add({{0, 0}}, {{0, 0}});
-  fine.Add({{0, first}}, {{0, first}});
-  EXPECT_EQ(fine.Kinds(), "");
-
-  Txns lost;
-  lost.Add({{0, 0}}, {{0, 0}});
-  lost.Add({{0, 0}}, {{0, 1}});  // read the first version, replaced the second
-  EXPECT_EQ(lost.Kinds(TxnLevel::kSnapshot), "lost-update");
-  EXPECT_EQ(lost.Kinds(TxnLevel::kReadCommitted), "");
-
-  Txns skew;
-  skew.Add({{0, 0}, {1, 0}}, {{0, 0}});
-  skew.Add({{0, 0}, {1, 0}}, {{1, 0}});
-  EXPECT_EQ(skew.Kinds(), "G2-item");
-  EXPECT_EQ(skew.Kinds(TxnLevel::kSnapshot), "");
-
-  Txns two_moments;
-  two_moments.Add({}, {{0, 0}, {1, 0}});
-  two_moments.Add({{0, 1}, {1, 0}}, {});
-  EXPECT_EQ(two_moments.Kinds(TxnLevel::kSnapshot), "G-single");
-
-  Txns interleaved;
-  interleaved.Add({}, {{0, 0}, {1, 2}});
-  interleaved.Add({}, {{0, 1}, {1, 0}});
-  EXPECT_EQ(interleaved.Kinds(TxnLevel::kReadUncommitted), "G0");
-
-  Txns aborted;
-  aborted.Add({}, {{0, 0}}, Outcome::kFail);
-  aborted.Add({{0, 1}}, {});
-  EXPECT_EQ(aborted.Kinds(TxnLevel::kReadCommitted), "G1a");
-}
-
-TEST(Transactions, AVersionNeedsACommittedWriteOfItsKey) {
-  Txns aborted;
-  aborted.Add({}, {{0, aborted.Add({}, {{0, 0}}, Outcome::kFail)}});
-  EXPECT_EQ(aborted.Kinds(TxnLevel::kReadCommitted), "G1a");
-
-  Txns other_key;
-  other_key.Add({{1, other_key.Add({}, {{0, 0}})}}, {});
-  EXPECT_EQ(other_key.Kinds(TxnLevel::kReadCommitted), "G1a");
-
-  Txns fine;
-  fine.Add({}, {{0, fine.Add({}, {{0, 0}}, Outcome::kUnknown)}});
-  fine.Add({}, {{1, fine.Add({}, {}, Outcome::kUnknown)}});  // still running
-  fine.Add({}, {{2, 99}});  // the tag of a plain write
-  EXPECT_EQ(fine.Kinds(), "");
-}
-
-TEST(Transactions, AnUnknownOutcomeFillsTheGapThatItLeft) {
-  Txns run;
-  run.Add({}, {{0, 0}});
-  run.Add({}, {{0, 0}}, Outcome::kUnknown);  // it replaced version 1
-  run.Add({{0, 1}, {1, 4}}, {});
-  run.Add({{0, 2}}, {{1, 0}});
-  // The third saw what the fourth wrote, but not what the fourth had seen.
-  EXPECT_EQ(run.Kinds(TxnLevel::kSnapshot), "G-single");
-}
-
-TEST(Transactions, SeveralUnknownOutcomesHideNoStaleRead) {
-  for (Tag seen = 0; seen <= 7; ++seen) {
-    Txns run;
-    run.overlap = false;
-    run.Add({}, {{0, 0}});
-    for (int gap = 0; gap < 3; ++gap) {
-      run.Add({}, {{0, run.Add({}, {{0, 0}}, Outcome::kUnknown)}});
-    }
-    run.Add({{0, seen}}, {});
-    EXPECT_EQ(run.Kinds(), seen == 7 ? "" : "G-single-realtime") << seen;
-    EXPECT_EQ(run.Kinds(TxnLevel::kSerializable), "") << seen;
-  }
-}
-
-TEST(Transactions, UnknownOutcomesTakeEffectInAnyOrderButOnlyOnce) {
-  for (const bool again : {false, true}) {
-    Txns run;
-    run.overlap = false;
-    run.Add({}, {{0, 0}}, Outcome::kUnknown);
-    run.Add({}, {{0, 0}}, Outcome::kUnknown);
-    run.Add({{0, 2}}, {});
-    run.Add({{0, 1}}, {});
-    if (again) run.Add({{0, 2}}, {});
-    EXPECT_EQ(run.Kinds(), again ? "G-single-realtime" : "");
-  }
-}
-
-TEST(Transactions, ATransactionDoesNotReplaceItsOwnVersion) {
-  Txns run;
-  run.Add({{0, 1}}, {{0, 1}});
-  EXPECT_EQ(run.Kinds(), "G1a");
-}
-
-TEST(Transactions, TheSumOfAllAccountsStays) {
-  History history;
-  history.InternKey("a");
-  history.InternKey("b");
-  for (const std::int64_t second : {100, 70}) {
-    Transaction audit{.op_id = history.transactions().size() + 1,
-                      .expected_sum = 200};
-    audit.accesses = {{.key = 0, .reads = true, .number = 100},
-                      {.key = 1, .reads = true, .number = second}};
-    history.CompleteTxn(history.CallTxn(audit, {1, 0}), Outcome::kOk, {2, 0});
-  }
-  history.Seal();
-  const CheckResult result = CheckSums(history);
-  EXPECT_EQ(result.violations, 1u);
-  EXPECT_EQ(KindsOf(result), "changed-sum");
-}
-
-TEST(Transactions, AStaleHolderOfALockNeedsNoAnswer) {
-  History h;
-  const KeyId key = h.InternKey("l/guarded");
-  Transaction writer{.op_id = 1};
-  writer.accesses = {{.key = key, .writes = true, .number = 3}};
-  Transaction reader{.op_id = 2};
-  reader.accesses = {{.key = key, .reads = true, .seen = 1, .number = 2}};
-  h.CompleteTxn(h.CallTxn(writer, {1, 0}), Outcome::kUnknown, {2, 0});
-  h.CompleteTxn(h.CallTxn(reader, {3, 0}), Outcome::kOk, {4, 0});
-  EXPECT_EQ(KindsOf(CheckFencing(h)), "stale-holder");
-}
-
-TEST(Transactions, AFormerHolderOfALockHasNoEffect) {
-  // Each client writes its token, and reads that of the writer before it.
-  const auto check = [](const std::vector<std::int64_t>& tokens) {
-    History history;
-    const KeyId key = history.InternKey("k1/guarded0");
-    std::int64_t before = 0;
-    Tag last = kInitialTag;
-    for (const std::int64_t token : tokens) {
-      const Tag op = history.transactions().size() + 1;
-      Transaction txn{.op_id = op};
-      txn.accesses = {{.key = key,
-                       .reads = true,
-                       .writes = true,
-                       .seen = last,
-                       .replaced = last,
-                       .number = before}};
-      history.CompleteTxn(history.CallTxn(txn, {op, 0}), Outcome::kOk, {op, 0});
-      before = token;
-      last = op;
-    }
-    history.Seal();
-    return CheckFencing(history);
-  };
-  EXPECT_TRUE(check({1, 2, 2, 4, 5}).holds());
-  const CheckResult result = check({1, 3, 2, 4, 5});
-  EXPECT_EQ(result.violations, 1u);
-  EXPECT_EQ(KindsOf(result), "stale-holder");
 }
 
 }  // namespace

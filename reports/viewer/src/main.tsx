@@ -14,7 +14,10 @@ async function start() {
     return;
   }
   const place = document.getElementById('picture');
-  if (!place) return;  // the page of a sweep has no picture
+  if (!place) {  // the pages of a sweep and of a check need no script
+    document.body.dataset.ready = '0';  // for tests
+    return;
+  }
   showCopyButton();
   if (!('DecompressionStream' in window)) {
     place.textContent = 'This browser is too old to draw the run. The text on this page has all results.';

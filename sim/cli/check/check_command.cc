@@ -1,6 +1,8 @@
 // wringer check: judges a saved history, or one recorded by another tool.
+#include <algorithm>
 #include <iostream>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,11 +18,14 @@
 #include "reports/history/unpack.h"
 #include "reports/history/utf8.h"
 #include "reports/render/check_lines.h"
+#include "reports/render/figures/order_figure.h"
 #include "reports/render/foreign_timeline.h"
+#include "reports/render/html_text.h"
 #include "reports/render/result_json.h"
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
 #include "reports/transactions/transactions.h"
+#include "sim/cli/check/check_page.h"
 #include "sim/cli/check/check_txns.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
@@ -54,7 +59,13 @@ Slice Word(CheckStatus status) {
 
 std::string LinesOf(const std::vector<CheckResult>& results,
                     std::size_t operations, const reports::Style& style) {
-  if (operations > 0) return reports::CheckLines(results, style);
+  // The name of a level may be longer than its column.
+  constexpr int kNameColumns = 28;
+  reports::Style narrower = style;
+  if (results.size() == 1) {
+    narrower.width -= std::max(0, int(results[0].name.size()) - kNameColumns);
+  }
+  if (operations > 0) return reports::CheckLines(results, narrower);
   return reports::CheckLine(reports::LineSign::kWarning, "operations",
                             "none to judge in this file", "INCONCLUSIVE",
                             style);
@@ -71,6 +82,58 @@ std::string NotesOf(const std::vector<CheckResult>& results) {
     }
   }
   return text;
+}
+
+// Lists the kinds of a check that gives one example of each.
+std::string KindsOf(const CheckResult& result, const reports::Style& style) {
+  if (result.findings.empty() || !result.findings[0].ops.empty()) return "";
+  std::string text = "\nFound\n";
+  for (const reports::Finding& finding : result.findings) {
+    const std::string lines = reports::LinesText(finding);
+    const std::string row =
+        absl::StrCat(finding.kind, finding.title.empty() ? "" : ": ",
+                     finding.title, "; cases: ", reports::CasesText(finding),
+                     lines.empty() ? "" : "; see ", lines);
+    Slice indent = "  ";
+    for (const std::string& line : reports::Fold(row, style.Columns() - 6)) {
+      absl::StrAppend(&text, std::exchange(indent, "      "), line, "\n");
+    }
+  }
+  return text;
+}
+
+// The options that choose the check, with their values if they were given.
+std::vector<std::pair<Slice, std::optional<std::string>>> ChoicesOf(
+    const CheckOptionsCli& options) {
+  const auto given = [](const std::string& value) {
+    return value.empty() ? std::nullopt : std::optional(value);
+  };
+  return {{"--model", given(options.model)},
+          {"--level", given(options.level)},
+          {"--initial", options.initial},
+          {"--nil-reads", given(options.nil_reads)},
+          {"--isolation", given(options.isolation)},
+          {"--order", given(options.order)},
+          {"--sort-by", given(options.sort_by)},
+          {"--budget",
+           given(options.budget > 0 ? absl::StrCat(options.budget) : "")}};
+}
+
+// Writes the page, if one is wanted. Returns `code`, unless that fails.
+int WithPage(
+    int code, const CheckOptionsCli& options,
+    const std::vector<CheckResult>& results,
+    absl::FunctionRef<std::string(const reports::Finding&)> operations_of) {
+  if (options.html.empty()) return code;
+  std::string command = "wringer check " + ShellQuoted(options.history);
+  if (!options.format.empty()) command += " --format " + options.format;
+  for (const auto& [name, value] : ChoicesOf(options)) {
+    if (value) absl::StrAppend(&command, " ", name, " ", ShellQuoted(*value));
+  }
+  const absl::Status written =
+      WriteFile(options.html,
+                CheckPage(options.history, command, results, operations_of));
+  return written.ok() ? code : FailTool(written);
 }
 
 // Prints one JSON document. The callback `write` adds the array of checks.
@@ -92,20 +155,31 @@ int PrintJson(CheckStatus overall, Write write) {
 // `used`. The user would otherwise believe that the option had an effect.
 bool HasUnusedOption(const CheckOptionsCli& options, Slice subject,
                      const std::vector<Slice>& used) {
-  const std::pair<Slice, bool> all[] = {
-      {"--model", !options.model.empty()},
-      {"--level", !options.level.empty()},
-      {"--initial", options.initial.has_value()},
-      {"--nil-reads", !options.nil_reads.empty()},
-      {"--isolation", !options.isolation.empty()},
-      {"--budget", options.budget > 0}};
-  for (const auto& [name, given] : all) {
+  for (const auto& [name, given] : ChoicesOf(options)) {
     if (!given || absl::c_linear_search(used, name)) continue;
     Complain(absl::StrCat("the check of ", subject, " does not use ", name),
              absl::StrCat("omit it; this check uses ", Listed(used)));
     return true;
   }
   return false;
+}
+
+int PrintOwn(const CommonOptions& common, const reports::History& history,
+             const std::vector<CheckResult>& results) {
+  const CheckStatus overall = reports::Overall(results);
+  if (common.json) {
+    return PrintJson(overall, [&](reports::JsonWriter* json) {
+      reports::WriteResults(history, results, json);
+    });
+  }
+  const reports::Style style = StyleFor(common, 1);
+  Out(LinesOf(results, history.size() + history.transactions().size(), style));
+  if (const auto* finding = reports::FirstFinding(results)) {
+    Out("\n" + reports::StoryText(history, *finding, style));
+    Out("\n" + reports::TimelineText(history, *finding, style));
+  }
+  Out(absl::StrCat(Word(overall), "\n"));
+  return ExitOf(overall);
 }
 
 int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
@@ -126,7 +200,7 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
         "record each operation on this key as a transaction");
   }
   if (HasUnusedOption(options, "a history of Wringer",
-                      {"--level", "--isolation", "--budget"})) {
+                      {"--level", "--isolation", "--order", "--budget"})) {
     return kUsage;
   }
   if (history->transactions().empty() &&
@@ -142,29 +216,15 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
     check.checks.push_back(reports::Check::kScans);
     check.promised.push_back(reports::Check::kScans);
   }
-  const auto txn_level = TxnLevelOf(options);
-  if (!txn_level.ok()) return Complain(txn_level.status().message());
   std::vector<CheckResult> results = reports::CheckHistory(*history, check);
-  reports::AddTransactionChecks(*history, *txn_level, &results);
-  const std::size_t operations =
-      history->ops().size() + history->transactions().size();
-  const CheckStatus overall = reports::Overall(results);
-  if (common.json) {
-    return PrintJson(overall, [&](reports::JsonWriter* json) {
-      reports::WriteResults(*history, results, json);
-    });
-  }
-  const reports::Style style = StyleFor(common, 1);
-  Out(LinesOf(results, operations, style));
-  if (const auto* finding = reports::FirstFinding(results)) {
-    Out("\n" + reports::StoryText(*history, *finding, style));
-    Out("\n" + reports::TimelineText(*history, *finding, style));
-  }
-  Out(absl::StrCat(Word(overall), "\n"));
-  return ExitOf(overall);
+  reports::AddTransactionChecks(*history, *TxnLevelOf(options), &results);
+  return WithPage(PrintOwn(common, *history, results), options, results,
+                  [&](const reports::Finding& finding) {
+                    return reports::OrderFigure(*history, finding);
+                  });
 }
 
-// Prints the results and the first finding.
+// Prints the results and the first finding; with -v, all findings.
 int PrintForeign(const CommonOptions& common,
                  const reports::ForeignHistory& history,
                  const std::vector<CheckResult>& results,
@@ -178,22 +238,46 @@ int PrintForeign(const CommonOptions& common,
   const reports::Style style = StyleFor(common, 1);
   Out(LinesOf(results, operations, style));
   Out(NotesOf(results));
-  if (const auto* finding = reports::FirstFinding(results)) {
-    Out("\n" + reports::ForeignStoryText(history, *finding, style));
-    if (!finding->ops.empty()) {
-      Out("\n" + reports::ForeignTimelineText(history, *finding, style));
-    }
+  const std::vector<reports::Finding>& findings = results[0].findings;
+  Out(KindsOf(results[0], style));
+  for (const reports::Finding& finding : findings) {
+    Out("\n" + reports::ForeignStoryText(history, finding, style));
+    const std::string lanes =
+        reports::ForeignTimelineText(history, finding, style);
+    if (!lanes.empty()) Out("\n" + lanes);
+    if (common.verbose > 0 || findings.size() == 1) continue;
+    Out(absl::StrCat("\n-v and --html explain all ", findings.size(),
+                     " findings.\n"));
+    break;
   }
   Out(absl::StrCat(Word(overall), "\n"));
   return ExitOf(overall);
 }
 
+int ShowForeign(const CommonOptions& common, const CheckOptionsCli& options,
+                const reports::ForeignHistory& history,
+                const CheckResult& result, std::size_t operations) {
+  const auto operations_of = [&](const reports::Finding& finding) {
+    std::string html = reports::OrderFigure(history, finding);
+    for (const std::string& fault : reports::ForeignFaults(history, finding)) {
+      html += reports::InTag("p", "At that time, the nemesis did: " + fault);
+    }
+    return html;
+  };
+  return WithPage(PrintForeign(common, history, {result}, operations), options,
+                  {result}, operations_of);
+}
+
 int JudgeTxns(const CommonOptions& common, const CheckOptionsCli& options,
               Slice model, Slice format, Slice text) {
-  std::vector<Slice> used = {"--model"};
-  if (model == "bank" || model == "counter") used.push_back("--initial");
-  if (model == "list-append") used = {"--model", "--isolation"};
-  if (model == "rw-register") used = {"--model", "--isolation", "--budget"};
+  std::vector<Slice> used = {"--model", "--sort-by"};
+  if (model == "list-append" || model == "rw-register") {
+    used.insert(used.end(), {"--isolation", "--order", "--budget"});
+  }
+  if (model == "bank" || model == "counter" || model == "rw-register") {
+    used.push_back("--initial");
+  }
+  if (model == "set-full") used.push_back("--level");
   if (HasUnusedOption(options, model, used)) return kUsage;
   const auto result = CheckTxnModel(options, model, format, text);
   if (!result.ok()) {
@@ -202,8 +286,8 @@ int JudgeTxns(const CommonOptions& common, const CheckOptionsCli& options,
                      reports::PrintableText(result.status().message())),
         absl::StrCat("is it really ", format, " of a ", model, "?"));
   }
-  return PrintForeign(common, reports::ForeignHistory(), {*result},
-                      result->coverage);
+  return ShowForeign(common, options, reports::ForeignHistory(), *result,
+                     result->coverage);
 }
 
 // Adds a note if the history is accepted only because a read of nil may stand
@@ -235,16 +319,19 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
       return Complain("--format porcupine-kv has only the model kv");
     }
   } else if (options.model.empty()) {
-    return Complain(absl::StrCat("--format ", format,
-                                 " does not name the model of the history"),
-                    "add --model: cas-register, multi-register, mutex, kv, "
-                    "list-append, rw-register, bank, set, counter or queue");
+    return Complain(
+        absl::StrCat("--format ", format,
+                     " does not name the model of the history"),
+        "add --model: cas-register, multi-register, mutex, kv, "
+        "list-append, rw-register, bank, set, set-full, counter or queue");
   } else if (!reports::ParseForeignModel(options.model, &model)) {
-    return Complain(absl::StrCat("unknown model \"", options.model, "\""),
-                    "known: cas-register, multi-register, mutex, kv, "
-                    "list-append, rw-register, bank, set, counter, queue");
+    return Complain(
+        absl::StrCat("unknown model \"", options.model, "\""),
+        "known: cas-register, multi-register, mutex, kv, "
+        "list-append, rw-register, bank, set, set-full, counter, queue");
   }
   std::vector<Slice> used = {"--model", "--level", "--budget"};
+  if (format != "jepsen-log") used.push_back("--sort-by");
   if (model != ForeignModel::kMutex) {
     used.push_back("--initial");
     // A read of nil can mean "unknown value" only in jepsen-edn and
@@ -259,7 +346,8 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   const reports::ImportOptions import{
       .model = model,
       .initial = options.initial,
-      .nil_read_is_absent = options.nil_reads == "absent"};
+      .nil_read_is_absent = options.nil_reads == "absent",
+      .order = EventOrderOf(options)};
   const auto history = reports::ImportForeign(format, text, import);
   if (!history.ok()) {
     return Complain(
@@ -274,10 +362,11 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   // does not count nil reads there, so assume that there are some.
   const bool nil_reads =
       history->left_out.nil_reads > 0 || model == ForeignModel::kMultiRegister;
-  if (nil_reads && options.nil_reads.empty() && result.findings.empty()) {
+  if (nil_reads && options.nil_reads.empty() && result.findings.empty() &&
+      history->real_time != reports::RealTime::kUnknown) {
     HintAtNilReads(format, text, import, &result);
   }
-  return PrintForeign(common, *history, {result}, history->ops.size());
+  return ShowForeign(common, options, *history, result, history->ops.size());
 }
 
 // Reads the history from `path`, or from standard input if `path` is "-".
@@ -310,7 +399,16 @@ int CheckWords(const CheckOptionsCli& options) {
                      "\""),
         "known: any (they may have seen anything), absent (they saw nothing)");
   }
-  return 0;
+  if (!options.sort_by.empty() && options.sort_by != "lines" &&
+      options.sort_by != "time") {
+    return Complain(absl::StrCat("cannot sort by \"", options.sort_by, "\""),
+                    "known: lines, time");
+  }
+  if (const auto level = TxnLevelOf(options); !level.ok()) {
+    return Complain(level.status().message());
+  }
+  return options.html.empty() || CanWriteTo(options.html, "--html") ? 0
+                                                                    : kUsage;
 }
 
 }  // namespace

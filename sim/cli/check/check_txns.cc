@@ -2,13 +2,10 @@
 
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "engine/base/status_macros.h"
 #include "reports/transactions/collections.h"
 #include "reports/transactions/import_calls.h"
@@ -16,27 +13,36 @@
 #include "reports/transactions/judge_imported.h"
 
 namespace wringer::cli {
-namespace {
 
 using reports::TxnLevel;
 
-std::string OptionOf(TxnLevel level) {
-  return absl::StrReplaceAll(reports::TxnLevelName(level), {{" ", "-"}});
+reports::EventOrder EventOrderOf(const CheckOptionsCli& options) {
+  return options.sort_by.empty()      ? reports::EventOrder::kAuto
+         : options.sort_by == "lines" ? reports::EventOrder::kLines
+                                      : reports::EventOrder::kTime;
 }
 
-}  // namespace
-
 absl::StatusOr<TxnLevel> TxnLevelOf(const CheckOptionsCli& options) {
-  const std::string& name = options.isolation;
-  if (name.empty()) return TxnLevel::kStrict;
-  std::vector<std::string> known;
-  for (std::size_t i = 0; i < reports::kTxnLevelCount; ++i) {
-    known.push_back(OptionOf(TxnLevel(i)));
-    if (name == known.back()) return TxnLevel(i);
+  const std::optional<TxnLevel> level =
+      options.isolation.empty() ? TxnLevel::kStrict
+                                : reports::ParseTxnLevel(options.isolation);
+  if (!level) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "unknown isolation level \"", options.isolation,
+        "\"; known: read-uncommitted, read-committed, read-atomic, causal, "
+        "snapshot-isolation, repeatable-read and serializable, each also with "
+        "strong-session- or strong- before it, and strict-serializable"));
+  }
+  if (options.order.empty()) return *level;
+  constexpr Slice kOrders[] = {"none", "session", "real-time"};
+  for (const reports::TxnOrder order : reports::kTxnOrders) {
+    if (options.order == kOrders[std::size_t(order)]) {
+      return LevelOf(IsolationOf(*level), order);
+    }
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("unknown isolation level \"", name,
-                   "\"; known: ", absl::StrJoin(known, ", ")));
+      absl::StrCat("unknown order \"", options.order,
+                   "\"; known: none, session, real-time"));
 }
 
 std::string GuessTxnModel(Slice text) {
@@ -64,8 +70,12 @@ absl::StatusOr<reports::CheckResult> CheckTxnModel(
                                                : reports::EdnDialect::kEdn;
   reports::Collection collection;
   if (reports::ParseCollection(model, &collection)) {
-    WR_ASSIGN_OR_RETURN(const reports::ForeignCalls calls,
-                        reports::ImportCalls(text, dialect));
+    WR_ASSIGN_OR_RETURN(
+        const reports::ForeignCalls calls,
+        reports::ImportCalls(text, dialect, EventOrderOf(options)));
+    if (!options.level.empty()) {  // only set-full accepts the option
+      collection = reports::Collection::kLinearizableSet;
+    }
     std::optional<std::int64_t> initial;
     if (options.initial &&
         !absl::SimpleAtoi(*options.initial, &initial.emplace())) {
@@ -76,7 +86,8 @@ absl::StatusOr<reports::CheckResult> CheckTxnModel(
   WR_ASSIGN_OR_RETURN(const TxnLevel level, TxnLevelOf(options));
   WR_ASSIGN_OR_RETURN(
       const reports::ForeignTxns history,
-      reports::ImportTxns(text, dialect, /*lists=*/model == "list-append"));
+      reports::ImportTxns(text, dialect, /*lists=*/model == "list-append",
+                          {options.initial, EventOrderOf(options)}));
   return reports::CheckForeignTxns(history, level, options.budget);
 }
 

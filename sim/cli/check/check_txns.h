@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 #include "reports/check/check_result.h"
+#include "reports/history/foreign.h"
 #include "reports/transactions/levels.h"
 #include "sim/cli/commands.h"
 
@@ -17,7 +18,11 @@ namespace wringer::cli {
 std::string GuessTxnModel(Slice text);
 bool IsTxnModel(Slice model);
 
-// Parses options.isolation. Returns the strictest level if it is empty.
+// REQUIRES: options.sort_by is empty, "lines" or "time".
+reports::EventOrder EventOrderOf(const CheckOptionsCli& options);
+
+// Parses options.isolation, which is strict-serializable if it is empty.
+// options.order replaces the order of that level.
 absl::StatusOr<reports::TxnLevel> TxnLevelOf(const CheckOptionsCli& options);
 
 // REQUIRES: IsTxnModel(model). Returns InvalidArgument if the text is malformed

@@ -19,6 +19,7 @@
 #include "sim/cli/report/remedies.h"
 #include "sim/cli/report/settings.h"
 #include "sim/cli/report/words.h"
+#include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/signature.h"
 #include "sim/verdict/streams.h"
@@ -353,6 +354,12 @@ std::vector<std::int64_t> PaceOf(const PrintedRun& run, Nanos bucket) {
   return pace;
 }
 
+std::string ScenarioToSend(const PrintedRun& run) {
+  sim::Scenario scenario = run.scenario;
+  scenario.deployment.reset();  // it may have passwords
+  return sim::DumpScenario(scenario, run.result.seed);
+}
+
 std::string TerminalText(const PrintedRun& run) {
   // Omit real time, so that equal runs give equal pages.
   PrintedRun still = run;
@@ -435,6 +442,7 @@ RunReport Reporter::Finish(bool repeated) {
   }
   Explain();
   report_.settings = SettingsOf(run_.scenario);
+  report_.scenario_text = ScenarioToSend(run_);
   report_.head = Headline(run_);
   if (report_.what.empty()) report_.what = WhatWasDone(report_);
   report_.left_out = LeftOut(report_);

@@ -45,14 +45,20 @@ int WriteHistory(const std::string& path, const reports::History& history,
   const bool edn = absl::EndsWith(path, ".edn");
   const std::size_t txns = history.transactions().size();
   const std::size_t scans = history.scans().size();
-  if (edn && txns + scans > 0) {
-    Err(absl::StrCat("warning: \"", path, "\" leaves out ",
-                     Counted(txns, "transaction"), " and ",
-                     Counted(scans, "scan"), "; a .jsonl file has them\n"));
+  const bool elle = absl::EndsWith(path, ".elle.edn");
+  const std::string others = elle ? Counted(history.size(), "operation")
+                                  : Counted(txns, "transaction");
+  if (edn && (elle ? history.size() : txns) + scans > 0) {
+    Err(absl::StrCat(
+        "warning: \"", path, "\" leaves out ", others, " and ",
+        Counted(scans, "scan"), "; a .jsonl file has them",
+        elle || txns == 0 ? "" : ", and a .elle.edn file the transactions",
+        "\n"));
   }
   const absl::Status written =
-      WriteFile(path, edn ? reports::WriteJepsenEdn(history)
-                          : reports::WriteJsonl(history));
+      WriteFile(path, elle  ? reports::WriteElleEdn(history)
+                      : edn ? reports::WriteJepsenEdn(history)
+                            : reports::WriteJsonl(history));
   if (written.ok()) return code;
   Complain(written.message(),
            "the verdict is valid, but the history was not written");

@@ -5,6 +5,9 @@
 //   good.html    a run that passed
 //   alone.html   a run of one node
 //   scan.html    a run in which a scan is wrong
+//   skew.html    a run with a cycle of transactions
+//   cycle.html   `check` of transactions
+//   order.html   `check` of a register
 //   compare.html three designs, of which one loses writes
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -27,7 +30,7 @@ async function accessibilityFaults(page) {
   return violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.html.slice(0, 120)).join(' | ')}`);
 }
 
-for (const name of ['sample', 'good', 'compare']) {
+for (const name of ['sample', 'good', 'compare', 'skew', 'cycle', 'order']) {
   test(`${name}: fits every width, asks nobody for anything, makes no error`, async () => {
     const page = await browser.show(file(name));
     for (const width of [390, 768, 1280, 1920]) {
@@ -49,6 +52,13 @@ for (const name of ['sample', 'good', 'compare']) {
     await page.close();
   });
 }
+
+test('the scenario of a run can be downloaded', async () => {
+  const page = await browser.show(file('skew'));
+  const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('Download the scenario').click()]);
+  assert.match(readFileSync(await download.path(), 'utf8'), /^seed\s*=/m);
+  await page.close();
+});
 
 test('keys choose steps, zoom to one, and go back', async () => {
   const page = await browser.show(file('sample'));

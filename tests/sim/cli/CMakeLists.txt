@@ -41,6 +41,7 @@ foreach(
   page
   compare
   figures
+  anomalies
   comments
   controls
   crashcheck

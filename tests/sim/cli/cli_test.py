@@ -367,8 +367,8 @@ class Files(unittest.TestCase):
     def test_an_option_that_the_model_does_not_use_is_refused(self):
         for model, option, value in (("set", "--level", "linearizable"),
                                      ("queue", "--initial", "500"),
-                                     ("rw-register", "--initial", "0"),
-                                     ("list-append", "--budget", "9"),
+                                     ("list-append", "--initial", "0"),
+                                     ("bank", "--order", "session"),
                                      ("mutex", "--nil-reads", "absent"),
                                      ("kv", "--isolation", "serializable")):
             done = self.check([("read", 1)], "--model", model, option, value)

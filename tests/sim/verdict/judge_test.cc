@@ -92,7 +92,7 @@ TEST_F(JudgeTest, NorDoesItExcuseEarlierTransactions) {
     add(1, 0, 0, 10);
     add(2, 1, 1, 150);
     add(3, 2, replaced, 50);
-    EXPECT_EQ(Judged().id(), replaced == 2 ? "" : "safety/G0");
+    EXPECT_EQ(Judged().id(), replaced == 2 ? "" : "safety/lost-update");
   }
 }
 

@@ -111,6 +111,7 @@ interface Result {
   seed: string;
   head: string;
   why: string;
+  figure: string;  // HTML: the transactions of an anomaly, or ''
   command: string;
 }
 
@@ -128,6 +129,7 @@ async function run(runs: Runs, file: FileRun): Promise<{ result: Result; judged:
     judged: judgedOf(JSON.parse(output.slice(0, end))),
     result: {
       page: URL.createObjectURL(new Blob([html], { type: 'text/html' })), live, title: titleOf(text), seed,
+      figure: new DOMParser().parseFromString(html, 'text/html').querySelector('figure.anomaly')?.outerHTML ?? '',
       head: doc.head, why: [doc.what, doc.why].filter(Boolean).join(' '), command: `scripts/${doc.repro} --html page.html`,
     },
   };
@@ -189,6 +191,7 @@ export function FileView({ runs, file, change, close, told }: {
       {shown && live && (
         <div class={busy ? 'slow' : ''}>
           <div class="verdict" aria-live="polite"><h1>{shown.head}</h1><p>{shown.why}</p></div>
+          {shown.figure && <div dangerouslySetInnerHTML={{ __html: shown.figure }} />}
           {typeof live === 'string' ? <p class="told">{live}</p>
             : <Live shown={live} faults={faults} change={(all) => set({ faults: all })} />}
           {typeof live !== 'string' && <Remedies live={live} choose={(more) => set({ settings: [...settings, ...more] })} />}

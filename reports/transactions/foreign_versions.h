@@ -1,0 +1,132 @@
+// Finds out, for transactions that another tool recorded, which write each read
+// saw, and which reads are wrong whatever the order of the transactions is.
+//
+// In list-append, a read shows all earlier versions, so the longest list of a
+// key gives their order. In rw-register, a value names its writer.
+#ifndef WR_REPORTS_TRANSACTIONS_FOREIGN_VERSIONS_H_
+#define WR_REPORTS_TRANSACTIONS_FOREIGN_VERSIONS_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "reports/transactions/dependency_graph.h"
+#include "reports/transactions/import_txns.h"
+
+namespace wringer::reports {
+
+inline constexpr std::uint32_t kNoStep = ~std::uint32_t{0};
+
+// A step of a transaction.
+struct StepPlace {
+  std::uint32_t txn = kNoTxn;
+  std::uint32_t step = kNoStep;  // index in ForeignTxns::steps
+};
+
+// A read that is an anomaly by itself.
+struct WrongRead {
+  Anomaly anomaly = Anomaly::kGarbage;
+  StepPlace read{};
+  StepPlace other{};        // the step that it contradicts, if there is one
+  std::uint32_t value = 0;  // the value that it has or lacks
+  std::uint64_t count = 1;  // cases of this anomaly; this is the first
+};
+
+class ForeignVersions {
+ public:
+  static constexpr std::uint32_t kInitialValue = ~std::uint32_t{0};
+  static constexpr std::uint32_t kUnread = ~std::uint32_t{0};
+
+  struct Write : StepPlace {
+    std::uint32_t previous =
+        kNoStep;                    // its transaction's last write of the key
+    bool last = true;               // its transaction has no later one
+    std::uint32_t place = kUnread;  // index in the longest list
+  };
+  // A read of what others wrote.
+  struct Read : StepPlace {
+    std::uint32_t key = 0;
+    // The value, or the last element before the reader's own appends.
+    std::uint32_t value = kInitialValue;
+    std::uint32_t count = 0;        // elements before the reader's own appends
+    std::uint32_t source = kNoTxn;  // who wrote `value`
+    // True if it contradicts its own transaction, or no other one can have
+    // committed its value. It violates all levels that need its rw edges.
+    bool wrong = false;
+    bool fits = true;  // a list: it is a prefix of the longest one
+  };
+
+  // `history` must outlive the object.
+  explicit ForeignVersions(const ForeignTxns* history) : history_(*history) {}
+
+  // Call first, and once. Returns InvalidArgument "line N: ..." if a read could
+  // have seen two writes, or a write and the initial value.
+  absl::Status Find();
+
+  const ForeignTxns& history() const { return history_; }
+  // `txn` is kNoTxn if nobody wrote the value.
+  Write WriteOf(std::uint32_t key, std::uint32_t value) const;
+  // In the order of the transactions and their steps.
+  const std::vector<Read>& reads() const { return reads_; }
+  // True if it succeeded, or if it has no answer and a read saw its write.
+  bool Committed(std::uint32_t txn) const { return committed_[txn]; }
+  const std::map<Anomaly, WrongRead>& wrong_reads() const { return wrong_; }
+
+  // ---- lists ----
+  absl::Span<const std::uint32_t> ListOf(std::uint32_t step) const;
+  StepPlace LongestRead(std::uint32_t key) const { return longest_[key]; }
+  absl::Span<const std::uint32_t> LongestList(std::uint32_t key) const {
+    return ListOf(longest_[key].step);
+  }
+
+  // ---- registers ----
+  // A value that was taken as the initial one of its key, only because nobody
+  // wrote it and no read of the key returned nil.
+  std::optional<std::uint32_t> guessed_initial() const { return guessed_; }
+  // Reads of values that no recorded transaction wrote.
+  std::uint64_t unknown_sources() const { return unknown_sources_; }
+
+ private:
+  // What the current transaction has done to one key so far.
+  struct KeyUse {
+    std::uint32_t txn = kNoTxn;
+    std::uint32_t read = kNoStep;      // index in `reads_` of the first read
+    std::vector<std::uint32_t> own{};  // its write steps
+  };
+
+  KeyUse& UseOf(std::uint32_t txn, std::uint32_t key);
+  absl::Status AddWrites(std::uint32_t txn);
+  void FindInitialValues();
+  void FindLongestLists();
+  void AddReads(std::uint32_t txn);
+  void ReadRegister(StepPlace at, KeyUse* use);
+  void ReadList(StepPlace at, KeyUse* use);
+  bool CheckAgainstLongest(StepPlace at);
+  void CheckSource(StepPlace at, std::uint32_t value, bool newest);
+  bool IsImpossible(const Read& read) const;
+  void FindLostWrites();
+  void FindCommitted();
+  void Note(const WrongRead& read);
+
+  const ForeignTxns& history_;
+  // By key and value. Never iterated, so the output is deterministic.
+  absl::flat_hash_map<std::uint64_t, Write> writes_;
+  std::vector<Read> reads_;
+  std::vector<bool> committed_;
+  std::map<Anomaly, WrongRead> wrong_;
+  std::optional<std::uint32_t> guessed_;
+  std::uint64_t unknown_sources_ = 0;
+  // By key:
+  std::vector<KeyUse> uses_;
+  std::vector<std::uint32_t> initial_;
+  std::vector<StepPlace> longest_;
+  std::vector<std::uint32_t> checked_;  // elements whose source was checked
+};
+
+}  // namespace wringer::reports
+
+#endif  // WR_REPORTS_TRANSACTIONS_FOREIGN_VERSIONS_H_

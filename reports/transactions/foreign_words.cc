@@ -1,0 +1,272 @@
+#include "reports/transactions/foreign_words.h"
+
+#include <algorithm>
+#include <numeric>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "reports/history/utf8.h"
+
+namespace wringer::reports {
+namespace {
+
+// A value may be as long as its file.
+std::string ShortText(Slice text) {
+  constexpr std::size_t kMost = 60;
+  return PrintableText(text.substr(0, kMost)) +
+         (text.size() > kMost ? ".." : "");
+}
+
+}  // namespace
+
+std::string ForeignWords::Value(std::uint32_t value) const {
+  return ShortText(history_.values.Text(value));
+}
+
+std::string ForeignWords::KeyName(std::uint32_t key) const {
+  return ShortText(history_.keys.Text(key));
+}
+
+std::string ForeignWords::About(std::uint32_t txn) const {
+  const ForeignTxn& one = history_.txns[txn];
+  if (one.line == 0) return "not in the file";
+  const Slice process = history_.processes.Text(one.process);
+  return absl::StrCat(
+      process.empty() ? "" : absl::StrCat("process ", ShortText(process), ", "),
+      "line ", one.line,
+      one.outcome == Outcome::kOk     ? ""
+      : one.outcome == Outcome::kFail ? ", failed"
+                                      : ", outcome unknown");
+}
+
+std::vector<std::size_t> ForeignWords::Steps(std::uint32_t txn) const {
+  std::vector<std::size_t> steps(history_.txns[txn].count);
+  std::iota(steps.begin(), steps.end(), history_.txns[txn].first);
+  return steps;
+}
+
+std::string ForeignWords::StepText(std::uint32_t, std::size_t step) const {
+  constexpr std::size_t kElementsShown = 6;
+  const TxnStep& one = history_.steps[step];
+  const std::string key = KeyName(one.key);
+  if (one.kind == TxnStep::Kind::kAppend) {
+    return absl::StrCat("append ", Value(one.value), " to ", key);
+  }
+  if (one.kind == TxnStep::Kind::kWrite) {
+    return absl::StrCat("write ", key, " = ", Value(one.value));
+  }
+  if (!one.known) return absl::StrCat("read ", key);
+  if (!history_.lists) {
+    return absl::StrCat("read ", key, " = ", Value(one.value));
+  }
+  const auto list = versions_.ListOf(static_cast<std::uint32_t>(step));
+  std::vector<std::string> shown;
+  if (list.size() > kElementsShown) shown.emplace_back("...");
+  for (const std::uint32_t value :
+       list.last(std::min(list.size(), kElementsShown))) {
+    shown.push_back(Value(value));
+  }
+  return absl::StrCat("read ", key, " = [", absl::StrJoin(shown, " "), "]");
+}
+
+void ForeignWords::Locate(std::uint32_t txn, Finding* finding) const {
+  const std::uint32_t line = history_.txns[txn].line;
+  if (line != 0) finding->lines.push_back(line);
+  finding->at_ns = std::max<std::int64_t>(finding->at_ns, line);
+}
+
+std::vector<std::uint32_t> ForeignWords::StepsOn(std::uint32_t txn,
+                                                 std::uint32_t key,
+                                                 bool writes) const {
+  std::vector<std::uint32_t> steps;
+  const ForeignTxn& one = history_.txns[txn];
+  for (std::uint32_t i = one.first; i < one.first + one.count; ++i) {
+    const TxnStep& step = history_.steps[i];
+    if (step.key == key && (step.kind != TxnStep::Kind::kRead) == writes) {
+      steps.push_back(i);
+    }
+  }
+  return steps;
+}
+
+TxnWords::Link ForeignWords::LinkOf(const Dependency& edge, Slice from,
+                                    Slice to) const {
+  return history_.lists ? ListLink(edge, from, to)
+                        : RegisterLink(edge, from, to);
+}
+
+// Takes the first pair of steps that shows the edge.
+TxnWords::Link ForeignWords::ListLink(const Dependency& edge, Slice from,
+                                      Slice to) const {
+  const std::string key = KeyName(edge.key);
+  const auto has = [this](std::uint32_t read, std::uint32_t append) {
+    return absl::c_linear_search(versions_.ListOf(read),
+                                 history_.steps[append].value);
+  };
+  const auto place = [&](std::uint32_t append) {
+    return versions_.WriteOf(edge.key, history_.steps[append].value).place;
+  };
+  for (const auto a :
+       StepsOn(edge.from, edge.key, edge.kind != EdgeKind::kRw)) {
+    for (const auto b :
+         StepsOn(edge.to, edge.key, edge.kind != EdgeKind::kWr)) {
+      if (edge.kind == EdgeKind::kWr && has(b, a)) {
+        return {a, b,
+                absl::StrCat(to, "'s read of ", key, " has ", ValueAt(a),
+                             ", which ", from, " appended")};
+      }
+      if (edge.kind == EdgeKind::kRw && !has(a, b)) {
+        return {a, b,
+                absl::StrCat(from, "'s read of ", key, " lacks ", ValueAt(b),
+                             ", which ", to, " appended")};
+      }
+      if (edge.kind != EdgeKind::kWw || edge.reason != 0 ||
+          place(a) >= place(b)) {
+        continue;
+      }
+      const bool unread = place(b) == ForeignVersions::kUnread;
+      return {a, b,
+              absl::StrCat(
+                  "the read of ", key, " in line ",
+                  history_.txns[versions_.LongestRead(edge.key).txn].line,
+                  " has ", from, "'s ", ValueAt(a),
+                  unread ? " and lacks " : " before ", to, "'s ", ValueAt(b))};
+    }
+  }
+  // No read shows the order, or a list has an element twice.
+  return {StepsOn(edge.from, edge.key, edge.kind != EdgeKind::kRw).back(),
+          StepsOn(edge.to, edge.key, edge.kind != EdgeKind::kWr).back(),
+          absl::StrCat(to, "'s append to ", key, " is the later one")};
+}
+
+TxnWords::Link ForeignWords::RegisterLink(const Dependency& edge, Slice from,
+                                          Slice to) const {
+  const std::string key = KeyName(edge.key);
+  const auto writer_of = [&](std::uint32_t read) {
+    return versions_.WriteOf(edge.key, history_.steps[read].value);
+  };
+  const std::vector<std::uint32_t> reads = StepsOn(edge.to, edge.key, false);
+  if (edge.kind == EdgeKind::kWr) {
+    const std::uint32_t read = *absl::c_find_if(
+        reads, [&](std::uint32_t i) { return writer_of(i).txn == edge.from; });
+    return {writer_of(read).step, read,
+            absl::StrCat(to, " read ", key, " = ", ValueAt(read), ", which ",
+                         from, " wrote")};
+  }
+  const bool wrote = edge.kind == EdgeKind::kWw;
+  const std::vector<std::uint32_t> own = StepsOn(edge.from, edge.key, wrote);
+  const std::uint32_t a = wrote ? own.back() : own.front();
+  const std::uint32_t b = StepsOn(edge.to, edge.key, true).back();
+  std::string why =
+      absl::StrCat(from, wrote ? " wrote " : " read ", key, " = ", ValueAt(a),
+                   ", which is older than ", to, "'s ", ValueAt(b));
+  if (edge.reason != 0) return {a, b, why};
+  if (writer_of(a).txn == kNoTxn) {
+    const bool said = history_.initial || history_.steps[a].value == 0;
+    absl::StrAppend(&why, said ? ", because it is the initial value"
+                               : ", because nobody wrote it");
+  } else if (!reads.empty() && reads[0] < b &&
+             history_.steps[reads[0]].value == history_.steps[a].value) {
+    absl::StrAppend(&why, ", because ", to, " read it before it wrote");
+  } else {
+    absl::StrAppend(&why, ", because each writer up to ", to,
+                    " had read from the one before it");
+  }
+  return {a, b, why};
+}
+
+void ForeignWords::ExplainOrder(const WrongRead& wrong,
+                                Explanation* text) const {
+  const std::string reader = text->Name(wrong.read.txn);
+  const std::string other = text->Name(wrong.other.txn);
+  const TxnStep& step = history_.steps[wrong.other.step];
+  if (step.kind != TxnStep::Kind::kRead) {
+    text->Show(wrong.other.txn, versions_.WriteOf(step.key, wrong.value).step);
+    return text->Say(other, " appended ", Value(step.value), " and then ",
+                     Value(wrong.value), ", but ", reader,
+                     "'s read does not have them in this order.");
+  }
+  const auto list = versions_.ListOf(wrong.read.step);
+  const auto longest = versions_.ListOf(wrong.other.step);
+  const auto [a, b] = absl::c_mismatch(list, longest);
+  text->Say("Element ", a - list.begin() + 1, " of ", KeyName(step.key), " is ",
+            Value(*a), " in ", reader, "'s read, and ", Value(*b), " in ",
+            other, "'s. A list only grows, so one must begin with the other.");
+}
+
+void ForeignWords::ExplainLostWrite(const WrongRead& wrong,
+                                    Explanation* text) const {
+  text->Arrow(wrong.other.txn, Explanation::kWhole, wrong.read.txn,
+              Explanation::kWhole, "ended before", TxnPicture::Arrow::kBefore);
+  const std::uint32_t key = history_.steps[wrong.read.step].key;
+  const bool ever = absl::c_any_of(versions_.reads(), [&](const auto& read) {
+    return read.key == key &&
+           absl::c_linear_search(versions_.ListOf(read.step), wrong.value);
+  });
+  text->Say("T1's append of ", Value(wrong.value), " to ", KeyName(key),
+            " was acknowledged", ever ? "." : ", but it is in no later read.");
+  text->Say("T2 began after T1 had returned. Its read is the last one of ",
+            KeyName(key), ", and it lacks ", Value(wrong.value), ".");
+}
+
+Finding ForeignWords::Explain(const WrongRead& wrong) const {
+  Explanation text(this);
+  const auto [txn, step] = wrong.other;
+  const std::string other = txn == kNoTxn ? "" : text.Name(txn);
+  const std::string reader = text.Name(wrong.read.txn);
+  const std::string value = Value(wrong.value);
+  const std::uint32_t key = history_.steps[wrong.read.step].key;
+  std::string label = "was read by";
+  switch (wrong.anomaly) {
+    case Anomaly::kLostWrite:
+      label = "is missing in";
+      ExplainLostWrite(wrong, &text);
+      break;
+    case Anomaly::kG1a:
+      text.Say(reader, " read ", value, ", which comes from ", other, ". But ",
+               other,
+               " was reported as failed. (If it only timed out, the "
+               "client must record it as :info.)");
+      break;
+    case Anomaly::kInternal:
+      label = "is not seen by";
+      text.Say(reader, " wrote ", value, " to ", KeyName(key),
+               ", but its later read does not ",
+               history_.lists ? "end with its own appends." : "return that.");
+      break;
+    case Anomaly::kG1b:
+      text.Show(txn, StepsOn(txn, key, true).back());
+      text.Say(reader, " saw ", value, " as the newest write of ", KeyName(key),
+               ", but ", other, " wrote the key again before it committed.");
+      break;
+    case Anomaly::kFutureRead:
+      text.Say(reader, " read ", value, " before its own step wrote it.");
+      break;
+    case Anomaly::kDuplicate:
+      text.Say(reader, "'s read has ", value, " twice.");
+      break;
+    case Anomaly::kIncompatibleOrder:
+      label = "contradicts";
+      ExplainOrder(wrong, &text);
+      break;
+    case Anomaly::kNonRepeatableRead:
+      label = "differs from";
+      text.Say(reader, " read the key ", KeyName(key),
+               " twice, and what others had written to it changed in between.");
+      break;
+    default:
+      text.Say("No transaction of the file wrote ", value, " to ", KeyName(key),
+               ".");
+  }
+  text.Show(wrong.read.txn, wrong.read.step);
+  if (txn != kNoTxn)
+    text.Arrow(txn, step, wrong.read.txn, wrong.read.step, label);
+  text.Say("This is ", AnomalyName(wrong.anomaly), ": ",
+           AnomalyText(wrong.anomaly), ".");
+  Finding finding = text.Finish(wrong.anomaly, key);
+  finding.count = wrong.count;
+  return finding;
+}
+
+}  // namespace wringer::reports

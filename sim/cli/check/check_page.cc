@@ -1,0 +1,147 @@
+#include "sim/cli/check/check_page.h"
+
+#include "absl/strings/str_cat.h"
+#include "reports/check/check_history.h"
+#include "reports/render/figures/txn_figure.h"
+#include "reports/render/html.h"
+#include "reports/render/html_text.h"
+#include "reports/transactions/levels.h"
+
+namespace wringer::cli {
+namespace {
+
+using reports::CheckResult;
+using reports::CheckStatus;
+using reports::InTag;
+
+// "G-single-process: a stale read, on :x"
+std::string FindingTitle(const reports::Finding& finding) {
+  return absl::StrCat(
+      finding.title.empty() ? finding.kind
+                            : absl::StrCat(finding.kind, ": ", finding.title),
+      finding.key_text.empty() ? "" : ", on ", finding.key_text);
+}
+
+std::string CheckHeadline(const std::vector<CheckResult>& results) {
+  const CheckStatus overall = reports::Overall(results);
+  for (const CheckResult& result : results) {
+    if (!result.promised || result.status != overall) continue;
+    if (overall == CheckStatus::kViolated) {
+      return absl::StrCat("The history fails the check “", result.name, "”");
+    }
+    if (overall == CheckStatus::kInconclusive) {
+      return absl::StrCat("The check “", result.name, "” is not decided");
+    }
+    if (results.size() == 1) {
+      return absl::StrCat("The history passes the check “", result.name, "”");
+    }
+  }
+  return overall == CheckStatus::kHolds
+             ? "The history passes all checks"
+             : "Nothing in the history could have failed a check";
+}
+
+std::string StatusCell(CheckStatus status) {
+  switch (status) {
+    case CheckStatus::kHolds:
+      return "<td>✓ holds</td>";
+    case CheckStatus::kViolated:
+      return "<td class=\"bad\"><b>✗ violated</b></td>";
+    case CheckStatus::kInconclusive:
+      return "<td>? not decided</td>";
+    case CheckStatus::kNotApplicable:
+      break;
+  }
+  return "<td>not checked</td>";
+}
+
+std::string FindingSection(const reports::Finding& finding,
+                           const std::string& operations, bool open) {
+  std::string where = reports::LinesText(finding);
+  if (finding.count > 1 || !finding.counted_all) {
+    where = absl::StrCat("cases: ", reports::CasesText(finding),
+                         where.empty() ? "" : "; this one in ", where);
+  }
+  std::string out =
+      absl::StrCat("<details class=\"finding\"", open ? " open" : "",
+                   "><summary>", InTag("h2", FindingTitle(finding)),
+                   " <span class=\"t\">", where, "</span></summary>\n",
+                   reports::TxnFigure(finding.picture), operations, "<ol>\n");
+  // The figure has the sentences that describe the transactions.
+  for (std::size_t i = finding.picture.rows.size();
+       i < finding.explanation.size(); ++i) {
+    absl::StrAppend(&out, InTag("li", finding.explanation[i]), "\n");
+  }
+  return absl::StrCat(out, "</ol></details>\n");
+}
+
+std::string ResultsTable(const std::vector<CheckResult>& results) {
+  std::string out =
+      "<section><h2 id=\"checks\">Checks</h2>\n<table aria-labelledby="
+      "\"checks\"><tbody>\n";
+  std::string notes;
+  for (const CheckResult& result : results) {
+    absl::StrAppend(&out, "<tr>", InTag("td", result.name),
+                    StatusCell(result.status), InTag("td", result.summary),
+                    "</tr>\n");
+    for (const std::string& note : result.notes) notes += InTag("li", note);
+  }
+  return absl::StrCat(
+      out, "</tbody></table>\n",
+      notes.empty() ? "" : absl::StrCat("<ul class=\"note\">", notes, "</ul>"),
+      "</section>\n");
+}
+
+std::string LevelsTable(const std::vector<reports::LevelResult>& levels) {
+  if (levels.empty()) return "";
+  std::string out =
+      "<section><h2 id=\"levels\">Levels</h2>\n<table aria-labelledby="
+      "\"levels\"><thead><tr><th>Isolation</th><th>In any order</th><th>In the "
+      "order of each session</th><th>In real time</th></tr></thead><tbody>\n";
+  for (std::size_t i = 0; i < reports::kTxnIsolationCount; ++i) {
+    const auto isolation = reports::TxnIsolation(i);
+    absl::StrAppend(&out, "<tr>",
+                    InTag("th", reports::IsolationName(isolation)));
+    for (const reports::TxnOrder order : reports::kTxnOrders) {
+      out += StatusCell(levels[std::size_t(LevelOf(isolation, order))].status);
+    }
+    absl::StrAppend(&out, "</tr>\n");
+  }
+  return absl::StrCat(out, "</tbody></table></section>\n");
+}
+
+}  // namespace
+
+std::string CheckPage(
+    Slice file, Slice command, const std::vector<CheckResult>& results,
+    absl::FunctionRef<std::string(const reports::Finding&)> operations_of) {
+  const CheckStatus overall = reports::Overall(results);
+  const reports::Finding* const first = reports::FirstFinding(results);
+  const std::string head = CheckHeadline(results);
+  std::string body = absl::StrCat(
+      "<main>\n<header>\n<p class=\"ids\">", InTag("span", file),
+      "</p>\n<div class=\"verdict\">",
+      overall == CheckStatus::kViolated
+          ? "<span class=\"flag fail\">✗ FAIL</span>"
+      : overall == CheckStatus::kHolds
+          ? "<span class=\"flag\">✓ PASS</span>"
+          : "<span class=\"flag\">? NO VERDICT</span>",
+      InTag("h1", head), "</div>\n<div class=\"repro\"><span>Reproduce</span>",
+      InTag("code", command), "</div>\n</header>\n");
+  if (first != nullptr) {
+    body += FindingSection(*first, operations_of(*first), /*open=*/true);
+  }
+  std::string levels;
+  for (const CheckResult& result : results) {
+    for (const reports::Finding& finding : result.findings) {
+      if (&finding == first) continue;
+      body += FindingSection(finding, operations_of(finding), /*open=*/false);
+    }
+    levels += LevelsTable(result.levels);
+  }
+  absl::StrAppend(&body, "<div class=\"two\">\n", ResultsTable(results), levels,
+                  "</div>\n</main>\n");
+  return reports::FilledTemplate(InTag("title", head), body);
+}
+
+}  // namespace wringer::cli
