@@ -19,6 +19,7 @@ enum ExitCode : int {
   kInconclusive = 4,  // no verdict: a budget ran out, or nothing was tested
   kToolFailed = 5,
   kSelfTestFailed = 6,
+  kCutShort = 7,  // crashcheck --run: no failure, but a limit ended the search
   kCannotJudge = 125,  // tells `git bisect run` to skip this revision
   kInterrupted = 130,
 };

@@ -20,10 +20,13 @@ struct ProgramOptionsCli {
   std::string junit;              // --junit: for CI servers
   std::string real;               // --real: real file systems to test on
   std::string open;               // --open: the folder of a finding
-  int seconds = 60;               // --for: time for all checks
+  int seconds = 60;               // --for: time for the whole command
+  int run_seconds = 0;            // --run-limit
+  std::size_t states_max = 0;     // --max-states
   int verify_seconds = 30;        // --verify-limit
   std::size_t tear_bytes = 4096;
   bool host_network = false;
+  bool score = false;
 
   bool any() const {
     return !setup.empty() || !run.empty() || !verify.empty() || !open.empty();

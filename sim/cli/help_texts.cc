@@ -51,6 +51,8 @@ constexpr std::pair<ExitCode, Slice> kExitCodes[] = {
     {kToolFailed, "Wringer itself failed, for example to write a file."},
     {kSelfTestFailed,
      "A self-test failed: a fault has no effect, or never fires."},
+    {kCutShort,
+     "crashcheck --run found no failure, but a limit cut its search short."},
     {kCannotJudge, "git bisect must skip this revision."},
     {kInterrupted, "The command was interrupted."},
 };

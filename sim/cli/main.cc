@@ -163,9 +163,9 @@ void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
   app->add_option("--run", options->run, "Command to test");
   app->add_option("--verify", options->verify,
                   "Command that fails if something is damaged or lost");
-  app->add_option(
-      "--ack", options->ack,
-      "Printed lines that match this regular expression are promises, too");
+  app->add_option("--ack", options->ack,
+                  "Printed lines that match this regular expression are "
+                  "acknowledgements, too");
   app->add_option("--also", options->also,
                   "Also test: recovery (a second power loss), again (a second "
                   "run after it), full (a full disk, and syncs that fail)")
@@ -179,7 +179,17 @@ void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
   app->add_option("--open", options->open,
                   "Start a shell in the folder that a finding is about");
   app->add_option("--for", options->seconds,
-                  "Seconds for all checks of a program; 0: no limit (60)");
+                  "Seconds for the whole test of a program; 0: no limit (60)")
+      ->check(CLI::Range(0, 1'000'000).description(""));
+  app->add_option("--run-limit", options->run_seconds,
+                  "Seconds after which --run is killed (two thirds of --for, "
+                  "at most 600)")
+      ->check(CLI::Range(1, 1'000'000).description(""));
+  AddCount(app, "--max-states", &options->states_max,
+           "Crash states of a program after which the search is cut short");
+  app->add_flag("--score", options->score,
+                "After a pass, drop or delay each sync in turn, and count the "
+                "harmful changes that are found");
   app->add_option("--verify-limit", options->verify_seconds,
                   "Seconds for one check of a program (30)");
   app->add_option("--tear", options->tear_bytes,
@@ -203,9 +213,11 @@ void AddCrashcheck(CommandLine* line) {
                             run, options);
   app->footer(
       "With --run and --verify: tests any Linux program. It runs once, and the "
-      "check runs on\nthe folders that a power loss may leave. Both run in a "
+      "check runs on\nthe crash states that a power loss may leave. Both run "
+      "in a "
       "folder of their own,\n$WRINGER_DIR. Each line that the program appends "
-      "to $WRINGER_ACKS is a promise, and\nthe check gets the promises back: "
+      "to $WRINGER_ACKS is an acknowledgement,\nand the check gets these lines "
+      "back: "
       "sim/crashcheck/README.md.\n\nWithout: runs a few operations and cuts "
       "the power at every event that changes the disk.\nWhat is not synced may "
       "be lost, piece by piece: each legal state is recovered, and\nmust hold "

@@ -92,6 +92,7 @@ void PageTable::Zero(std::uint64_t low, std::uint64_t high) {
     const std::uint64_t in_page = low % kPageBytes;
     const std::uint64_t step = std::min(high - low, kPageBytes - in_page);
     if (page >= pages_.size()) return;
+    if (step == kPageBytes) pages_[page] = PageRef();
     if (pages_[page]) std::memset(Mutable(page, false) + in_page, 0, step);
     low += step;
   }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How fast `wringer crashcheck --run` finds and checks states.
+"""How fast `wringer crashcheck --run` answers.
 
 Usage: crashcheck.py PATH_OF_WRINGER
 
@@ -21,7 +21,13 @@ PROGRAMS = (
     ("small Python program, a finding", SAVE + " setup", SAVE + " sync", LOAD),
     ("small Python program, no finding", SAVE + " setup", SAVE + " folder",
      LOAD),
-    ("git gc", GIT + " setup", GIT + " run", "true"),
+    ("git gc", GIT + " setup", GIT + " run", GIT + " verify"),
+    ("100 MB in writes of 4 KiB", "echo old > f",
+     "dd if=/dev/urandom of=t bs=4096 count=25600; sync t; mv t f; sync .",
+     "test $(cat f | wc -c) -gt 0"),
+    ("10,000 files", "echo old > f",
+     "mkdir d; for i in $(seq 10000); do echo $i > d/$i; done; sync -f .",
+     "test -s f && { test ! -s $WRINGER_ACKS || test $(cat d/* | wc -l) = 10000; }"),
 )
 
 
@@ -31,7 +37,7 @@ def cpu_seconds():
 
 
 def main():
-    print("| program | states | found in a CPU-second | whole answer, CPU s |")
+    print("| program | verdict | crash states | CPU s |")
     print("|---|---|---|---|")
     for name, setup, run, verify in PROGRAMS:
         before = cpu_seconds()
@@ -40,12 +46,8 @@ def main():
              "--verify", verify, "--for", "10", "--json"],
             capture_output=True, text=True, check=False)
         doc = json.loads(done.stdout)
-        answer = f"{cpu_seconds() - before:.1f}"
-        if doc["checked"] < doc["states"]:
-            answer = f"{doc['checked']} checked in {answer}"
-        print(f"| {name} | {doc['states']} | "
-              f"{doc['states'] * 1_000_000 // doc['search_us']:,} | {answer} |",
-              flush=True)
+        print(f"| {name} | {doc['verdict']} | {doc['checked']} | "
+              f"{cpu_seconds() - before:.1f} |", flush=True)
 
 
 if __name__ == "__main__":

@@ -20,7 +20,7 @@ REAL_TOOLS = ("sh bash env dirname readlink mkdir tail sed flock touch getconf "
 BUILD = ("g++ cmake ninja-build pkgconf ccache libabsl-dev libcli11-dev "
          "libtomlplusplus-dev libboost-context-dev libxxhash-dev "
          "libisal-dev libmimalloc-dev libzstd-dev libsqlite3-dev libssl-dev "
-         "libprotozero-dev zlib1g-dev libgtest-dev").split()
+         "libdw-dev libprotozero-dev zlib1g-dev libgtest-dev").split()
 
 SHIMS = {
     # Knows the packages listed in $STATE/installed.

@@ -7,4 +7,4 @@ wringer_library(
   DEPS
     reports_render
     sim_cli
-    sim_program_check)
+    sim_program_verdict)

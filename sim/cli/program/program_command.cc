@@ -14,9 +14,9 @@
 #include "sim/cli/program/program_page.h"
 #include "sim/cli/program/program_text.h"
 #include "sim/cli/terminal.h"
-#include "sim/crashcheck/program/program_check.h"
-#include "sim/crashcheck/program/real_witness.h"
 #include "sim/crashcheck/program/saved_case.h"
+#include "sim/crashcheck/verdict/program_check.h"
+#include "sim/crashcheck/verdict/real_file_system.h"
 #include "sim/disk/profile.h"
 #include "sim/explore/results_dir.h"
 
@@ -24,11 +24,12 @@ namespace wringer::cli {
 namespace {
 
 constexpr Slice kForPrograms[] = {
-    "--setup",  "--run",   "--verify",  "--file-system",
-    "--states", "--for",   "--tear",    "--verify-limit",
-    "--color",  "--ascii", "--json",    "--quiet",
-    "-v",       "--out",   "--network", "--real",
-    "--also",   "--html",  "--junit",   "--ack",
+    "--setup",     "--run",        "--verify",  "--file-system",
+    "--states",    "--for",        "--tear",    "--verify-limit",
+    "--color",     "--ascii",      "--json",    "--quiet",
+    "-v",          "--out",        "--network", "--real",
+    "--also",      "--html",       "--junit",   "--ack",
+    "--run-limit", "--max-states", "--score",
 };
 
 // A program that gets a script as an argument. Its name may be followed by a
@@ -87,11 +88,29 @@ std::vector<std::string> WordsOf(Slice command) {
   return words;
 }
 
+// Removes the quotes and backslashes of a word, as the shell does.
+std::string Unquoted(Slice word) {
+  std::string plain;
+  char quote = 0;
+  for (std::size_t i = 0; i < word.size(); ++i) {
+    const char c = word[i];
+    if (c == '\\' && quote != '\'' && i + 1 < word.size()) {
+      plain += word[++i];
+    } else if (quote == 0 ? c == '\'' || c == '"' : c == quote) {
+      quote = quote == 0 ? c : '\0';
+    } else {
+      plain += c;
+    }
+  }
+  return plain;
+}
+
 // The tested commands run in a folder of their own, not in the user's folder
 // `from`. So replaces `word` by its absolute path if it names a file in `from`.
 void Anchor(const std::string& from, std::string* word) {
   std::error_code error;
-  const std::filesystem::path path = std::filesystem::path(from) / *word;
+  const std::filesystem::path path =
+      std::filesystem::path(from) / Unquoted(*word);
   if (!std::filesystem::is_regular_file(path, error)) return;
   *word = ShellQuoted(path.lexically_normal().string());
 }
@@ -181,6 +200,9 @@ std::optional<sim::ProgramCheckOptions> Settled(
   check.verify = WithScriptsFrom(check.from, options.verify);
   check.printed_acks = options.ack;
   check.seconds = options.seconds;
+  check.run_seconds = options.run_seconds;
+  check.states_max = options.states_max;
+  check.score = options.score;
   check.verify_seconds = options.verify_seconds;
   check.host_network = options.host_network;
   check.tear_bytes = std::uint32_t(options.tear_bytes);
@@ -200,6 +222,7 @@ std::optional<sim::ProgramCheckOptions> Settled(
   if (!absl::c_linear_search(crashcheck.given, "--file-system")) return check;
   check.profiles.clear();
   for (const Slice name : absl::StrSplit(crashcheck.file_system, ',')) {
+    if (absl::c_linear_search(check.profiles, ProfileOf(name))) continue;
     check.profiles.push_back(ProfileOf(name));
     const auto known = sim::FindDiskProfile(check.profiles.back());
     if (known.ok()) continue;
@@ -325,10 +348,10 @@ int CrashcheckProgram(const CommonOptions& common,
   StatusLine status(common);
   const auto progress = [&](const sim::ProgramCheckResult& result) {
     if (!status.Due()) return;
-    status.Show(absl::StrCat(
-        CountText(result.verified), " of ", CountText(result.states),
-        " folders checked, ", CountText(result.failed), " bad",
-        result.explains ? "; looking for the reason" : ""));
+    status.Show(
+        absl::StrCat(Plural(result.checked, "crash state"), " checked, ",
+                     CountText(result.failed), " bad",
+                     result.explains ? "; looking for the reason" : ""));
   };
   const auto result = sim::CheckProgram(*check, progress);
   status.Clear();

@@ -1,6 +1,7 @@
 #include "sim/cli/program/program_page.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "reports/render/html.h"
 #include "reports/render/html_text.h"
 #include "reports/render/junit.h"
@@ -17,16 +18,22 @@ std::string Headline(const sim::ProgramCheckResult& result) {
   for (const sim::RealResult& real : result.real) {
     if (real.failed > 0) return real.message;
   }
-  return ExitCodeOf(result) == kHeld ? "Nothing was lost" : "No verdict";
+  const sim::ProgramVerdict verdict = sim::VerdictOf(result);
+  if (verdict == sim::ProgramVerdict::kPass)
+    return "The check succeeded in each tested crash state";
+  return verdict == sim::ProgramVerdict::kCutShort ? "The search was cut short"
+                                                   : "No verdict";
 }
 
 std::string PageHeader(const sim::ProgramCheckOptions& options,
                        const sim::ProgramCheckResult& result) {
-  const int code = ExitCodeOf(result);
-  const char* const flag =
-      code == kHeld      ? "<span class=\"flag\">\u2713 PASS</span>"
-      : code == kFinding ? "<span class=\"flag fail\">\u2717 FAIL</span>"
-                         : "<span class=\"flag\">? NO VERDICT</span>";
+  constexpr const char* kFlags[] = {
+      // by ProgramVerdict
+      "<span class=\"flag fail\">\u2717 FAIL</span>",
+      "<span class=\"flag\">? NO VERDICT</span>",
+      "<span class=\"flag\">? CUT SHORT</span>",
+      "<span class=\"flag\">\u2713 PASS</span>"};
+  const char* const flag = kFlags[int(sim::VerdictOf(result))];
   return absl::StrCat(
       "<header>\n<p class=\"ids\">", InTag("span", options.run), " ",
       InTag("span", BuildLine()), "</p>\n<div class=\"verdict\">", flag,
@@ -74,14 +81,11 @@ std::string ProgramPage(const sim::ProgramCheckOptions& options,
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     absl::StrAppend(&body, FindingSection(options, result, i, folders));
   }
-  const std::string further = FurtherText(result);
-  if (!further.empty()) {
-    absl::StrAppend(&body, "<section>", InTag("pre", further), "</section>\n");
-  }
-  if (!result.unfollowed.empty()) {
-    absl::StrAppend(&body, "<section><h2>Not followed</h2>\n<ul>\n");
-    for (const std::string& what : result.unfollowed) {
-      absl::StrAppend(&body, InTag("li", what), "\n");
+  const std::string rest = ClosingText({}, options, result);
+  if (!rest.empty()) {
+    absl::StrAppend(&body, "<section><ul>\n");
+    for (const Slice line : absl::StrSplit(rest, '\n', absl::SkipEmpty())) {
+      absl::StrAppend(&body, InTag("li", std::string(line)), "\n");
     }
     absl::StrAppend(&body, "</ul></section>\n");
   }
@@ -104,7 +108,7 @@ std::string ProgramJUnit(const sim::ProgramCheckOptions& options,
     test.failure_type = "power loss";
     test.failure_text = ProgramText({.ascii = true}, options, result, {});
   } else if (code != kHeld) {
-    test.skipped = "no verdict: the output of crashcheck says why";
+    test.skipped = ClosingText({.ascii = true}, options, result);
   }
   suite.cases.push_back(std::move(test));
   return reports::JUnitXml(suite);

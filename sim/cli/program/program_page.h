@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/crashcheck/program/program_check.h"
+#include "sim/crashcheck/verdict/program_check.h"
 
 namespace wringer::cli {
 

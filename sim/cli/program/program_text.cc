@@ -1,5 +1,6 @@
 #include "sim/cli/program/program_text.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -34,87 +35,118 @@ std::string Listed(const std::vector<std::string>& profiles) {
   return out;
 }
 
-// True if the search found every folder state that a power loss can leave.
-bool FoundAll(const sim::ProgramCheckResult& result) {
-  return result.sampled == 0 && result.left_out == 0;
+using Outcome = sim::SyncChange::Outcome;
+
+// By sim::SearchStage: a name for programs, and what is covered after it.
+constexpr std::pair<const char*, const char*> kStages[] = {
+    {"preview", "a sample of typical moments"},
+    {"acknowledgements",
+     "the loss of all unsynced changes after each acknowledgement"},
+    {"kills", "kill -9 at each moment"},
+    {"single_losses", "each single loss before a sync or an acknowledgement"},
+    {"earlier_single_losses", "each single loss at the moments in between"},
+    {"combinations", "combinations of losses"},
+    {"done", ""},
+};
+// By sim::ProgramVerdict and by Outcome.
+constexpr const char* kVerdictNames[] = {"fail", "inconclusive", "cut_short",
+                                         "pass"};
+constexpr const char* kOutcomeNames[] = {"found", "missed", "harmless",
+                                         "undecided"};
+
+std::size_t CountOf(const sim::ProgramCheckResult& result, Outcome outcome) {
+  return std::size_t(
+      std::ranges::count(result.score, outcome, &sim::SyncChange::outcome));
 }
 
 std::string CureText(const sim::TestedSync& cure) {
-  if (cure.what.empty() || cure.checked == 0) return "";
+  if (cure.what.empty()) return "";
   if (cure.still_fail > 0) {
     return absl::StrCat("not found: with \"", cure.what, "\", ",
                         CountText(cure.still_fail), " of ",
-                        CountText(cure.checked), " folders still fail");
+                        CountText(cure.checked),
+                        " crash states still fail in this way");
   }
+  if (!cure.complete) {
+    return absl::StrCat(
+        cure.what, ". Not confirmed: the counter-test was cut short after ",
+        Plural(cure.checked, "crash state"));
+  }
+  return absl::StrCat(cure.what, ". With this sync ",
+                      cure.after_others ? "and those above " : "",
+                      "added, 0 of ", CountText(cure.checked), " fail",
+                      cure.failed == 0 ? ""
+                                       : absl::StrCat(" in this way, but ",
+                                                      CountText(cure.failed),
+                                                      " for another reason"));
+}
+
+// Says which stages of the search are complete.
+std::string CoverageText(const sim::ProgramCheckResult& result) {
+  if (result.complete) return "";
+  std::vector<std::string> covered;
+  std::vector<std::string> open;
+  const int last = int(sim::SearchStage::kCombinations);
+  for (int stage = 1; stage <= last; ++stage) {
+    (stage < int(result.coverage.stage) ? covered : open)
+        .push_back(kStages[stage].second);
+  }
+  if (open.empty()) return "";
   return absl::StrCat(
-      cure.what, ". With this sync added, 0 of ", CountText(cure.checked),
-      " fail",
-      cure.other_fail == 0
-          ? ""
-          : absl::StrCat(" in this way, but ", CountText(cure.other_fail),
-                         " for another reason"));
+      "covered: ",
+      covered.empty() ? "only a sample" : absl::StrJoin(covered, "; "),
+      "\nnot covered, or only in part: ", absl::StrJoin(open, "; "), "\n");
 }
 
-std::string FindingText(const Style& style,
-                        const sim::ProgramCheckOptions& options,
-                        const sim::ProgramCheckResult& result,
-                        std::size_t number,
-                        const std::vector<std::string>& folders) {
-  const sim::ProgramFinding& finding = result.findings[number];
-  std::string out = absl::StrCat(
-      style.Paint(Color::kBad, style.Sign("✗", "x")), " after ",
-      CountText(finding.states), " of ", Plural(finding.checked, "power cut"),
-      finding.during.empty() ? "" : " ", finding.during,
-      ", the check fails: ", style.Paint(Color::kBad, finding.message), "\n");
-  for (const auto& [name, text] :
-       FindingLines(options, result, number, folders)) {
-    absl::StrAppend(&out, "    ", reports::PadRight(name + ":", 7), text, "\n");
+std::string UntestedText(const sim::ProgramCheckOptions& options,
+                         const sim::ProgramCheckResult& result) {
+  std::string out;
+  const auto add = [&](const auto&... text) {
+    absl::StrAppend(&out, "not tested: ", text..., "\n");
+  };
+  if (result.coverage.sampled > 0) {
+    add("all combinations of losses at ",
+        Plural(result.coverage.sampled, "moment"), ", only a sample of ",
+        CountText(options.states_per_point),
+        " for each file system (--states)");
   }
+  if (result.coverage.unread > 0) {
+    add(Plural(result.coverage.unread, "change"),
+        " of files that the check never reads");
+  }
+  if (result.accepts_old && result.findings.empty()) {
+    add("durability, because the check also accepts the old folder when "
+        "$WRINGER_ACKS says \"done\"");
+  }
+  if (!result.outside.empty())
+    add("files outside $WRINGER_DIR, like ", result.outside);
+  if (result.mapped_writes) {
+    add("a power loss between two writes to the same page of a mapping (mmap), "
+        "unless a call that changes files lies between them");
+  }
+  if (result.asynchronous)
+    out +=
+        "io_uring and io_submit were refused, so the program used plain "
+        "calls\n";
   return out;
 }
 
-}  // namespace
-
-int ExitCodeOf(const sim::ProgramCheckResult& result) {
-  if (!result.findings.empty()) return kFinding;
-  for (const sim::RealResult& real : result.real) {
-    if (real.failed > 0) return kFinding;
-  }
-  return result.unfollowed.empty() && result.flaky == 0 ? kHeld : kInconclusive;
-}
-
-std::string SummaryText(const sim::ProgramCheckOptions& options,
-                        const sim::ProgramCheckResult& result) {
-  std::string out = absl::StrCat(options.run, ": ",
-                                 Plural(result.operations, "file operation"),
-                                 ", ", Plural(result.syncs, "sync"));
-  if (result.promises > 0) {
-    absl::StrAppend(&out, ", ", Plural(result.promises, "acknowledgement"));
-  }
-  absl::StrAppend(
-      &out, ". Power was cut at ", Plural(result.points, "moment"), ".\nOn ",
-      Listed(options.profiles), " this can leave ",
-      FoundAll(result) ? "" : "at least ",
-      Plural(result.states, "different folder"), "; ",
-      result.verified == result.states
-          ? (FoundAll(result) ? "all" : CountText(result.states))
-          : absl::StrCat("the most telling ", CountText(result.verified)),
-      " were checked in ", DurationText(result.milliseconds * 1'000'000),
-      result.verified == result.states ? ""
-      : FoundAll(result)               ? " (--for 0: all)"
-                                       : " (--for 0: more)",
-      "\n");
-  if (result.left_out > 0) {
+std::string ScoreText(const sim::ProgramCheckResult& result) {
+  std::string out;
+  for (const sim::SyncChange& change : result.score) {
     absl::StrAppend(
-        &out, "not tested: power cuts at ", Plural(result.left_out, "moment"),
-        ", on one or more of the file systems, because the run is too long",
-        options.seconds > 0 ? " (--for 0: more)\n" : "\n");
+        &out, "    ", reports::PadRight(kOutcomeNames[int(change.outcome)], 10),
+        change.what,
+        change.states == 0 ? ""
+                           : absl::StrCat(", in crash state ", change.states),
+        "\n");
   }
-  if (result.sampled > 0) {
-    absl::StrAppend(&out, "only a sample of the folders was taken at ",
-                    Plural(result.sampled, "moment"), " (--states)\n");
-  }
-  return out;
+  const std::size_t found = CountOf(result, Outcome::kFound);
+  return absl::StrCat(
+      out, "score: ", found, " of ",
+      Plural(found + CountOf(result, Outcome::kMissed), "harmful change"),
+      " found; ", CountOf(result, Outcome::kHarmless), " did no harm, ",
+      CountOf(result, Outcome::kUndecided), " undecided\n");
 }
 
 std::string FurtherText(const sim::ProgramCheckResult& result) {
@@ -134,10 +166,11 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
   }
   if (!tests.empty()) {
     absl::StrAppend(&out, "also tested: ", absl::StrJoin(tests, ", "), "; ",
-                    Plural(result.further_states, "more folder"), "\n");
+                    Plural(result.further_states, "more crash state"), "\n");
   }
   if (result.time_states > 0) {
-    absl::StrAppend(&out, "also tested: ", Plural(result.time_states, "folder"),
+    absl::StrAppend(&out,
+                    "also tested: ", Plural(result.time_states, "crash state"),
                     " in which the bytes and the modification time of a file "
                     "do not match\n");
   }
@@ -148,12 +181,112 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
                     result.not_repeated, "\n");
   }
   for (const sim::RealResult& real : result.real) {
-    absl::StrAppend(&out, "real ", FileSystemName(real.file_system), ": ",
-                    CountText(real.failed), " of ",
+    absl::StrAppend(&out, "real ", FileSystemName(real.file_system),
+                    real.late ? ", on a disk that reorders writes: " : ": ");
+    if (real.crashes == 0) {
+      absl::StrAppend(&out, "not tested", real.message.empty() ? "" : ": ",
+                      real.message, "\n");
+      continue;
+    }
+    absl::StrAppend(&out, CountText(real.failed), " of ",
                     Plural(real.crashes, "power cut"),
                     real.failed == 0 ? " fail" : " fail: ", real.message, "\n");
   }
   return out;
+}
+
+void WriteRealAndScore(const sim::ProgramCheckResult& result,
+                       reports::JsonWriter* out) {
+  reports::JsonWriter& json = *out;
+  json.Key("real").Array();
+  for (const sim::RealResult& real : result.real) {
+    json.Object()
+        .Field("file_system", real.file_system)
+        .Field("late", real.late);
+    json.Field("power_cuts", real.crashes).Field("failed", real.failed).End();
+  }
+  json.End().Key("score").Array();
+  for (const sim::SyncChange& change : result.score) {
+    json.Object().Field("change", change.what).Field("states", change.states);
+    json.Field("outcome", kOutcomeNames[int(change.outcome)]).End();
+  }
+  json.End();
+}
+
+std::string FindingText(const Style& style,
+                        const sim::ProgramCheckOptions& options,
+                        const sim::ProgramCheckResult& result,
+                        std::size_t number,
+                        const std::vector<std::string>& folders) {
+  const sim::ProgramFinding& finding = result.findings[number];
+  std::string out = absl::StrCat(
+      style.Paint(Color::kBad, style.Sign("✗", "x")), " in ",
+      CountText(finding.states), " of ", Plural(finding.checked, "crash state"),
+      finding.during.empty() ? "" : " ", finding.during,
+      ", the check fails: ", style.Paint(Color::kBad, finding.message), "\n");
+  for (const auto& [name, text] :
+       FindingLines(options, result, number, folders)) {
+    absl::StrAppend(&out, "    ", reports::PadRight(name + ":", 7), text, "\n");
+  }
+  return out;
+}
+
+}  // namespace
+
+int ExitCodeOf(const sim::ProgramCheckResult& result) {
+  if (CountOf(result, Outcome::kMissed) > 0) return kSelfTestFailed;
+  if (CountOf(result, Outcome::kUndecided) > 0) return kCutShort;
+  constexpr int kCodes[] = {kFinding, kInconclusive, kCutShort, kHeld};
+  return kCodes[int(sim::VerdictOf(result))];
+}
+
+std::string SummaryText(const sim::ProgramCheckOptions& options,
+                        const sim::ProgramCheckResult& result) {
+  std::string out = absl::StrCat(options.run, ": ",
+                                 Plural(result.operations, "file operation"),
+                                 ", ", Plural(result.syncs, "sync"));
+  if (result.promises > 0) {
+    absl::StrAppend(&out, ", ", Plural(result.promises, "acknowledgement"));
+  }
+  return absl::StrCat(out, "; the power may fail at ",
+                      Plural(result.coverage.moments, "moment"), ".\nChecked ",
+                      Plural(result.checked, "crash state"), " of ",
+                      Listed(options.profiles), " in ",
+                      DurationText(result.milliseconds * 1'000'000), "\n");
+}
+
+std::string ClosingText(const Style& style,
+                        const sim::ProgramCheckOptions& options,
+                        const sim::ProgramCheckResult& result) {
+  std::string out = absl::StrCat(
+      FurtherText(result), UntestedText(options, result), CoverageText(result));
+  const sim::ProgramVerdict verdict = sim::VerdictOf(result);
+  const auto warn = [&](const std::string& label, const std::string& text) {
+    absl::StrAppend(&out, style.Paint(Color::kWarn, label), text, "\n");
+  };
+  // A finding is a verdict, whatever else is doubtful.
+  const bool failed = verdict == sim::ProgramVerdict::kFail;
+  const std::string doubt = failed ? "note: " : "? no verdict: ";
+  for (const std::string& what : result.cut_short)
+    warn(failed ? "cut short: " : "? cut short: ", what);
+  for (const std::string& what : result.unfollowed)
+    warn(doubt, "not followed: " + what);
+  if (result.flaky > 0) {
+    warn(doubt, absl::StrCat("the check is unstable: in ",
+                             Plural(result.flaky, "crash state"),
+                             " it failed once and then passed"));
+  }
+  for (const std::string& what : result.doubts) warn(doubt, what);
+  if (verdict != sim::ProgramVerdict::kPass) return out;
+  // The tests of --also (`further_states`) check only a sample.
+  const bool all = result.coverage.sampled == 0 && result.further_states == 0;
+  return absl::StrCat(
+      out, style.Paint(Color::kGood, style.Sign("✓", "ok")), " ",
+      result.promises > 0 ? "no acknowledged line was lost, and the check"
+                          : "the check",
+      " succeeded in ", all ? "all " : "these ",
+      Plural(result.checked + result.further_states, "crash state"), "\n",
+      options.score ? ScoreText(result) : "");
 }
 
 std::vector<std::pair<std::string, std::string>> FindingLines(
@@ -174,7 +307,11 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
   for (const std::string& kept : finding.kept) lines.emplace_back("kept", kept);
   const std::string cure =
       finding.advice.empty() ? CureText(finding.cure) : finding.advice;
-  if (!cure.empty()) lines.emplace_back("cure", cure);
+  lines.emplace_back(
+      "cure",
+      cure.empty()
+          ? "not searched. Mend the other findings first, or allow more time"
+          : cure);
   if (!finding.seen_on.empty()) {
     lines.emplace_back(
         "real", absl::StrCat("the same happens on a real ",
@@ -211,41 +348,7 @@ std::string ProgramText(const Style& style,
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     absl::StrAppend(&out, FindingText(style, options, result, i, folders));
   }
-  absl::StrAppend(&out, FurtherText(result));
-  if (!result.outside.empty()) {
-    absl::StrAppend(&out, "not tested: files outside $WRINGER_DIR, like ",
-                    result.outside, "\n");
-  }
-  if (result.mapped_writes) {
-    absl::StrAppend(&out,
-                    "not tested: a power loss between two writes to the same "
-                    "page of a mapping (mmap), unless a call that changes "
-                    "files lies between them\n");
-  }
-  if (result.asynchronous) {
-    absl::StrAppend(&out,
-                    "io_uring and io_submit were refused, so the program used "
-                    "plain calls\n");
-  }
-  for (const std::string& what : result.unfollowed) {
-    absl::StrAppend(&out, style.Paint(Color::kWarn, "not followed: "), what,
-                    "\n");
-  }
-  if (result.flaky > 0) {
-    absl::StrAppend(&out, style.Paint(Color::kWarn, "unstable: "),
-                    Plural(result.flaky, "folder"),
-                    " failed the check once and passed it then\n");
-  }
-  if (ExitCodeOf(result) != kHeld) return out;
-  // The tests of --also (`further_states`) check only a sample.
-  const bool all = FoundAll(result) && result.verified == result.states &&
-                   result.further_states == 0;
-  return absl::StrCat(
-      out, style.Paint(Color::kGood, style.Sign("✓", "ok")), " ",
-      result.promises > 0 ? "no acknowledged line was lost, and the check"
-                          : "the check",
-      " succeeded in ", all ? "all " : "these ",
-      Plural(result.verified + result.further_states, "folder"), "\n");
+  return out + ClosingText(style, options, result);
 }
 
 std::string FindingReadme(const sim::ProgramCheckOptions& options,
@@ -255,10 +358,11 @@ std::string FindingReadme(const sim::ProgramCheckOptions& options,
   for (const auto& [name, text] : FindingLines(options, result, number, {})) {
     absl::StrAppend(&out, reports::PadRight(name, 7), text, "\n");
   }
-  return absl::StrCat(out,
-                      "\nstate/ is the folder as the power loss left it, acks "
-                      "what had been promised,\nand verify the command that "
-                      "fails there.\n");
+  return absl::StrCat(
+      out,
+      "\nstate/ is the folder as the power loss left it, acks "
+      "what had been acknowledged,\nand verify the command that "
+      "fails there.\n");
 }
 
 std::string ProgramJson(const sim::ProgramCheckOptions& options,
@@ -266,22 +370,27 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
                         const std::vector<std::string>& folders) {
   std::string out;
   reports::JsonWriter json(&out);
-  json.Object().Field("format", "wringer-program-check-1");
+  json.Object().Field("format", "wringer-program-check-2");
   json.Field("run", options.run).Field("verify", options.verify);
   json.Field("file_systems", options.profiles);
-  json.Field("passed", ExitCodeOf(result) == kHeld);
+  const sim::ProgramVerdict verdict = sim::VerdictOf(result);
+  json.Field("verdict", kVerdictNames[int(verdict)]);
+  json.Field("passed", verdict == sim::ProgramVerdict::kPass);
+  json.Field("doubts", result.doubts).Field("cut_short", result.cut_short);
   json.Field("operations", result.operations).Field("syncs", result.syncs);
   json.Field("acknowledgements", result.promises);
-  json.Field("moments", result.points).Field("states", result.states);
-  json.Field("moments_left_out", result.left_out);
-  json.Field("moments_sampled", result.sampled);
-  json.Field("checked", result.verified).Field("failed", result.failed);
+  json.Field("stage", kStages[int(result.coverage.stage)].first);
+  json.Field("moments", result.coverage.moments);
+  json.Field("moments_sampled", result.coverage.sampled);
+  json.Field("unread_changes", result.coverage.unread);
+  json.Field("accepts_old_folder", result.accepts_old);
+  json.Field("checked", result.checked).Field("failed", result.failed);
   json.Field("unstable", result.flaky);
-  json.Field("search_us", result.search_us);
   json.Field("not_followed", result.unfollowed);
   json.Field("written_outside", result.outside);
   json.Field("asynchronous_refused", result.asynchronous);
   json.Field("mapped_writes", result.mapped_writes);
+  WriteRealAndScore(result, &json);
   json.Key("findings").Array();
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     const sim::ProgramFinding& finding = result.findings[i];
@@ -304,7 +413,11 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
     json.Field("advice", finding.advice);
     json.Field("checked_with_sync", finding.cure.checked);
     json.Field("failed_with_sync", finding.cure.still_fail);
-    json.Field("failed_otherwise_with_sync", finding.cure.other_fail);
+    json.Field("failed_otherwise_with_sync",
+               finding.cure.failed -
+                   std::min(finding.cure.failed, finding.cure.still_fail));
+    json.Field("cure_confirmed",
+               finding.cure.complete && finding.cure.still_fail == 0);
     json.Key("by_file_system").Object();
     for (std::size_t p = 0; p < options.profiles.size(); ++p) {
       json.Field(options.profiles[p].c_str(), finding.by_profile[p]);

@@ -8,23 +8,24 @@
 #include <vector>
 
 #include "reports/render/style.h"
-#include "sim/crashcheck/program/program_check.h"
+#include "sim/crashcheck/verdict/program_check.h"
 
 namespace wringer::cli {
 
-// Returns kFinding if a simulated or real power loss made the verify command
-// fail. Otherwise returns kInconclusive if an action of the program could not
-// be recorded, or if the verify command first failed and then passed on the
-// same files. Otherwise returns kHeld.
+// The exit code of the verdict. After a pass with --score: kSelfTestFailed if a
+// harmful change was missed, and kCutShort if one is undecided.
 int ExitCodeOf(const sim::ProgramCheckResult& result);
 
 // Summarizes the test: the number of file operations, of crash points, and of
-// folder states that a crash can leave.
+// crash states that were checked.
 std::string SummaryText(const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result);
 
-// Describes the additional tests of --also and --real; may be empty.
-std::string FurtherText(const sim::ProgramCheckResult& result);
+// What follows the findings: further tests, what was not tested, the verdict
+// and the score.
+std::string ClosingText(const reports::Style& style,
+                        const sim::ProgramCheckOptions& options,
+                        const sim::ProgramCheckResult& result);
 
 // Returns the lines that describe finding `number`, as pairs of a label
 // ("lost", "cure", ...) and a text. `folders[i]` is the folder of finding i, if

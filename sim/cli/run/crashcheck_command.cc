@@ -18,9 +18,10 @@ using reports::Color;
 using reports::Style;
 
 // Options that apply only to a program, a scenario, or a storage engine.
-constexpr Slice kForProgram[] = {"--ack",   "--also",    "--html",
-                                 "--junit", "--real",    "--for",
-                                 "--tear",  "--network", "--verify-limit"};
+constexpr Slice kForProgram[] = {
+    "--ack",          "--also",      "--html",       "--junit",
+    "--real",         "--for",       "--tear",       "--network",
+    "--verify-limit", "--run-limit", "--max-states", "--score"};
 constexpr Slice kForScenario[] = {"--set", "--runs"};
 constexpr Slice kForEngine[] = {"--engine", "--ops",   "--journal",
                                 "--states", "--depth", "--file-system",

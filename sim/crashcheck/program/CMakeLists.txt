@@ -1,26 +1,23 @@
 wringer_library(
   sim_program_check
   SOURCES
+    budget.h
     check_states.cc
-    crash_points.cc
-    explain.cc
+    crash_search.cc
     file_times.cc
     home.cc
-    missing_sync.cc
-    program_check.cc
-    real_witness.cc
+    moments.cc
     replay.cc
     saved_case.cc
-    smallest_loss.cc
     state_folder.cc
     verifier.cc
   DEPS
     engine_base
     sim_disk
     sim_tracer
+    absl::flat_hash_map
     absl::status
     absl::statusor
   PRIVATE_DEPS
-    absl::flat_hash_map
     absl::flat_hash_set
     absl::strings)

@@ -1,6 +1,8 @@
 #include "sim/crashcheck/program/check_states.h"
 
+#include <algorithm>
 #include <cctype>
+#include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -10,99 +12,124 @@
 namespace wringer::sim {
 namespace {
 
+// A state keeps the pages of its replay alive while the next replay makes its
+// own. So if a program wrote more than this, states are checked one at a time.
+constexpr std::uint64_t kParallelBytesMax = 32 << 20;
+
+std::uint64_t BytesWritten(const Recording& recording) {
+  std::uint64_t bytes = 0;
+  for (std::size_t i = recording.setup; i < recording.operations.size(); ++i) {
+    bytes += recording.operations[i].data.size();
+  }
+  return bytes;
+}
+
 class StateChecker {
  public:
-  StateChecker(const Recording& recording,
-               const std::vector<ProgramCrash>& crashes,
-               const Promises& promises, Verifier* verifier)
-      : recording_(recording),
-        crashes_(crashes),
-        promises_(promises),
-        verifier_(*verifier) {}
+  StateChecker(const Recording& recording, const CheckLimits& limits,
+               Verifier* verifier,
+               std::function<void(const CheckedStates&)> progress)
+      : one_at_a_time_(BytesWritten(recording) > kParallelBytesMax),
+        limits_(limits),
+        verifier_(*verifier),
+        progress_(std::move(progress)) {}
+  ~StateChecker() { verifier_.Abandon(); }
+  StateChecker(const StateChecker&) = delete;
+  StateChecker& operator=(const StateChecker&) = delete;
 
-  absl::StatusOr<StateVerdicts> Run(
-      const std::function<bool()>& is_over,
-      const std::function<void(const StateVerdicts&)>& progress) {
-    while (true) {
-      WR_RETURN_IF_ERROR(StartMore(is_over));
-      if (verifier_.running() == 0) break;
-      const auto [id, verdict] = verifier_.Wait();
-      if (verdict.broken) return absl::InternalError(verdict.message);
-      const bool second = id >= crashes_.size();
-      if (!second && !verdict.good) {
-        again_.push_back(id);
-        continue;
-      }
-      const std::size_t crash = second ? id - crashes_.size() : id;
-      result_.flaky += second && verdict.good;
-      if (!second || !verdict.good) {
-        verifier_.Remember(StateOf(crash), PromisesOf(crash), verdict);
-      }
-      Note(crash, verdict);
-      if (progress) progress(result_);
+  // Starts the check of a state, unless a limit forbids it. Blocks while too
+  // many checks run.
+  void Submit(std::size_t crash, DurableImage state, std::string promises) {
+    if (limits_.states > 0 && submitted_ == limits_.states) cut_ = true;
+    while (!IsOver() && running_.size() >= verifier_.limit()) Collect();
+    if (IsOver()) {
+      cut_ = true;
+      return;
     }
-    for (auto& [kind, failure] : result_.failures) {
-      absl::c_stable_sort(failure.crashes,
-                          [this](std::size_t a, std::size_t b) {
-                            return crashes_[a].lost < crashes_[b].lost;
-                          });
-      failure.message = messages_[failure.crashes.front()];
+    ++submitted_;
+    if (const CheckOutcome* known = verifier_.Known(state, promises)) {
+      return Note(crash, *known);
     }
+    status_.Update(verifier_.Start(crash, state, promises));
+    running_[crash] = {std::move(state), std::move(promises), std::nullopt};
+    if (one_at_a_time_) Drain().IgnoreError();  // `status_` keeps it
+  }
+
+  bool IsOver() const {
+    return cut_ || !status_.ok() || limits_.budget.IsOver() ||
+           (limits_.until_failure && !result_.failed.empty());
+  }
+
+  // Waits for the running checks. Returns true if all states were checked.
+  absl::StatusOr<bool> Drain() {
+    while (status_.ok() && !running_.empty() && Collect()) continue;
+    WR_RETURN_IF_ERROR(status_);
+    return !cut_ && running_.empty();
+  }
+
+  CheckedStates Take(std::vector<ProgramCrash> crashes, bool complete) {
+    result_.crashes = std::move(crashes);
+    result_.complete = complete;
+    absl::c_sort(result_.passed);
     return std::move(result_);
   }
 
  private:
-  // A state that fails is checked again, because the check may be flaky. The
-  // first check of state i has the id i, the second crashes_.size() + i.
-  absl::Status StartMore(const std::function<bool()>& is_over) {
-    while (verifier_.running() < verifier_.limit()) {
-      std::size_t id = next_;
-      std::size_t crash = next_;
-      if (!again_.empty()) {
-        crash = again_.back();
-        id = crashes_.size() + crash;
-        again_.pop_back();
-      } else if (next_ < crashes_.size() && !(is_over && is_over())) {
-        ++next_;
-        const CheckOutcome* known =
-            verifier_.Known(StateOf(crash), PromisesOf(crash));
-        if (known != nullptr) {
-          Note(crash, *known);
-          continue;
-        }
-      } else {
-        break;
-      }
-      WR_RETURN_IF_ERROR(
-          verifier_.Start(id, StateOf(crash), PromisesOf(crash)));
-    }
-    return absl::OkStatus();
-  }
+  struct Running {
+    DurableImage state;
+    std::string promises;
+    std::optional<CheckOutcome> first;  // set during the second check
+  };
 
-  DurableImage StateOf(std::size_t crash) const {
-    return WithTimes(recording_, crashes_[crash].operation,
-                     crashes_[crash].state);
-  }
-  std::string PromisesOf(std::size_t crash) const {
-    return promises_[crashes_[crash].promises];
+  // Waits for one check. Returns false if the budget ended first.
+  bool Collect() {
+    const bool confirms = absl::c_any_of(running_, [](const auto& run) {
+      return run.second.first && !run.second.first->late;
+    });
+    const auto ended = verifier_.Wait(confirms ? Budget() : limits_.budget);
+    if (!ended) return false;
+    const auto& [crash, verdict] = *ended;
+    Running& run = running_.at(crash);
+    if (verdict.broken) {
+      status_.Update(absl::InternalError(verdict.message));
+    } else if (!verdict.good && !run.first) {
+      // Unwatched, so that the watcher can never cause a finding.
+      run.first = verdict;
+      status_.Update(
+          verifier_.Start(crash, run.state, run.promises, /*watched=*/false));
+      return true;
+    } else if (verdict.good && run.first) {
+      ++(run.first->late ? result_.slow : result_.flaky);
+      Note(crash, verdict);
+    } else {
+      verifier_.Remember(run.state, run.promises, verdict);
+      Note(crash, verdict);
+    }
+    running_.erase(crash);
+    return true;
   }
 
   void Note(std::size_t crash, const CheckOutcome& verdict) {
-    ++result_.verified;
-    if (verdict.good) return;
-    ++result_.failed;
-    result_.failures[KindOfMessage(verdict.message)].crashes.push_back(crash);
-    messages_[crash] = verdict.message;
+    if (verdict.good) {
+      result_.passed.push_back(crash);
+    } else {
+      if (result_.failed.empty()) {
+        limits_.budget = limits_.budget.Part(limits_.percent_after_failure);
+      }
+      result_.failed[crash] = verdict.message;
+    }
+    if (progress_) progress_(result_);
   }
 
-  const Recording& recording_;
-  const std::vector<ProgramCrash>& crashes_;
-  const Promises& promises_;
+  const bool one_at_a_time_;
+  CheckLimits limits_;
   Verifier& verifier_;
-  std::size_t next_ = 0;
-  std::vector<std::size_t> again_;  // states that need a second check
-  std::map<std::size_t, std::string> messages_;
-  StateVerdicts result_;
+  const std::function<void(const CheckedStates&)> progress_;
+  std::map<std::size_t, Running> running_;
+  std::size_t submitted_ = 0;
+  bool cut_ = false;  // a state was left out
+  absl::Status status_;
+  CheckedStates result_;
 };
 
 }  // namespace
@@ -117,13 +144,62 @@ std::string KindOfMessage(const std::string& message) {
   return kind;
 }
 
-absl::StatusOr<StateVerdicts> CheckStates(
-    const Recording& recording, const std::vector<ProgramCrash>& crashes,
-    const Promises& promises, Verifier* verifier,
-    const std::function<bool()>& is_over,
-    const std::function<void(const StateVerdicts&)>& progress) {
-  return StateChecker(recording, crashes, promises, verifier)
-      .Run(is_over, progress);
+absl::StatusOr<CheckedStates> SearchAndCheck(
+    const Recording& recording, const Promises& promises,
+    const CrashSearchOptions& options, const CheckLimits& limits,
+    Verifier* verifier,
+    const std::function<void(const CheckedStates&)>& progress) {
+  StateChecker checker(recording, limits, verifier, progress);
+  CrashSearch search(recording, options);
+  const auto visit = [&](std::size_t index, DurableImage state) {
+    const ProgramCrash& crash = search.crashes()[index];
+    checker.Submit(index,
+                   WithTimes(recording, crash.operation, std::move(state)),
+                   promises[crash.promises]);
+  };
+  const ReadSet all = ReadSet::Everything();
+  const ReadSet& reads = limits.all_files ? all : verifier->reads();
+  bool complete = true;
+  for (std::optional<std::size_t> known; complete && known != reads.size();) {
+    known = reads.size();
+    WR_RETURN_IF_ERROR(
+        search.Run(reads, visit, [&] { return checker.IsOver(); }));
+    WR_ASSIGN_OR_RETURN(complete, checker.Drain());
+    complete = complete && search.coverage().stage == SearchStage::kDone;
+  }
+  CheckedStates result = checker.Take(search.crashes(), complete);
+  result.coverage = search.coverage();
+  // A stage is covered only if the checks of all its states have ended.
+  for (std::size_t i = 0; !complete && i < result.crashes.size(); ++i) {
+    if (result.failed.contains(i) || absl::c_binary_search(result.passed, i)) {
+      continue;
+    }
+    result.coverage.stage =
+        std::min(result.coverage.stage, result.crashes[i].stage);
+  }
+  return result;
+}
+
+absl::StatusOr<CheckedStates> CheckStates(const Recording& recording,
+                                          const Promises& promises,
+                                          const CrashSearchOptions& options,
+                                          std::vector<ProgramCrash> crashes,
+                                          Budget budget, Verifier* verifier) {
+  absl::c_stable_sort(crashes,
+                      [](const ProgramCrash& a, const ProgramCrash& b) {
+                        return std::pair(a.file_system, a.operation) <
+                               std::pair(b.file_system, b.operation);
+                      });
+  StateChecker checker(recording, {.budget = budget}, verifier, {});
+  CrashReplay replay(recording, options);
+  std::size_t next = 0;
+  for (; next < crashes.size() && !checker.IsOver(); ++next) {
+    WR_ASSIGN_OR_RETURN(DurableImage state, replay.StateOf(crashes[next]));
+    checker.Submit(next, std::move(state), promises[crashes[next].promises]);
+  }
+  WR_ASSIGN_OR_RETURN(const bool drained, checker.Drain());
+  const bool complete = drained && next == crashes.size();
+  return checker.Take(std::move(crashes), complete);
 }
 
 }  // namespace wringer::sim

@@ -1,5 +1,4 @@
-// Runs the check on many states, several at a time, and groups the failures.
-// program_check.h explains "check", "state" and "promise".
+// Runs the check on many crash states, several at a time.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_CHECK_STATES_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_CHECK_STATES_H_
 
@@ -10,7 +9,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "sim/crashcheck/program/crash_points.h"
+#include "sim/crashcheck/program/budget.h"
+#include "sim/crashcheck/program/crash_search.h"
 #include "sim/crashcheck/program/verifier.h"
 
 namespace wringer::sim {
@@ -19,29 +19,44 @@ namespace wringer::sim {
 // if this function returns the same text for both.
 std::string KindOfMessage(const std::string& message);
 
-struct FailedStates {
-  std::string message;  // from the first of `crashes`
-  // Indexes into the argument `crashes` of CheckStates. The crash that lost the
-  // fewest unsynced changes comes first.
-  std::vector<std::size_t> crashes;
-};
-
-struct StateVerdicts {
-  std::size_t verified = 0;
-  std::size_t failed = 0;
+// A state counts as failed only if it fails twice.
+struct CheckedStates {
+  std::vector<ProgramCrash> crashes;          // some may not have been checked
+  std::vector<std::size_t> passed;            // indexes of `crashes`, sorted
+  std::map<std::size_t, std::string> failed;  // the messages, by index
   std::size_t flaky = 0;  // failed first, but passed the second check
-  std::map<std::string, FailedStates> failures;  // by kind
+  std::size_t slow = 0;   // timed out first, but passed the second check
+  SearchCoverage coverage;
+  bool complete = false;  // no limit ended the search
+
+  std::size_t checked() const { return passed.size() + failed.size(); }
 };
 
-// Checks `crashes` in order until `is_over` returns true. A state that fails is
-// checked a second time. `crashes` were found in `recording`. `progress` is
-// called after each state, unless its verdict was cached. `is_over` and
-// `progress` may be empty.
-absl::StatusOr<StateVerdicts> CheckStates(
-    const Recording& recording, const std::vector<ProgramCrash>& crashes,
-    const Promises& promises, Verifier* verifier,
-    const std::function<bool()>& is_over,
-    const std::function<void(const StateVerdicts&)>& progress);
+struct CheckLimits {
+  // A state that has failed once gets its second check even after this.
+  Budget budget{};
+  // After the first failure, use only this part of the time that is left.
+  int percent_after_failure = 100;
+  std::size_t states = 0;  // 0: no limit
+  bool until_failure = false;
+  bool all_files = false;  // also vary files that the check never reads
+};
+
+// Searches the crash states of `recording` and checks them. If a check reads a
+// file that no check has read before, the search is repeated with that file.
+// `progress` is called after each state, without `crashes`, and may be empty.
+absl::StatusOr<CheckedStates> SearchAndCheck(
+    const Recording& recording, const Promises& promises,
+    const CrashSearchOptions& options, const CheckLimits& limits,
+    Verifier* verifier,
+    const std::function<void(const CheckedStates&)>& progress = {});
+
+// Checks `crashes`, which were found in `recording` with `options`.
+absl::StatusOr<CheckedStates> CheckStates(const Recording& recording,
+                                          const Promises& promises,
+                                          const CrashSearchOptions& options,
+                                          std::vector<ProgramCrash> crashes,
+                                          Budget budget, Verifier* verifier);
 
 }  // namespace wringer::sim
 

@@ -48,13 +48,15 @@ DurableImage WithTimes(const Recording& recording, std::size_t operation,
 }
 
 std::optional<ProgramCrash> WithNextTime(const Recording& recording,
+                                         const Relevance& relevance,
                                          const ProgramCrash& crash) {
   if (crash.lost > 0) return std::nullopt;
   const auto& all = recording.operations;
   std::size_t next = crash.operation;
-  while (next < all.size() &&
-         (all[next].is_sync() || all[next].kind == Kind::kClose))
+  while (next < all.size() && all[next].kind != Kind::kPromise &&
+         !relevance.OfOperation(next)) {
     ++next;
+  }
   if (next == all.size() || all[next].kind != Kind::kWrite) return std::nullopt;
   // If the previous operation changed the same file, its time is new already.
   if (next > recording.setup && all[next - 1].file == all[next].file &&
@@ -62,7 +64,7 @@ std::optional<ProgramCrash> WithNextTime(const Recording& recording,
     return std::nullopt;
   }
   ProgramCrash changed = crash;
-  changed.operation = next + 1;
+  changed.times = next + 1;
   return changed;
 }
 
@@ -107,7 +109,7 @@ std::optional<ProgramCrash> OldTimes::Apply(const ProgramCrash& crash) const {
   const std::optional<std::size_t> first = first_write_[crash.operation];
   if (!first || (crash.file_systems & file_systems_) == 0) return std::nullopt;
   ProgramCrash changed = crash;
-  changed.operation = *first;
+  changed.times = *first;
   changed.file_systems &= file_systems_;
   return changed;
 }

@@ -9,7 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/crashcheck/program/crash_points.h"
+#include "sim/crashcheck/program/crash_search.h"
+#include "sim/crashcheck/program/moments.h"
 #include "sim/crashcheck/tracer/recording.h"
 #include "sim/disk/durable_image.h"
 
@@ -21,9 +22,10 @@ DurableImage WithTimes(const Recording& recording, std::size_t operation,
                        DurableImage state);
 
 // Linux sets the modification time before it copies the bytes of a write. If
-// `crash` has lost nothing and a write comes next, returns it with a later
-// `operation`, for which WithTimes sets the time of that write.
+// `crash` has lost nothing and the next change that the check can notice is a
+// write, returns it with the `times` of that write.
 std::optional<ProgramCrash> WithNextTime(const Recording& recording,
+                                         const Relevance& relevance,
                                          const ProgramCrash& crash);
 
 // A write that only replaces bytes reaches the disk without the file system's
@@ -38,8 +40,8 @@ class OldTimes {
   OldTimes(const Recording& recording,
            const std::vector<std::string>& profiles);
 
-  // Returns `crash` with an earlier `operation`, for which WithTimes sets the
-  // old times. Returns nullopt if `crash` cannot lose a time.
+  // Returns `crash` with earlier `times`. Returns nullopt if `crash` cannot
+  // lose a time.
   std::optional<ProgramCrash> Apply(const ProgramCrash& crash) const;
 
  private:

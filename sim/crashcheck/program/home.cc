@@ -12,6 +12,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "sim/crashcheck/program/state_folder.h"
 
 namespace wringer::sim {
 
@@ -41,8 +42,8 @@ void RemoveAbandoned(const std::string& folder) {
     abandoned.push_back(entry.path());
   }
   for (const std::filesystem::path& path : abandoned) {
-    std::filesystem::remove_all(path.string() + ".base", error);
-    std::filesystem::remove_all(path, error);
+    RemoveTree(path.string() + ".base");
+    RemoveTree(path.string());
   }
 }
 
@@ -50,7 +51,12 @@ void RemoveAbandoned(const std::string& folder) {
 
 absl::StatusOr<std::unique_ptr<Home>> Home::Make() {
   const char* set = std::getenv("TMPDIR");
-  const std::string folder = set == nullptr ? "/tmp" : set;
+  // The kernel reports paths without symbolic links.
+  std::error_code error;
+  const std::string folder =
+      std::filesystem::weakly_canonical(
+          set == nullptr || *set == '\0' ? "/tmp" : set, error)
+          .string();
   RemoveAbandoned(folder);
   std::string path = absl::StrCat(folder, "/", kPrefix, "XXXXXX");
   if (::mkdtemp(path.data()) == nullptr) {
@@ -72,10 +78,9 @@ absl::StatusOr<std::unique_ptr<Home>> Home::Make() {
 }
 
 Home::~Home() {
-  std::error_code error;
   ::close(lock_);
-  std::filesystem::remove_all(path_, error);
-  std::filesystem::remove_all(base(), error);
+  RemoveTree(path_);
+  RemoveTree(base());
 }
 
 std::vector<std::pair<std::string, std::string>> Home::Environment(

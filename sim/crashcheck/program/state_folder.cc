@@ -5,16 +5,17 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <set>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "sim/crashcheck/tracer/host_io.h"
 #include "sim/crashcheck/tracer/recording.h"
 
 namespace wringer::sim {
@@ -116,14 +117,24 @@ std::string CompareFile(const DurableImage& state, const std::string& path,
     return absl::StrCat(path, " has another mode");
   }
   if (known.type != Type::kFile) return "";
-  const std::string real = ReadText(full);
-  const std::string replayed = state.Read(path).value();
-  if (real == replayed) return "";
-  const auto differs = absl::c_mismatch(real, replayed);
-  return absl::StrCat(path, " has ", real.size(),
-                      " bytes and the replay gives ", replayed.size(),
-                      "; they differ from byte ", differs.first - real.begin(),
-                      " on");
+  const PageTable& bytes = state.contents()[state.files().at(path)];
+  std::ifstream file(full, std::ios::binary);
+  std::string replayed;
+  for (std::uint64_t at = 0; at <= bytes.size(); at += kChunk) {
+    bytes.Read(at, kChunk, &replayed);
+    // One more byte at the end shows whether the file is longer.
+    std::string real(std::min<std::uint64_t>(replayed.size() + 1, kChunk),
+                     '\0');
+    file.read(real.data(), std::streamsize(real.size()));
+    real.resize(std::size_t(file.gcount()));
+    if (real == replayed) continue;
+    const auto same = absl::c_mismatch(real, replayed).first - real.begin();
+    return absl::StrCat(path, " has ", stat.st_size,
+                        " bytes and the replay gives ", bytes.size(),
+                        "; they differ from byte ", at + std::uint64_t(same),
+                        " on");
+  }
+  return "";
 }
 
 std::set<std::string> FoldersOf(const DurableImage& state) {
@@ -215,11 +226,19 @@ std::string DifferenceFrom(const DurableImage& state,
 
 void EmptyFolder(const std::string& folder) {
   std::error_code error;
+  // The program may have left a folder that is read-only.
+  fs::permissions(folder, fs::perms::owner_all, fs::perm_options::add, error);
   std::vector<fs::path> entries;
   for (const auto& entry : fs::directory_iterator(folder, error)) {
     entries.push_back(entry.path());
   }
-  for (const fs::path& path : entries) fs::remove_all(path, error);
+  for (const fs::path& path : entries) RemoveTree(path.string());
+}
+
+void RemoveTree(const std::string& path) {
+  std::error_code error;
+  if (fs::is_directory(fs::symlink_status(path, error))) EmptyFolder(path);
+  fs::remove(path, error);
 }
 
 }  // namespace wringer::sim

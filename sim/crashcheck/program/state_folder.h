@@ -23,6 +23,8 @@ std::string DifferenceFrom(const DurableImage& state,
 
 // Removes everything in `folder`, but not the folder itself.
 void EmptyFolder(const std::string& folder);
+// Removes a file, or a folder with everything in it.
+void RemoveTree(const std::string& path);
 
 }  // namespace wringer::sim
 

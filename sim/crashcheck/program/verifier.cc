@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -32,13 +31,6 @@ namespace wringer::sim {
 namespace {
 
 constexpr std::size_t kMessageMax = 300;
-
-// Real time, used only for the timeout of checks that hang.
-std::int64_t NowMs() {
-  timespec now{};
-  ::clock_gettime(CLOCK_MONOTONIC, &now);
-  return now.tv_sec * std::int64_t{1000} + now.tv_nsec / 1'000'000;
-}
 
 // Mounts an overlay of `base_folder` on `home`/folder; changes stay in memory.
 // Returns false if `base_folder` is "" or the overlay cannot be mounted.
@@ -138,8 +130,8 @@ std::string MessageOf(int file) {
 
 }  // namespace
 
-Verifier::~Verifier() {
-  for (const Run& run : running_) {
+void Verifier::Abandon() {
+  for (const Run& run : std::exchange(running_, {})) {
     KillSandbox(run.process);
     Finish(run, true);
   }
@@ -153,15 +145,20 @@ std::size_t Verifier::limit() const {
 }
 
 absl::Status Verifier::Start(std::size_t id, const DurableImage& state,
-                             const std::string& promises) {
+                             const std::string& promises, bool watched) {
   WR_CHECK(running() < limit());
   Run run;
   run.id = id;
   run.output = ::memfd_create("output", MFD_CLOEXEC);
-  run.deadline = NowMs() + 1000 * std::int64_t{options_.seconds_max};
+  run.deadline = Budget::NowMs() + 1000 * std::int64_t{options_.seconds_max};
   SandboxOptions sandbox{{options_.command, options_.home + "/folder",
                           options_.environment, options_.host_network}};
   sandbox.output = run.output;
+  if (watched) {
+    sandbox.reads = run.reads = ::memfd_create("reads", MFD_CLOEXEC);
+    // LeakSanitizer fails in a process that has a tracer.
+    sandbox.environment.emplace_back("LSAN_OPTIONS", "detect_leaks=0");
+  }
   sandbox.prepare = [&] { return FillHome(options_, state, promises); };
   WR_ASSIGN_OR_RETURN(run.process, StartInSandbox(sandbox));
   run.handle = int(::syscall(SYS_pidfd_open, run.process, 0));
@@ -169,26 +166,29 @@ absl::Status Verifier::Start(std::size_t id, const DurableImage& state,
   return absl::OkStatus();
 }
 
-std::pair<std::size_t, CheckOutcome> Verifier::Wait() {
+std::optional<std::pair<std::size_t, CheckOutcome>> Verifier::Wait(
+    Budget budget) {
   WR_CHECK(!running_.empty());
   while (true) {
     std::vector<pollfd> ends;
-    std::int64_t deadline = running_.front().deadline;
+    std::int64_t deadline = budget.end_ms();
     for (const Run& run : running_) {
       ends.push_back({run.handle, POLLIN, 0});
       deadline = std::min(deadline, run.deadline);
     }
-    const std::int64_t left = std::max<std::int64_t>(0, deadline - NowMs());
+    const std::int64_t left =
+        std::max<std::int64_t>(0, deadline - Budget::NowMs());
     ::poll(ends.data(), ends.size(), int(left));
     for (std::size_t i = 0; i < ends.size(); ++i) {
       const Run run = running_[i];
       const bool ended = (ends[i].revents & POLLIN) != 0;
-      const bool late = !ended && NowMs() >= run.deadline;
+      const bool late = !ended && Budget::NowMs() >= run.deadline;
       if (!ended && !late) continue;
       if (late) KillSandbox(run.process);
       running_.erase(running_.begin() + std::ptrdiff_t(i));
-      return {run.id, Finish(run, late)};
+      return std::pair(run.id, Finish(run, late));
     }
+    if (budget.IsOver()) return std::nullopt;
   }
 }
 
@@ -198,6 +198,7 @@ CheckOutcome Verifier::Finish(const Run& run, bool late) {
   CheckOutcome verdict;
   const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128;
   verdict.good = !late && code == 0;
+  verdict.late = late;
   verdict.message = MessageOf(run.output);
   verdict.broken = !late && code == kPrepareFailed &&
                    absl::StartsWith(verdict.message, kNotStarted);
@@ -206,6 +207,10 @@ CheckOutcome Verifier::Finish(const Run& run, bool late) {
                                    " s (--verify-limit)");
   } else if (!verdict.good && verdict.message.empty()) {
     verdict.message = absl::StrCat("exit code ", code);
+  }
+  if (run.reads >= 0) {
+    reads_.Add(ReadText(absl::StrCat("/proc/self/fd/", run.reads)));
+    ::close(run.reads);
   }
   ::close(run.handle);
   ::close(run.output);
@@ -224,9 +229,12 @@ void Verifier::Remember(const DurableImage& state, const std::string& promises,
 }
 
 absl::StatusOr<CheckOutcome> Verifier::Check(const DurableImage& state,
-                                             const std::string& promises) {
+                                             const std::string& promises,
+                                             Budget budget) {
   WR_RETURN_IF_ERROR(Start(0, state, promises));
-  return Wait().second;
+  if (const auto ended = Wait(budget)) return ended->second;
+  Abandon();
+  return absl::DeadlineExceededError("the time is over");
 }
 
 }  // namespace wringer::sim

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "sim/crashcheck/program/budget.h"
+#include "sim/crashcheck/tracer/read_set.h"
 #include "sim/disk/durable_image.h"
 
 namespace wringer::sim {
@@ -60,34 +63,42 @@ struct CheckOutcome {
   std::string message;  // a line of the output, or what happened instead
   // The check itself could not be started: the message says why.
   bool broken = false;
+  bool late = false;  // it was killed at its timeout
 };
 
 class Verifier {
  public:
   explicit Verifier(VerifierOptions options) : options_(std::move(options)) {}
-  ~Verifier();
+  ~Verifier() { Abandon(); }
   Verifier(const Verifier&) = delete;
   Verifier& operator=(const Verifier&) = delete;
 
   // Starts a check and returns at once. `promises` are lines with their
-  // newlines. REQUIRES: running() < limit().
+  // newlines. If it is `watched`, reads() gets what it reads. REQUIRES:
+  // running() < limit().
   absl::Status Start(std::size_t id, const DurableImage& state,
-                     const std::string& promises);
-  // Raises the timeout of later checks to at least `seconds`.
-  void AllowSeconds(int seconds) {
-    options_.seconds_max = std::max(options_.seconds_max, seconds);
-  }
+                     const std::string& promises, bool watched = true);
+  // Sets the timeout of later checks.
+  void set_seconds_max(int seconds) { options_.seconds_max = seconds; }
   int seconds_max() const { return options_.seconds_max; }
   // Blocks until a check has ended or timed out. Returns the `id` that Start
-  // got, and the outcome. REQUIRES: running() > 0.
-  std::pair<std::size_t, CheckOutcome> Wait();
+  // got, and the outcome; or nullopt if `budget` ends first. REQUIRES:
+  // running() > 0.
+  std::optional<std::pair<std::size_t, CheckOutcome>> Wait(Budget budget);
+  // Kills the running checks.
+  void Abandon();
   std::size_t running() const { return running_.size(); }
   // The maximum number of checks that may run at the same time.
   std::size_t limit() const;
 
-  // Calls Start and then Wait. REQUIRES: running() == 0.
+  // Calls Start and then Wait. kDeadlineExceeded: `budget` ended first.
+  // REQUIRES: running() == 0.
   absl::StatusOr<CheckOutcome> Check(const DurableImage& state,
-                                     const std::string& promises);
+                                     const std::string& promises,
+                                     Budget budget = Budget());
+
+  // All that the watched checks have read so far.
+  const ReadSet& reads() const { return reads_; }
 
   // A cache of verdicts, because repeated searches find the same states again.
   // Known returns null if the state is not in the cache.
@@ -102,12 +113,14 @@ class Verifier {
     pid_t process = 0;
     int handle = -1;  // readable when the process has ended
     int output = -1;
+    int reads = -1;
     std::int64_t deadline = 0;  // ms
   };
   CheckOutcome Finish(const Run& run, bool late);
 
   VerifierOptions options_;
   std::vector<Run> running_;
+  ReadSet reads_;
   absl::flat_hash_map<std::uint64_t, CheckOutcome> known_;  // by digest
 };
 

@@ -1,12 +1,15 @@
 wringer_library(
   sim_tracer
   SOURCES
+    ack_dates.cc
     call_failures.cc
     call_reader.cc
     folder_mirror.cc
     host_io.cc
     outside_files.cc
     printed_acks.cc
+    read_set.cc
+    read_watcher.cc
     recording.cc
     sandbox.cc
     script_lines.cc
@@ -19,4 +22,5 @@ wringer_library(
     absl::status
     absl::statusor
   PRIVATE_DEPS
-    absl::strings)
+    absl::strings
+    PkgConfig::dw)

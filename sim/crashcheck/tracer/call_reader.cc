@@ -3,9 +3,7 @@
 #include <fcntl.h>
 #include <linux/falloc.h>
 #include <linux/fs.h>
-#include <linux/limits.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
@@ -28,46 +26,15 @@ namespace {
 
 using Kind = FileOperation::Kind;
 
-// Reads a string from the memory of the traced process. No read crosses a page
-// boundary, because the next page may be unmapped.
-std::string ReadString(pid_t thread, std::uint64_t address) {
-  std::string text;
-  while (address != 0 && text.size() < PATH_MAX) {
-    char buffer[256];
-    const std::size_t step = std::min(sizeof buffer, 4096 - address % 4096);
-    const std::size_t n = ReadMemory(thread, address, buffer, step);
-    if (n == 0) break;
-    const void* end = std::memchr(buffer, 0, n);
-    if (end != nullptr) {
-      const std::size_t length =
-          std::size_t(static_cast<const char*>(end) - buffer);
-      return text.append(buffer, length);
-    }
-    text.append(buffer, n);
-    address += n;
-  }
-  return text;
-}
-
 std::uint64_t ReadNumber(pid_t thread, std::uint64_t address) {
   std::uint64_t value = 0;
   const std::size_t n = ReadMemory(thread, address, &value, sizeof value);
   return n == sizeof value ? value : 0;
 }
 
-// Returns the socket path that a bind() call creates, or "" if the address is
-// not a Unix socket.
+// The path of the socket that a call of bind() creates; see ReadSocketPath.
 std::string SocketPath(const TracedCall& call) {
-  const auto& a = call.arguments;
-  sa_family_t family = 0;
-  ReadMemory(call.thread, a[1], &family, sizeof family);
-  if (family != AF_UNIX) return "";
-  return ReadString(call.thread, a[1] + sizeof family)
-      .substr(0, socklen_t(a[2]) - sizeof family);
-}
-
-std::string DescriptorPath(pid_t thread, std::uint64_t descriptor) {
-  return absl::StrCat("/proc/", thread, "/fd/", int(descriptor));
+  return ReadSocketPath(call.thread, call.arguments[1], call.arguments[2]);
 }
 
 constexpr std::uint64_t kHere = std::uint64_t(AT_FDCWD);
@@ -318,6 +285,9 @@ bool CallReader::BeginOnDescriptor(TracedCall* call, std::uint64_t descriptor) {
 
 void CallReader::BeginOutside(const TracedCall& call, std::uint64_t descriptor,
                               const struct stat& file) {
+  if (WritesBytes(call.number) || call.number == SYS_ftruncate) {
+    mirror_->NoteOutside(file, DescriptorPath(call.thread, descriptor));
+  }
   OutsideFiles& outside = mirror_->outside();
   if (!outside.CanMoveIn(file)) return;
   if (IsPlainSync(call)) return outside.NoteSync(file);
@@ -378,8 +348,10 @@ void CallReader::BeginOfMapping(const TracedCall& call) {
   const bool writable = (a[2] & PROT_WRITE) != 0;
   if (MirrorFile* file = mirror_->Find(KeyOf(stat))) {
     mirror_->NoteMapping(*file, writable);
-  } else if (writable && mirror_->outside().CanMoveIn(stat)) {
-    mirror_->outside().NoteMapping(stat);
+  } else if (writable) {
+    mirror_->NoteOutside(stat, DescriptorPath(call.thread, a[4]));
+    if (mirror_->outside().CanMoveIn(stat))
+      mirror_->outside().NoteMapping(stat);
   }
 }
 
@@ -740,9 +712,7 @@ void CallReader::EndOfOpen(const TracedCall& call, std::int64_t result) {
   }
   struct stat stat;
   if (::stat(link.c_str(), &stat) != 0 || !S_ISREG(stat.st_mode)) return;
-  char target[PATH_MAX];
-  const ssize_t n = ::readlink(link.c_str(), target, sizeof target);
-  const std::string path(target, n < 0 ? 0 : std::size_t(n));
+  const std::string path = LinkTarget(link);
   const std::size_t slash = path.rfind('/');
   if (slash == std::string::npos) return;
   struct stat above;
@@ -750,7 +720,7 @@ void CallReader::EndOfOpen(const TracedCall& call, std::int64_t result) {
       ProcPath(call.thread, kHere, path.substr(0, slash + 1));
   if (::stat(folder.c_str(), &above) != 0) return;
   MirrorFile* parent = mirror_->Find(KeyOf(above));
-  if (parent == nullptr) return mirror_->NoteOutside(path);
+  if (parent == nullptr) return mirror_->NoteOutside(stat, link);
   if (stat.st_nlink == 0) return mirror_->NoteUnnamed(link);
   mirror_->NoteName(*parent, path.substr(slash + 1));
 }

@@ -13,6 +13,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "sim/crashcheck/tracer/host_io.h"
 
 namespace wringer::sim {
 namespace {
@@ -26,7 +27,6 @@ constexpr std::uint64_t kChunk = std::uint64_t{1} << 20;
 // renames and links, and when the program writes a line to $WRINGER_ACKS.
 constexpr std::uint64_t kQuickBytes = std::uint64_t{1} << 20;
 constexpr std::size_t kRemovedMax = 500;
-constexpr std::size_t kOutsideMax = 100;
 
 std::string SelfPath(int descriptor) {
   return absl::StrCat("/proc/self/fd/", descriptor);
@@ -309,10 +309,13 @@ void FolderMirror::NoteUnnamed(const std::string& link) {
   Adopt(AT_FDCWD, link, &is_new);
 }
 
-void FolderMirror::NoteOutside(const std::string& path) {
-  std::vector<std::string>& all = recording_->outside;
-  if (all.size() == kOutsideMax || absl::StartsWith(path, "/proc/")) return;
-  if (!absl::c_linear_search(all, path)) all.push_back(path);
+void FolderMirror::NoteOutside(const struct stat& file,
+                               const std::string& link) {
+  if (!S_ISREG(file.st_mode) || file.st_nlink == 0) return;
+  if (recording_->outside.contains(KeyOf(file))) return;
+  const std::string path = LinkTarget(link);
+  if (absl::StartsWith(path, "/proc/")) return;
+  recording_->outside[KeyOf(file)] = path;
 }
 
 void FolderMirror::NoteRename(MirrorFile& from_folder, const std::string& from,

@@ -30,8 +30,6 @@
 
 namespace wringer::sim {
 
-// Device and inode number.
-using FileKey = std::pair<std::uint64_t, std::uint64_t>;
 inline FileKey KeyOf(const struct stat& stat) {
   return {stat.st_dev, stat.st_ino};
 }
@@ -88,8 +86,8 @@ class FolderMirror {
   void NoteName(MirrorFile& folder, const std::string& name);
   // Records a new file without a name. `link` is its path /proc/PID/fd/N.
   void NoteUnnamed(const std::string& link);
-  // Adds `path` to Recording::outside.
-  void NoteOutside(const std::string& path);
+  // Adds a file to Recording::outside. `link` is its path /proc/PID/fd/N.
+  void NoteOutside(const struct stat& file, const std::string& link);
   // `to_folder` is null if the file left the traced folder.
   void NoteRename(MirrorFile& from_folder, const std::string& from,
                   MirrorFile* to_folder, const std::string& to, bool exchange);

@@ -1,9 +1,12 @@
 #include "sim/crashcheck/tracer/host_io.h"
 
+#include <linux/limits.h>
+#include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
 
 #include "absl/strings/str_cat.h"
 
@@ -38,6 +41,41 @@ std::size_t ReadMemory(pid_t thread, std::uint64_t address, void* to,
   const iovec there{reinterpret_cast<void*>(address), n};
   return std::size_t(
       std::max<ssize_t>(0, ::process_vm_readv(thread, &here, 1, &there, 1, 0)));
+}
+
+// No read crosses a page boundary, because the next page may be unmapped.
+std::string ReadString(pid_t thread, std::uint64_t address) {
+  std::string text;
+  while (address != 0 && text.size() < PATH_MAX) {
+    char buffer[256];
+    const std::size_t step = std::min(sizeof buffer, 4096 - address % 4096);
+    const std::size_t n = ReadMemory(thread, address, buffer, step);
+    if (n == 0) break;
+    const void* end = std::memchr(buffer, 0, n);
+    if (end != nullptr) {
+      const std::size_t length =
+          std::size_t(static_cast<const char*>(end) - buffer);
+      return text.append(buffer, length);
+    }
+    text.append(buffer, n);
+    address += n;
+  }
+  return text;
+}
+
+std::string ReadSocketPath(pid_t thread, std::uint64_t address,
+                           std::uint64_t length) {
+  sa_family_t family = 0;
+  ReadMemory(thread, address, &family, sizeof family);
+  if (family != AF_UNIX) return "";
+  return ReadString(thread, address + sizeof family)
+      .substr(0, socklen_t(length) - sizeof family);
+}
+
+std::string LinkTarget(const std::string& path) {
+  char target[PATH_MAX];
+  const ssize_t n = ::readlink(path.c_str(), target, sizeof target);
+  return std::string(target, n < 0 ? 0 : std::size_t(n));
 }
 
 }  // namespace wringer::sim

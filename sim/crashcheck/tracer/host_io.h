@@ -24,6 +24,21 @@ absl::Status WriteText(const std::string& path, Slice text,
 std::size_t ReadMemory(pid_t thread, std::uint64_t address, void* to,
                        std::size_t n);
 
+// Reads up to a zero byte, and at most PATH_MAX bytes.
+std::string ReadString(pid_t thread, std::uint64_t address);
+// The path in a socket address; "" if it is not that of a named Unix socket.
+std::string ReadSocketPath(pid_t thread, std::uint64_t address,
+                           std::uint64_t length);
+
+// The target of a symbolic link; "" if `path` is none.
+std::string LinkTarget(const std::string& path);
+// "/proc/THREAD/fd/DESCRIPTOR"
+template <typename Number>
+std::string DescriptorPath(pid_t thread, Number descriptor) {
+  return "/proc/" + std::to_string(thread) + "/fd/" +
+         std::to_string(static_cast<int>(descriptor));
+}
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_CRASHCHECK_TRACER_HOST_IO_H_

@@ -37,6 +37,26 @@ T TakeNumber(Slice* packed) {
 
 }  // namespace
 
+void ApplyEdit(RecordingEdit edit, Recording* recording) {
+  if (edit.added.empty() && edit.removed.empty()) return;
+  std::vector<FileOperation> old = std::exchange(recording->operations, {});
+  std::vector<FileOperation>& all = recording->operations;
+  std::vector<std::size_t> moved;  // the new index for each old one
+  auto added = edit.added.begin();
+  for (std::size_t i = 0; i <= old.size(); ++i) {
+    for (; added != edit.added.end() && added->first == i; ++added) {
+      added->second.covers = all.size();
+      all.push_back(std::move(added->second));
+    }
+    moved.push_back(all.size());
+    if (i == old.size() || edit.removed.contains(i)) continue;
+    old[i].covers = moved[old[i].covers];
+    all.push_back(std::move(old[i]));
+  }
+  for (std::size_t& call : recording->space_calls) call = moved[call];
+  for (std::size_t& call : recording->sync_calls) call = moved[call];
+}
+
 FileAttributes::Type TypeOfMode(std::uint32_t mode) {
   if (S_ISDIR(mode)) return Type::kFolder;
   if (S_ISLNK(mode)) return Type::kLink;
@@ -131,7 +151,8 @@ std::string Describe(const FileOperation& op) {
       return op.file == 0 ? "failed sync"
                           : absl::StrCat("failed fsync of ", path);
     case Kind::kPromise:
-      return absl::StrCat("acknowledgement of \"", op.data, "\"");
+      return absl::StrCat(op.answered ? "answer that led to the " : "",
+                          "acknowledgement of \"", op.data, "\"");
   }
   return path;
 }

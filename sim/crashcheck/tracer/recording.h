@@ -5,6 +5,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,6 +18,9 @@ namespace wringer::sim {
 // Identifies a file or directory of a recording, even after a rename. Numbers
 // start at 1.
 using FileNumber = std::uint32_t;
+
+// Device and inode number.
+using FileKey = std::pair<std::uint64_t, std::uint64_t>;
 
 // A place in the code of a program: an address within the executable file.
 struct CodeAddress {
@@ -84,11 +89,13 @@ struct FileOperation {
   // folder and then moved in. Its contents are already durable, so the replay
   // applies the operation with the setup (Recording::setup).
   bool early = false;
+  // kPromise: it has the date of the answer that caused it (ack_dates.h).
+  bool answered = false;
   // kWrite, kResize: the modification time afterwards, in ns since 1970.
   std::int64_t modified = 0;
   std::uint32_t origin = 0;  // index in Recording::origins
-  // The source line that changed the name or truncated the file. For a write,
-  // the source line that created the file.
+  // The source line that changed the name or truncated the file. For a write
+  // whose own line is unknown, the source line that created the file.
   SourcePlace place;
 
   bool is_sync() const {
@@ -112,9 +119,8 @@ struct Recording {
   // Descriptions of the actions that the tracer could not record. If there are
   // any, the check cannot pass.
   std::vector<std::string> unfollowed;
-  // Files outside the folder that the program opened with O_CREAT or O_TRUNC,
-  // or with openat2; at most 100.
-  std::vector<std::string> outside;
+  // The paths of the files outside the folder that the program wrote.
+  std::map<FileKey, std::string> outside;
   // The program asked for asynchronous I/O, and was refused.
   bool asynchronous = false;
   // Bytes changed in a file that had a writable shared mapping (mmap).
@@ -126,6 +132,17 @@ struct Recording {
   std::vector<std::size_t> space_calls;
   std::vector<std::size_t> sync_calls;
 };
+
+// Changes of a recording, by the indexes that its operations have before them.
+struct RecordingEdit {
+  // Each comes before the operation with this index. An added sync covers all
+  // operations before it.
+  std::multimap<std::size_t, FileOperation> added;
+  std::set<std::size_t> removed;
+};
+// The other syncs still cover what they covered. REQUIRES: the edit leaves the
+// setup alone.
+void ApplyEdit(RecordingEdit edit, Recording* recording);
 
 // Everything about a file except its name and contents.
 struct FileAttributes {

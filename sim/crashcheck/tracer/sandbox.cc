@@ -16,10 +16,12 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "sim/crashcheck/tracer/host_io.h"
+#include "sim/crashcheck/tracer/read_watcher.h"
 #include "sim/crashcheck/tracer/syscall_filter.h"
 
 namespace wringer::sim {
@@ -80,7 +82,8 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
   ::_exit(kPrepareFailed);
 }
 
-[[noreturn]] void RunCommand(const SandboxOptions& options) {
+[[noreturn]] void RunCommand(const SandboxOptions& options,
+                             const std::vector<sock_filter>& filter) {
   const int nothing = ::open("/dev/null", O_RDWR);
   ::dup2(nothing, 0);
   ::dup2(options.output < 0 ? nothing : options.output, 1);
@@ -98,8 +101,8 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
     Fail(1, absl::StrCat(options.folder, ": ", std::strerror(errno)));
   }
   ::syscall(SYS_close_range, 3, ~0u, 0);
-  if (!options.filter.empty()) {
-    if (const int error = InstallSyscallFilter(options.filter)) {
+  if (!filter.empty()) {
+    if (const int error = InstallSyscallFilter(filter)) {
       Fail(1, absl::StrCat("cannot trace the command: ", std::strerror(error)));
     }
   }
@@ -137,19 +140,35 @@ void EndCommandOnSigterm() {
     const std::string problem = options.prepare();
     if (!problem.empty()) Fail(options.output, problem);
   }
+  int attached[2] = {-1, -1};  // one byte: 1 if the command is watched
+  if (options.reads >= 0 && ::pipe2(attached, O_CLOEXEC) != 0) {
+    Fail(options.output, absl::StrCat("pipe: ", std::strerror(errno)));
+  }
   const pid_t command = ::fork();
+  if (command < 0) {
+    Fail(options.output, absl::StrCat("fork: ", std::strerror(errno)));
+  }
   if (command == 0) {
     ::setsid();
     // Die with the parent: it may be killed before it has set running_command,
     // and so cannot kill this process group.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    RunCommand(options);
+    const bool watched = ::read(attached[0], &byte, 1) == 1 && byte == 1;
+    RunCommand(options, watched ? ReadWatcher::Filter() : options.filter);
   }
   running_command = command;
+  std::optional<ReadWatcher> watcher;
+  if (options.reads >= 0) {
+    byte = watcher.emplace(options.folder, options.reads).Attach(command);
+    (void)!::write(attached[1], &byte, 1);
+  }
   int status = 0;
-  for (pid_t ended = 0; ended != command;) {
-    ended = ::wait(&status);
-    if (ended < 0 && errno != EINTR) break;
+  for (pid_t changed = 0; changed != command || WIFSTOPPED(status);) {
+    changed = ::waitpid(-1, &status, __WALL);
+    if (changed < 0 && errno != EINTR) break;
+    if (changed > 0 && WIFSTOPPED(status) && watcher) {
+      watcher->OnStop(changed, status);
+    }
   }
   if (flags == 0) ::kill(-command, SIGKILL);
   ::_exit(WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));

@@ -33,6 +33,9 @@ struct SandboxOptions : ShellCommand {
   // The command starts when a byte can be read from this descriptor. -1: start
   // at once.
   int gate = -1;
+  // A descriptor that gets what the command reads (read_watcher.h). -1: the
+  // command is not watched. REQUIRES: -1 if there is a `filter`.
+  int reads = -1;
   std::uint64_t open_files = 0;  // limit of descriptors; 0: as in this process
 };
 

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "engine/base/slice.h"
 
 namespace wringer::sim {
@@ -133,10 +134,12 @@ std::vector<std::pair<std::string, std::string>> WriteLineModules(
   std::ofstream(folder + "/lines.cjs")
       << "const DESCRIPTOR = " << kLineDescriptor << ";\n"
       << kNode;
-  return {
-      {"PYTHONPATH", Before(folder, "PYTHONPATH", ":")},
-      {"NODE_OPTIONS", Before(absl::StrCat("--require=", folder, "/lines.cjs"),
-                              "NODE_OPTIONS", " ")}};
+  const std::string quoted =
+      absl::StrReplaceAll(folder, {{"\\", "\\\\"}, {"\"", "\\\""}});
+  return {{"PYTHONPATH", Before(folder, "PYTHONPATH", ":")},
+          {"NODE_OPTIONS",
+           Before(absl::StrCat("--require=\"", quoted, "/lines.cjs\""),
+                  "NODE_OPTIONS", " ")}};
 }
 
 }  // namespace wringer::sim

@@ -1,36 +1,21 @@
 #include "sim/crashcheck/tracer/stack_reader.h"
 
-#include <elf.h>
+#include <dwarf.h>
+#include <elfutils/libdwfl.h>
+#include <fcntl.h>
+#include <unistd.h>
 
-#include <algorithm>
-#include <cinttypes>
-#include <cstddef>
-#include <cstdio>
-#include <cstring>
-#include <map>
-#include <set>
+#include <string>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
-#include "sim/crashcheck/tracer/host_io.h"
-#include "sim/crashcheck/tracer/sandbox.h"
 
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kStackBytes = 16 << 10;
-constexpr std::size_t kAddressesMax = 24;
-constexpr std::size_t kAddressesOfCall = 4000;  // for one call of addr2line
-
-struct CodeRange {
-  std::uint64_t low = 0;
-  std::uint64_t high = 0;
-  std::string file;
-};
+constexpr std::size_t kFramesMax = 48;
 
 // Interpreters are skipped: their source lines do not identify a script's line.
 bool IsInterpreter(const std::string& path) {
@@ -48,185 +33,237 @@ bool IsSystemLibrary(const std::string& path) {
          absl::StartsWith(path, "/usr/lib/aarch64-linux-gnu/");
 }
 
-// The executable parts of the program and its own libraries, and where each
-// file begins in memory.
-class CodeMap {
- public:
-  explicit CodeMap(pid_t thread) : thread_(thread) {
-    const std::string maps = ReadText(absl::StrCat("/proc/", thread, "/maps"));
-    for (const Slice line : absl::StrSplit(maps, '\n')) {
-      Add(std::string(line).c_str());
-    }
+// Programs in C++, Go and Rust contain parts of their standard library.
+bool IsStandardLibrary(const std::string& file, const std::string& function) {
+  if (absl::StartsWith(file, "/usr/include/") ||
+      absl::StrContains(file, "/include/c++/") ||
+      absl::StartsWith(file, "/rustc/") || absl::StartsWith(file, "library/")) {
+    return true;
   }
-
-  const CodeRange* Find(std::uint64_t address) const {
-    for (const CodeRange& range : code_) {
-      if (range.low <= address && address < range.high) return &range;
-    }
-    return nullptr;
-  }
-
-  // Converts an address in memory to the address within the executable file.
-  std::uint64_t InFile(const CodeRange& range, std::uint64_t address) const {
-    const auto start = absl::c_find_if(
-        starts_, [&](const CodeRange& s) { return s.file == range.file; });
-    Elf64_Half type = 0;
-    ReadMemory(thread_, start->low + offsetof(Elf64_Ehdr, e_type), &type,
-               sizeof type);
-    return type == ET_EXEC ? address : address - start->low;
-  }
-
- private:
-  void Add(const char* line) {
-    CodeRange range;
-    char mode[8];
-    int path = 0;
-    if (std::sscanf(line, "%" SCNx64 "-%" SCNx64 " %7s %*s %*s %*s %n",
-                    &range.low, &range.high, mode, &path) != 3 ||
-        path == 0 || line[path] != '/') {
-      return;
-    }
-    range.file = line + path;
-    if (IsSystemLibrary(range.file)) return;
-    if (starts_.empty() || starts_.back().file != range.file) {
-      starts_.push_back(range);
-    }
-    if (mode[2] == 'x') code_.push_back(std::move(range));
-  }
-
-  const pid_t thread_;
-  std::vector<CodeRange> code_;
-  std::vector<CodeRange> starts_;
-};
-
-bool FollowsCall(pid_t thread, std::uint64_t address) {
-  unsigned char before[8] = {};
-  if (ReadMemory(thread, address - 8, before, 8) != 8) return false;
-#if defined(__x86_64__)
-  // call rel32; call [rip + rel32]; call reg; call [reg + disp8]
-  return before[3] == 0xe8 || (before[2] == 0xff && before[3] == 0x15) ||
-         (before[6] == 0xff && (before[7] & 0x38) == 0x10) ||
-         (before[5] == 0xff && (before[6] & 0x38) == 0x10);
-#else
-  std::uint32_t code = 0;  // the calls of ARM64: bl, blr
-  std::memcpy(&code, before + 4, 4);
-  return (code & 0xfc000000) == 0x94000000 || (code & 0xfffffc1f) == 0xd63f0000;
-#endif
-}
-
-// Go and Rust programs include their standard library, so addr2line also
-// returns lines of this library.
-bool IsStandardLibrary(const std::string& line) {
-  if (absl::StrContains(line, "/rustc/")) return true;
-  if (!absl::StrContains(line, ".go:")) return false;
-  // Check the file as well as the function: for an inlined function, addr2line
-  // shows the name of its caller.
+  if (!absl::EndsWith(file, ".go") && !absl::EndsWith(file, ".s")) return false;
   for (const char* package :
-       {"syscall", "os", "io", "bufio", "runtime", "internal", "io/ioutil"}) {
-    if (absl::StartsWith(line, absl::StrCat(package, ".")) ||
-        absl::StrContains(line, absl::StrCat("/src/", package, "/"))) {
+       {"syscall", "os", "io", "bufio", "fmt", "runtime", "internal"}) {
+    if (absl::StartsWith(function, absl::StrCat(package, ".")) ||
+        absl::StartsWith(function, absl::StrCat(package, "/"))) {
       return true;
     }
   }
   return false;
 }
 
-// "save_state at /home/me/save.c:5 (discriminator 2)" -> "save.c:5 in
-// save_state"
-std::string Shortened(std::string line) {
-  const std::size_t at = line.find(" at ");
-  if (at == std::string::npos || absl::StrContains(line, "??") ||
-      absl::StrContains(line, ":?") || IsStandardLibrary(line)) {
-    return "";
-  }
-  std::string place = line.substr(at + 4);
-  place = place.substr(place.rfind('/') + 1);
-  return absl::StrCat(place.substr(0, place.find_first_of(" \n")), " in ",
-                      line.substr(0, at));
+std::string TextOrEmpty(const char* text) { return text ? text : ""; }
+
+Dwarf_Word NumberOf(Dwarf_Die* entry, unsigned name) {
+  Dwarf_Attribute attribute;
+  Dwarf_Word number = 0;
+  dwarf_formudata(dwarf_attr(entry, name, &attribute), &number);
+  return number;
 }
 
-// Maps a file and an address to a source line. The line is empty if it is
-// unknown or in a standard library.
-using SourceLines =
-    std::map<std::pair<std::string, std::uint64_t>, std::string>;
-
-// Looks up many addresses of one file in one call, because addr2line first
-// reads all debug information of the program.
-void FindLines(const std::string& file,
-               const std::vector<std::uint64_t>& addresses,
-               SourceLines* lines) {
-  std::string command =
-      absl::StrCat("addr2line -a -C -f -i -p -e ", QuotedForShell(file));
-  for (const std::uint64_t address : addresses) {
-    absl::StrAppend(&command, " 0x", absl::Hex(address));
+// The debug information of one executable file.
+class DebugFile {
+ public:
+  explicit DebugFile(const std::string& path)
+      : file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)),
+        dwarf_(dwarf_begin(file_, DWARF_C_READ)) {}
+  ~DebugFile() {
+    dwarf_end(dwarf_);
+    ::close(file_);
   }
-  absl::StrAppend(&command, " 2> /dev/null");
-  std::FILE* output = ::popen(command.c_str(), "re");
-  if (output == nullptr) return;
-  std::string* place = nullptr;
-  // "0x4711: save_state at save.c:5", then a line for each function into which
-  // this one was inlined.
-  char text[1024];
-  while (std::fgets(text, sizeof text, output) != nullptr) {
-    Slice line = text;
-    std::uint64_t address = 0;
-    int start = 0;
-    if (std::sscanf(text, "0x%" SCNx64 ": %n", &address, &start) == 1) {
-      place = &(*lines)[{file, address}];
-      line.remove_prefix(std::size_t(start));
+  DebugFile(const DebugFile&) = delete;
+  DebugFile& operator=(const DebugFile&) = delete;
+
+  bool exists() const { return dwarf_ != nullptr; }
+
+  // Returns "" if the line is unknown or in a standard library.
+  const std::string& LineAt(Dwarf_Addr address) {
+    const auto [known, is_new] = lines_.try_emplace(address);
+    if (!is_new) return known->second;
+    // dwarf_addrdie needs an index that clang and Go do not write.
+    Dwarf_Die unit;
+    for (Dwarf_CU* at = nullptr;
+         dwarf_get_units(dwarf_, at, &at, nullptr, nullptr, &unit, nullptr) ==
+         0;) {
+      if (dwarf_haspc(&unit, address) != 1) continue;
+      known->second = LineIn(&unit, address);
+      break;
     }
-    if (place == nullptr || !place->empty()) continue;
-    *place = Shortened(std::string(absl::StripPrefix(line, " (inlined by) ")));
+    return known->second;
   }
-  ::pclose(output);
+
+ private:
+  // Adds the function that contains `address`, and then those inlined there.
+  static void FindFunctions(Dwarf_Die* parent, Dwarf_Addr address,
+                            std::vector<Dwarf_Die>* found) {
+    Dwarf_Die child;
+    for (int end = dwarf_child(parent, &child); end == 0;
+         end = dwarf_siblingof(&child, &child)) {
+      const int tag = dwarf_tag(&child);
+      const bool contains = dwarf_haspc(&child, address) == 1;
+      if (contains &&
+          (tag == DW_TAG_subprogram || tag == DW_TAG_inlined_subroutine)) {
+        found->push_back(child);
+      }
+      if (contains || tag == DW_TAG_namespace || tag == DW_TAG_structure_type) {
+        FindFunctions(&child, address, found);
+      }
+      if (contains) return;
+    }
+  }
+
+  static std::string LineIn(Dwarf_Die* unit, Dwarf_Addr address) {
+    Dwarf_Line* const row = dwarf_getsrc_die(unit, address);
+    Dwarf_Files* files = nullptr;
+    int line = 0;
+    if (dwarf_lineno(row, &line) != 0 ||
+        dwarf_getsrcfiles(unit, &files, nullptr) != 0) {
+      return "";
+    }
+    std::string file = TextOrEmpty(dwarf_linesrc(row, nullptr, nullptr));
+    std::vector<Dwarf_Die> functions;
+    FindFunctions(unit, address, &functions);
+    for (; true; functions.pop_back()) {
+      const std::string name =
+          functions.empty() ? ""
+                            : TextOrEmpty(dwarf_diename(&functions.back()));
+      if (!IsStandardLibrary(file, name)) {
+        return absl::StrCat(file.substr(file.rfind('/') + 1), ":", line,
+                            name.empty() ? "" : " in ", name);
+      }
+      if (functions.size() <= 1) return "";
+      Dwarf_Die* const inlined = &functions.back();
+      file = TextOrEmpty(dwarf_filesrc(
+          files, NumberOf(inlined, DW_AT_call_file), nullptr, nullptr));
+      line = int(NumberOf(inlined, DW_AT_call_line));
+    }
+  }
+
+  const int file_;
+  Dwarf* const dwarf_;
+  std::map<Dwarf_Addr, std::string> lines_;
+};
+
+// Separate debug files are not used, because libdw may ask a server for them.
+int FindNoDebugFile(Dwfl_Module*, void**, const char*, Dwarf_Addr, const char*,
+                    const char*, GElf_Word, char**) {
+  return -1;
 }
+
+constexpr Dwfl_Callbacks kFindFiles = {dwfl_linux_proc_find_elf,
+                                       FindNoDebugFile, nullptr, nullptr};
 
 }  // namespace
 
-std::vector<CodeAddress> ReadStack(pid_t thread, std::uint64_t stack_pointer,
-                                   Recording* recording) {
+// libdw's view of the memory of one thread.
+class StackReader::Unwinder {
+ public:
+  Unwinder(pid_t thread, StringMap<bool>* has_lines)
+      : thread_(thread),
+        has_lines_(*has_lines),
+        dwfl_(dwfl_begin(&kFindFiles)) {
+    ReadMappings();
+    dwfl_getmodules(dwfl_, &Unwinder::NoteModule, this, 0);
+    attached_ = useful_ && dwfl_linux_proc_attach(dwfl_, thread, true) == 0;
+  }
+  ~Unwinder() { dwfl_end(dwfl_); }
+  Unwinder(const Unwinder&) = delete;
+  Unwinder& operator=(const Unwinder&) = delete;
+
+  // The path and the address within that file, for each caller.
+  std::vector<std::pair<std::string, std::uint64_t>> Callers() {
+    std::vector<std::pair<std::string, std::uint64_t>> found;
+    if (!attached_) return found;
+    Unwind();
+    // The program may have loaded a library since the last call.
+    if (absl::c_any_of(addresses_, [this](Dwarf_Addr address) {
+          return dwfl_addrmodule(dwfl_, address) == nullptr;
+        })) {
+      ReadMappings();
+      Unwind();
+    }
+    for (const Dwarf_Addr address : addresses_) {
+      Dwfl_Module* const module = dwfl_addrmodule(dwfl_, address);
+      std::string path =
+          TextOrEmpty(dwfl_module_info(module, nullptr, nullptr, nullptr,
+                                       nullptr, nullptr, nullptr, nullptr));
+      GElf_Addr bias = 0;
+      if (!HasLines(path) || !dwfl_module_getelf(module, &bias)) continue;
+      found.emplace_back(std::move(path), address - bias);
+    }
+    return found;
+  }
+
+ private:
+  void ReadMappings() {
+    dwfl_report_begin(dwfl_);
+    dwfl_linux_proc_report(dwfl_, thread_);
+    dwfl_report_end(dwfl_, nullptr, nullptr);
+  }
+
+  bool HasLines(const std::string& path) {
+    const auto [known, is_new] = has_lines_.try_emplace(path, false);
+    if (is_new && absl::StartsWith(path, "/") && !IsSystemLibrary(path) &&
+        !absl::StartsWith(path, "/dev/")) {
+      known->second = DebugFile(path).exists();
+    }
+    return known->second;
+  }
+
+  static int NoteModule(Dwfl_Module*, void**, const char* path, Dwarf_Addr,
+                        void* self) {
+    auto& unwinder = *static_cast<Unwinder*>(self);
+    unwinder.useful_ |= unwinder.HasLines(path);
+    return DWARF_CB_OK;
+  }
+
+  void Unwind() {
+    addresses_.clear();
+    dwfl_getthread_frames(dwfl_, thread_, &Unwinder::NoteFrame, &addresses_);
+  }
+
+  static int NoteFrame(Dwfl_Frame* frame, void* out) {
+    auto& addresses = *static_cast<std::vector<Dwarf_Addr>*>(out);
+    Dwarf_Addr address = 0;
+    if (!dwfl_frame_pc(frame, &address, nullptr)) return DWARF_CB_ABORT;
+    addresses.push_back(address - 1);  // within the call, not after it
+    return addresses.size() < kFramesMax ? DWARF_CB_OK : DWARF_CB_ABORT;
+  }
+
+  const pid_t thread_;
+  StringMap<bool>& has_lines_;
+  Dwfl* const dwfl_;
+  bool useful_ = false;  // some file has debug information
+  bool attached_ = false;
+  std::vector<Dwarf_Addr> addresses_;
+};
+
+StackReader::StackReader(Recording* recording) : recording_(*recording) {}
+StackReader::~StackReader() = default;
+
+std::vector<CodeAddress> StackReader::Read(pid_t thread) {
+  std::unique_ptr<Unwinder>& unwinder = unwinders_[thread];
+  if (!unwinder) unwinder = std::make_unique<Unwinder>(thread, &has_lines_);
   std::vector<CodeAddress> found;
-  std::vector<std::uint64_t> stack(kStackBytes / 8);
-  stack.resize(ReadMemory(thread, stack_pointer, stack.data(), kStackBytes) /
-               8);
-  const CodeMap code(thread);
-  for (const std::uint64_t address : stack) {
-    const CodeRange* range = code.Find(address);
-    if (range == nullptr || !FollowsCall(thread, address)) continue;
-    std::vector<std::string>& files = recording->code_files;
-    const auto known = absl::c_find(files, range->file);
-    const std::uint32_t file = std::uint32_t(known - files.begin());
-    if (known == files.end()) files.push_back(range->file);
-    found.push_back({file, code.InFile(*range, address - 1)});
-    if (found.size() == kAddressesMax) break;
+  std::vector<std::string>& files = recording_.code_files;
+  for (const auto& [path, address] : unwinder->Callers()) {
+    const auto known = absl::c_find(files, path);
+    found.push_back({std::uint32_t(known - files.begin()), address});
+    if (known == files.end()) files.push_back(path);
   }
   return found;
 }
 
+void StackReader::Forget(pid_t thread) { unwinders_.erase(thread); }
+
 void FindSourceLines(Recording* recording) {
-  std::vector<std::set<std::uint64_t>> addresses(recording->code_files.size());
-  for (const FileOperation& op : recording->operations) {
-    for (const CodeAddress& caller : op.place.callers) {
-      addresses[caller.file].insert(caller.offset);
-    }
-  }
-  SourceLines lines;
-  for (std::size_t file = 0; file < addresses.size(); ++file) {
-    std::vector<std::uint64_t> some;
-    for (const std::uint64_t address : addresses[file]) {
-      some.push_back(address);
-      if (some.size() < kAddressesOfCall &&
-          address != *addresses[file].rbegin())
-        continue;
-      FindLines(recording->code_files[file], some, &lines);
-      some.clear();
-    }
-  }
+  std::map<std::uint32_t, DebugFile> files;
   for (FileOperation& op : recording->operations) {
     for (const CodeAddress& caller : op.place.callers) {
       if (!op.place.line.empty()) break;
-      op.place.line =
-          lines[{recording->code_files[caller.file], caller.offset}];
+      DebugFile& file =
+          files.try_emplace(caller.file, recording->code_files[caller.file])
+              .first->second;
+      op.place.line = file.LineAt(caller.offset);
     }
     op.place.callers.clear();
   }

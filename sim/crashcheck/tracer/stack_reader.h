@@ -1,31 +1,41 @@
-// Finds the place in the code of a stopped thread from the return addresses on
-// its stack.
-//
-// Most programs have no frame pointers, so the stack is searched for addresses
-// that follow a call instruction. Some addresses may be left over from earlier
-// calls, so a report must warn about this, or show only the first address.
+// Finds the source line from which a stopped thread made its system call. libdw
+// unwinds the stack, and later maps the addresses to lines.
 #ifndef WR_SIM_CRASHCHECK_TRACER_STACK_READER_H_
 #define WR_SIM_CRASHCHECK_TRACER_STACK_READER_H_
 
 #include <sys/types.h>
 
-#include <cstdint>
-#include <string>
+#include <map>
+#include <memory>
 #include <vector>
 
 #include "sim/crashcheck/tracer/recording.h"
 
 namespace wringer::sim {
 
-// Returns at most 24 addresses, the innermost first, without those in system
-// libraries. Adds their executable files to `recording`.
-std::vector<CodeAddress> ReadStack(pid_t thread, std::uint64_t stack_pointer,
-                                   Recording* recording);
+class StackReader {
+ public:
+  // Adds executable files to `recording`, which must outlive this object.
+  explicit StackReader(Recording* recording);
+  ~StackReader();
 
-// Replaces the return addresses of each recorded operation by one source line,
-// such as "save.c:5 in save_state". It calls addr2line, which takes up to a
-// second for each large program. Without debug information, or without
-// addr2line, there are no lines.
+  // Returns the callers that are in files with debug information, the innermost
+  // first, without those in system libraries and interpreters. REQUIRES: this
+  // process traces `thread`, and it is stopped.
+  std::vector<CodeAddress> Read(pid_t thread);
+  // Call it when `thread` has ended or executes another program.
+  void Forget(pid_t thread);
+
+ private:
+  class Unwinder;
+
+  Recording& recording_;
+  std::map<pid_t, std::unique_ptr<Unwinder>> unwinders_;
+  StringMap<bool> has_lines_;  // by the path of an executable file
+};
+
+// Replaces the callers of each recorded operation by one source line, such as
+// "save.c:5 in save_state": the innermost one outside the standard library.
 void FindSourceLines(Recording* recording);
 
 }  // namespace wringer::sim

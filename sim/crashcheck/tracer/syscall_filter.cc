@@ -6,10 +6,13 @@
 #include <linux/seccomp.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/ptrace.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstddef>
 #include <cstdint>
 
@@ -90,16 +93,25 @@ constexpr int kChanging[] = {
 
 class FilterWriter {
  public:
-  std::vector<sock_filter> Write() {
+  FilterWriter() {
     Add(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, arch));
     Add(BPF_JMP | BPF_JEQ | BPF_K, kArchitecture, 1, 0);
     Return(SECCOMP_RET_TRACE | kForeignCall);
     Add(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr));
     Add(BPF_JMP | BPF_JGE | BPF_K, kX32Bit, 0, 1);
     Return(SECCOMP_RET_TRACE | kForeignCall);
-    for (const int call : kChanging) {
-      Add(BPF_JMP | BPF_JEQ | BPF_K, std::uint32_t(call), 0, 1);
-      Return(SECCOMP_RET_TRACE);
+  }
+
+  std::vector<sock_filter> Write(const std::vector<int>& calls) {
+    for (const int call : calls) Trace(call, 0);
+    Return(SECCOMP_RET_ALLOW);
+    return std::move(out_);
+  }
+
+  std::vector<sock_filter> Write() {
+    for (const int call : kChanging) Trace(call, 0);
+    for (const int call : {SYS_sendto, SYS_sendmsg, SYS_sendmmsg, SYS_kill}) {
+      Trace(call, kSendingCall);
     }
     constexpr std::uint32_t kCreates = O_CREAT | O_TRUNC;
 #ifdef SYS_open
@@ -111,8 +123,7 @@ class FilterWriter {
     TraceIfAnyBit(SYS_pkey_mprotect, 2, PROT_WRITE);
     TraceClones();
     for (const int call : {SYS_io_uring_setup, SYS_io_setup}) {
-      Add(BPF_JMP | BPF_JEQ | BPF_K, std::uint32_t(call), 0, 1);
-      Return(SECCOMP_RET_TRACE | kAsynchronousCall);
+      Trace(call, kAsynchronousCall);
     }
     Return(SECCOMP_RET_ALLOW);
     return std::move(out_);
@@ -124,6 +135,10 @@ class FilterWriter {
                     std::uint8_t(if_false), k});
   }
   void Return(std::uint32_t verdict) { Add(BPF_RET | BPF_K, verdict); }
+  void Trace(int call, std::uint32_t value) {
+    Add(BPF_JMP | BPF_JEQ | BPF_K, std::uint32_t(call), 0, 1);
+    Return(SECCOMP_RET_TRACE | value);
+  }
   // The lower half of an argument; both architectures are little-endian.
   void LoadArgument(int n) {
     Add(BPF_LD | BPF_W | BPF_ABS,
@@ -163,6 +178,28 @@ class FilterWriter {
 }  // namespace
 
 std::vector<sock_filter> MakeSyscallFilter() { return FilterWriter().Write(); }
+
+std::vector<sock_filter> MakeFilterOfCalls(const std::vector<int>& calls) {
+  return FilterWriter().Write(calls);
+}
+
+bool StartTracing(pid_t process) {
+  constexpr long kFollow = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP |
+                           PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
+                           PTRACE_O_TRACECLONE | PTRACE_O_TRACEEXEC |
+                           PTRACE_O_EXITKILL;
+  return ::ptrace(PTRACE_SEIZE, process, nullptr, kFollow) == 0;
+}
+
+void ResumeThread(pid_t thread, int status) {
+  const int event = status >> 16;
+  const int signal = WSTOPSIG(status);
+  // PTRACE_EVENT_STOP with SIGTRAP is the first stop of a new thread.
+  const bool stopped = event == PTRACE_EVENT_STOP && signal != SIGTRAP;
+  const bool is_own = event == 0 && signal != (SIGTRAP | 0x80);
+  ::ptrace(stopped ? PTRACE_LISTEN : PTRACE_CONT, thread, nullptr,
+           long{is_own ? signal : 0});
+}
 
 int InstallSyscallFilter(const std::vector<sock_filter>& filter) {
   const sock_fprog program{static_cast<unsigned short>(filter.size()),

@@ -23,6 +23,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "sim/crashcheck/tracer/ack_dates.h"
 #include "sim/crashcheck/tracer/call_failures.h"
 #include "sim/crashcheck/tracer/call_reader.h"
 #include "sim/crashcheck/tracer/folder_mirror.h"
@@ -35,6 +36,9 @@ namespace wringer::sim {
 namespace {
 
 constexpr std::size_t kCommandMax = 120;  // characters of a command line
+// Unwinding is slow. So of the calls that change no name, such as writes, only
+// this many get a source line.
+constexpr std::size_t kOtherStacksMax = 2000;
 
 // Raises the limit of open descriptors, because the mirror keeps every file
 // open. Returns the old limit.
@@ -56,23 +60,26 @@ std::string CommandLineOf(pid_t thread) {
   return line;
 }
 
-// The source line is looked up only for these calls, because the lookup is
-// slow.
+bool IsRename(long call) {
+#ifdef SYS_rename
+  if (call == SYS_rename) return true;
+#endif
+#ifdef SYS_renameat
+  if (call == SYS_renameat) return true;
+#endif
+  return call == SYS_renameat2;
+}
+
 bool ChangesNames(long call) {
   switch (call) {
     case SYS_openat:
     case SYS_ftruncate:
-    case SYS_renameat2:
     case SYS_linkat:
     case SYS_unlinkat:
     case SYS_mkdirat:
-#ifdef SYS_renameat
-    case SYS_renameat:
-#endif
 #ifdef SYS_open
     case SYS_open:
     case SYS_creat:
-    case SYS_rename:
     case SYS_link:
     case SYS_unlink:
     case SYS_rmdir:
@@ -80,7 +87,7 @@ bool ChangesNames(long call) {
 #endif
       return true;
     default:
-      return false;
+      return IsRename(call);
   }
 }
 
@@ -162,7 +169,9 @@ class Tracer {
         mirror_(options.folder, recording),
         printed_(std::move(printed)),
         reader_(&mirror_, options.acks, printed_.get()),
-        failures_(options.failing, &reader_, &mirror_, recording) {}
+        failures_(options.failing, &reader_, &mirror_, recording),
+        dates_(recording),
+        stacks_(recording) {}
 
   absl::Status Run() {
     const std::uint64_t open_files = RaiseFileLimit();
@@ -170,13 +179,16 @@ class Tracer {
     WR_RETURN_IF_ERROR(Start(open_files));
     const Alarm alarm(options_.seconds_max);
     int status = 0;
-    for (pid_t thread;
-         (thread = ::waitpid(-1, &status, __WALL)) > 0 || errno == EINTR;) {
+    // This process may have other children, so do not wait until it has none.
+    for (threads_ = {first_}; !threads_.empty();) {
+      const pid_t thread = ::waitpid(-1, &status, __WALL);
+      if (thread < 0 && errno != EINTR) break;
       if (thread > 0) OnChange(thread, status);
       if (alarm.Rang()) KillAll();
     }
     mirror_.RecordMappedWrites(true);
     reader_.ReadAcks();
+    dates_.Apply();
     if (const std::string why = reader_.ProblemOfPromises(); !why.empty()) {
       NoteUnfollowed(absl::StrCat("the moments of the promises: ", why));
     }
@@ -202,11 +214,7 @@ class Tracer {
     sandbox.open_files = open_files;
     WR_ASSIGN_OR_RETURN(first_, StartInSandbox(sandbox));
     ::close(gate[0]);
-    constexpr long kFollow = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP |
-                             PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
-                             PTRACE_O_TRACECLONE | PTRACE_O_TRACEEXEC |
-                             PTRACE_O_EXITKILL;
-    if (::ptrace(PTRACE_SEIZE, first_, nullptr, kFollow) != 0) {
+    if (!StartTracing(first_)) {
       const int error = errno;
       ::close(gate[1]);
       ::kill(first_, SIGKILL);
@@ -235,34 +243,35 @@ class Tracer {
 
   void OnChange(pid_t thread, int status) {
     if (!WIFSTOPPED(status)) return OnEnd(thread, status);
+    threads_.insert(thread);
     const int event = status >> 16;
-    const int signal = WSTOPSIG(status);
-    int deliver = 0;
-    auto resume = PTRACE_CONT;
     if (event == PTRACE_EVENT_SECCOMP) return LetCall(thread);
-    if (event == PTRACE_EVENT_STOP) {
-      // A new thread, or a stop signal. After a stop signal, the thread must
-      // stay stopped.
-      if (signal != SIGTRAP) resume = PTRACE_LISTEN;
-    } else if (event == PTRACE_EVENT_EXEC) {
+    if (event == PTRACE_EVENT_EXEC) {
+      // Any thread may call execve. It then gets the id of the first one.
+      unsigned long former = 0;
+      ::ptrace(PTRACE_GETEVENTMSG, thread, nullptr, &former);
+      if (pid_t(former) != thread) threads_.erase(pid_t(former));
       origins_.erase(thread);
       under_way_.erase(thread);
-    } else if (event == PTRACE_EVENT_FORK || event == PTRACE_EVENT_VFORK) {
+      stacks_.Forget(thread);
+      dates_.NoteExec(thread);
+    } else if (event == PTRACE_EVENT_FORK || event == PTRACE_EVENT_VFORK ||
+               event == PTRACE_EVENT_CLONE) {
       unsigned long child = 0;
       ::ptrace(PTRACE_GETEVENTMSG, thread, nullptr, &child);
-      processes_.insert(pid_t(child));
-    } else if (signal == (SIGTRAP | 0x80)) {
+      if (event != PTRACE_EVENT_CLONE) processes_.insert(pid_t(child));
+      dates_.NoteChild(thread, pid_t(child));
+    } else if (WSTOPSIG(status) == (SIGTRAP | 0x80)) {
       OnReturn(thread);
-    } else if (event == 0) {
-      deliver = signal;
     }
-    ::ptrace(resume, thread, nullptr, long{deliver});
+    ResumeThread(thread, status);
     LetWaiting();
   }
 
   // Lets a thread make the call at which it is stopped, unless it must wait.
   void LetCall(pid_t thread) {
     const Next next = OnCall(thread);
+    dates_.NoteOperations(thread);
     if (next == Next::kWait) return waiting_.push_back(thread);
     ::ptrace(next == Next::kReport ? PTRACE_SYSCALL : PTRACE_CONT, thread,
              nullptr, 0L);
@@ -277,11 +286,15 @@ class Tracer {
         killed != under_way_.end()) {
       reader_.EndOfKilled(killed->second);
       under_way_.erase(killed);
+      dates_.NoteOperations(thread);
     }
+    threads_.erase(thread);
     std::erase(waiting_, thread);
     LetWaiting();
     origins_.erase(thread);
     if (processes_.erase(thread) > 0) mirror_.NoteExit();
+    stacks_.Forget(thread);
+    dates_.NoteEnd(thread);
     if (thread != first_) return;
     recording_.exit_code =
         WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
@@ -313,14 +326,14 @@ class Tracer {
               call.arguments.begin());
     mirror_.set_origin(OriginOf(thread));
     failures_.NoteClose(call);
-    if (!reader_.Begin(&call)) return Next::kContinue;
-    if (Overlaps(call)) return Next::kWait;
-    if (ChangesNames(call.number)) {
-      call.place.line = reader_.TakeLine(call);
-      if (call.place.line.empty()) {
-        call.place.callers = ReadStack(thread, info.stack_pointer, &recording_);
-      }
+    if (info.seccomp.ret_data == kSendingCall || !reader_.Begin(&call)) {
+      dates_.NoteCall(call);
+      return Next::kContinue;
     }
+    if (Overlaps(call)) return Next::kWait;
+    FindPlace(&call);
+    if (options_.on_sync && reader_.IsSync(call)) options_.on_sync();
+    if (options_.on_rename && IsRename(call.number)) options_.on_rename();
     const std::optional<long> instead = failures_.ResultOf(call, processes_);
     if (instead && *instead > 0) {
       call.shortened = SetCount(thread, std::uint64_t(*instead));
@@ -329,6 +342,16 @@ class Tracer {
     }
     under_way_[thread] = call;
     return Next::kReport;
+  }
+
+  void FindPlace(TracedCall* call) {
+    if (ChangesNames(call->number)) {
+      call->place.line = reader_.TakeLine(*call);
+      if (!call->place.line.empty()) return;
+    } else if (call->file == nullptr || ++other_stacks_ > kOtherStacksMax) {
+      return;
+    }
+    call->place.callers = stacks_.Read(call->thread);
   }
 
   // True if `call` must wait. Calls that change files run one at a time, so
@@ -358,6 +381,7 @@ class Tracer {
     const std::size_t promises = reader_.promises();
     reader_.End(call, info.exit.rval, under_way_.empty());
     mirror_.set_place({});
+    dates_.NoteOperations(thread);
     if (reader_.promises() == promises) return;
     if (options_.on_promise) options_.on_promise();
   }
@@ -386,11 +410,15 @@ class Tracer {
   std::unique_ptr<PrintedAcks> printed_;
   CallReader reader_;
   CallFailures failures_;
+  AckDates dates_;
+  StackReader stacks_;
+  std::size_t other_stacks_ = 0;
   pid_t first_ = 0;
   std::map<pid_t, TracedCall> under_way_;
   std::vector<pid_t> waiting_;  // threads stopped at a call, oldest first
   std::map<pid_t, std::uint32_t> origins_;
   std::set<pid_t> processes_;
+  std::set<pid_t> threads_;  // that have stopped once, and not ended
 };
 
 }  // namespace

@@ -30,6 +30,9 @@ struct TraceOptions : ShellCommand {
   // Called after each promise, while the process that made it is stopped. May
   // be empty.
   std::function<void()> on_promise{};
+  // Called before each sync and each rename, in the same way.
+  std::function<void()> on_sync{};
+  std::function<void()> on_rename{};
 };
 
 // Blocks until the command has ended. kFailedPrecondition: this system does not

@@ -46,6 +46,7 @@ foreach(
   controls
   crashcheck
   program
+  program_verdict
   query
   mutants
   easy_rows

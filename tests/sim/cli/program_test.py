@@ -170,10 +170,16 @@ def program_path(name):
 class Programs(house.InScratch):
     def check(self, run, verify, *words, setup=None, env=None):
         more = ("--setup", setup) if setup else ()
-        words += ("--out", self.results)
+        words += ("--out", self.results, "--for", "0")
         done = wringer("crashcheck", *more, "--run", run, "--verify", verify,
                        *words, env=env)
         return done, done.stdout + done.stderr
+
+    def assert_only_blind(self, done, text):
+        """All went well, except that the check cannot fail."""
+        self.assertEqual(done.returncode, 4, text)
+        self.assertEqual(text.count("no verdict"), 1, text)
+        self.assertIn("the check also passes on an empty folder", text)
 
     def check_save(self, how, *words):
         save, load = program_path("save.py"), program_path("load.py")
@@ -198,15 +204,15 @@ class Programs(house.InScratch):
             self.assertGreater(count, 0)
 
     def test_a_crash_may_leave_a_folder_inside_itself(self):
-        done, text = self.check("mv b a/b; mv a/b c; mv a c/a; mv c d", "true",
+        done, text = self.check("mv b a/b; mv a/b c; mv a c/a; mv c d", "ls -R",
                                 "--file-system", "posix-strict", setup="mkdir a b")
-        self.assertEqual(done.returncode, 0, text)
+        self.assert_only_blind(done, text)
 
     def test_a_sync_of_the_promises_never_fails(self):
         done, text = self.check(
             "echo a > f; sync f .; echo ok >> $WRINGER_ACKS; sync $WRINGER_ACKS",
             "true", "--also", "full")
-        self.assertEqual(done.returncode, 0, text)
+        self.assert_only_blind(done, text)
 
     def test_with_this_sync_nothing_is_lost(self):
         done, text = self.check_save("folder")
@@ -240,13 +246,12 @@ class Programs(house.InScratch):
         # The check hangs if the file is lost and the network is the host's.
         verify = ('test ! -s "$WRINGER_ACKS" || test -s f || '
                   f'test "$(readlink /proc/self/ns/net)" != '
-                  f'"{os.readlink("/proc/self/ns/net")}" || sleep 20')
+                  f'"{os.readlink("/proc/self/ns/net")}" || sleep 600')
         done, text = self.check("echo x > f", verify, "--network",
-                                "--verify-limit", "1", "--file-system", "ext4",
-                                "--for", "2")
+                                "--verify-limit", "1", "--file-system", "xfs")
         self.assertEqual(done.returncode, 1, text)
         again = wringer("replay", self.latest("findings/1"))
-        self.assertRegex(again.stdout, r"not finished after (1|10) s")
+        self.assertRegex(again.stdout, r"not finished after \d+ s")
 
     def test_the_shell_does_not_run_a_part_of_tmpdir(self):
         folder = self.path("a;touch $PLANTED;b")
@@ -309,7 +314,7 @@ class Programs(house.InScratch):
         self.assertEqual(done.returncode, 1, text)
         self.assertIn("--run does not work any more: locked", done.stdout)
         done, text = self.check("mkdir d", "true", "--also", "again")
-        self.assertEqual(done.returncode, 0, text)
+        self.assert_only_blind(done, text)
         self.assertIn("not tested: a second run", done.stdout)
 
     def test_what_cannot_be_judged_is_no_pass(self):
@@ -333,8 +338,8 @@ class Programs(house.InScratch):
                      "asynchronous"):
             with self.subTest(name):
                 done, text = self.check(f"{PYTHON}{script} {name}", "true",
-                                        "--for", "1", "--json")
-                self.assertEqual(done.returncode, 0, text)
+                                        "--json")
+                self.assertEqual(done.returncode, 4, text)
                 doc = json.loads(done.stdout)
                 self.assertGreater(doc["operations"], 1)
                 self.assertEqual(doc["not_followed"], [])
@@ -342,7 +347,7 @@ class Programs(house.InScratch):
     def test_asynchronous_calls_are_refused(self):
         script = program_path("calls.py")
         done, text = self.check(f"{PYTHON}{script} asynchronous", "true")
-        self.assertEqual(done.returncode, 0, text)
+        self.assert_only_blind(done, text)
         self.assertIn("io_uring and io_submit were refused", done.stdout)
         done, text = self.check(f"{PYTHON}{script} only_asynchronous", "true")
         self.assertEqual(done.returncode, 4, text)
@@ -364,7 +369,7 @@ class Programs(house.InScratch):
         self.assertEqual(done.returncode, 4, text)
         self.assertIn(f"but it wrote {elsewhere}", done.stderr)
         done, text = self.check(f"echo 1 > {elsewhere}; echo 1 > f", "true")
-        self.assertEqual(done.returncode, 0, text)
+        self.assert_only_blind(done, text)
         self.assertIn("not tested: files outside $WRINGER_DIR, like " +
                       elsewhere, done.stdout)
 
@@ -384,8 +389,8 @@ class Programs(house.InScratch):
                 precious = self.write("my app/state", "old")
                 done = wringer(
                     "crashcheck", "--setup", "echo old > state", "--run", run,
-                    "--verify", "true", cwd=self.path("my app"))
-                self.assertEqual(done.returncode, 0, done.stderr)
+                    "--verify", "true", "--for", "0", cwd=self.path("my app"))
+                self.assert_only_blind(done, done.stdout + done.stderr)
                 with open(precious, encoding="utf-8") as file:
                     self.assertEqual(file.read(), "old")
 
@@ -404,8 +409,7 @@ class Programs(house.InScratch):
     def test_a_second_run_that_hangs_is_found(self):
         run = ("until mkdir lock 2> /dev/null; do sleep 0.2; done; "
                "echo 1 > f; rmdir lock")
-        done, text = self.check(run, "true", "--also", "again", "--for", "12",
-                                "--verify-limit", "1")
+        done, text = self.check(run, "true", "--also", "again", "--verify-limit", "1")
         self.assertEqual(done.returncode, 1, text)
         self.assertIn("--run does not work any more: not finished after",
                       done.stdout)
@@ -419,9 +423,10 @@ class Programs(house.InScratch):
         child = self.path("child")
         subprocess.run(
             unshare + [house.WRINGER, "crashcheck", "--run", "echo a > f",
-                       "--verify", f"sleep 600 & echo $! > {child}; wait",
-                       "--verify-limit", "1", "--for", "1"],
-            cwd=self.path(""), capture_output=True, timeout=120)
+                       "--verify", "test -s f || test ! -e f || "
+                       f"{{ sleep 600 & echo $! > {child}; wait; }}",
+                       "--verify-limit", "1", "--for", "0", "--max-states", "4"],
+            cwd=self.path(""), capture_output=True, timeout=1200)
         with open(child) as file:
             process = int(file.read())
         try:
@@ -438,7 +443,7 @@ class Programs(house.InScratch):
                            "os.write(1, b'saved\\n' + b'.' * 4090)\n")
         buffered = "output is probably buffered"
         for run, code, said in (
-                (PYTHON + script, 1, "never synced"),
+                (PYTHON + script, 1, "not synced yet"),
                 (f"{PYTHON}-E {script}", 4, buffered),
                 (f"{PYTHON}-E {script}; touch later", 4, buffered),
                 (f"echo 1 > log; sync log; {PYTHON}{block}", 4, buffered)):
@@ -457,14 +462,13 @@ class Programs(house.InScratch):
 
     def test_a_sample_is_not_called_all(self):
         run = "for f in a b c d; do echo 1 > $f; done"
-        done, text = self.check(run, "true", "--states", "2", "--for", "0")
+        words = (run, "cat old ?; test -s old", "--states", "2")
+        done, text = self.check(*words, setup="echo 1 > old")
         self.assertEqual(done.returncode, 0, text)
-        self.assertIn("only a sample of the folders was taken", done.stdout)
-        self.assertNotRegex(done.stdout, r"\ball\b")
-        done, text = self.check(run, "true", "--states", "2", "--json")
-        doc = json.loads(done.stdout)
-        self.assertGreater(doc["moments_sampled"], 0)
-        self.assertEqual(doc["moments_left_out"], 0)
+        self.assertIn("only a sample of 2", done.stdout)
+        self.assertIn("succeeded in these", done.stdout)
+        done, text = self.check(*words, "--json", setup="echo 1 > old")
+        self.assertGreater(json.loads(done.stdout)["moments_sampled"], 0)
 
     def test_sockets_and_pipes_stay_behind(self):
         bind = "import socket; socket.socket(socket.AF_UNIX).bind('left')"
@@ -473,7 +477,7 @@ class Programs(house.InScratch):
         for make, flag in ((f'{PYTHON}-c "{bind}"', "-S"), (pipe, "-p")):
             with self.subTest(flag):
                 done, text = self.check(make + "; rm left; sync .",
-                                        f"test ! {flag} left", "--for", "8")
+                                        f"test ! {flag} left")
                 self.assertEqual(done.returncode, 1, text)
                 again = wringer("replay", self.latest("findings/1"))
                 self.assertEqual(again.returncode, 1, again.stderr)
@@ -481,11 +485,11 @@ class Programs(house.InScratch):
     def test_a_sync_of_some_pages_does_not_cover_the_others(self):
         run = PYTHON + self.write("save.py", SYNC_A_PART)
         verify = 'test ! -s "$WRINGER_ACKS" || grep -q DATA db'
-        for how, code in (("0", 1), ("4096", 0), ("dsync", 1), ("private", 1),
-                          ("append", 4)):
+        for how, code, *words in (("0", 1), ("4096", 0), ("dsync", 1), ("private", 1),
+                                  ("append", 1, "--file-system", "ext4"),
+                                  ("append", 4, "--file-system", "xfs")):
             with self.subTest(how):
-                done, text = self.check(f"{run} {how}", verify,
-                                        "--file-system", "xfs",
+                done, text = self.check(f"{run} {how}", verify, *words,
                                         setup="truncate -s 16K db")
                 self.assertEqual(done.returncode, code, text)
                 self.assertEqual("not followed" in text, code == 4, text)
@@ -605,7 +609,7 @@ while True:
             PYTHON + self.write("save.py", IGNORE_THE_SECOND_SYNC),
             "test $(grep -ac x b) -ge $(wc -l < $WRINGER_ACKS)",
             "--ack", "saved", "--also", "full", "--file-system", "xfs",
-            "--for", "0", setup="touch a b")
+            "--max-states", "4", setup="touch a b")
         self.assertIn("fails (fsync of b)", done.stdout, text)
         done, text = self.check(
             "set -Ce; for n in $(seq 10); do echo $n > new; sync new; "
@@ -614,12 +618,12 @@ while True:
         self.assertIn("--run does not work any more", done.stdout, text)
 
     def test_extra_tests_are_judged_like_the_first_run(self):
-        recover = "test -e db || exit 0; " + PYTHON + self.write(
-            "save.py", SYNC_A_PART)
+        recover = ("test -e db || exec test ! -s $WRINGER_ACKS; " + PYTHON +
+                   self.write("save.py", SYNC_A_PART))
         for how, code, said in (("append", 4, "not followed: .* recovers"),
                                 ("dsync", 0, "succeeded in these")):
             with self.subTest(how):
-                done, text = self.check("truncate -s 16K new; mv new db",
+                done, text = self.check("truncate -s 16K new; mv new db; sync",
                                         f"{recover} {how}", "--also",
                                         "recovery", "--file-system", "xfs")
                 self.assertEqual(done.returncode, code, text)
@@ -662,10 +666,10 @@ while True:
         run = "exec 3< d; rmdir d; mkdir d; sync .; touch d/f; "
         for then, verify, code in (
                 ("sync /dev/fd/3", 'test ! -s "$WRINGER_ACKS" || ls d/f', 1),
-                ("chmod 1700 /dev/fd/3", "test ! -k d", 0)):
+                ("chmod 1700 /dev/fd/3", "test ! -k d && test -e old", 0)):
             with self.subTest(then):
                 done, text = self.check(run + then, verify, "--file-system",
-                                        "xfs", setup="mkdir d")
+                                        "xfs", setup="mkdir d old")
                 self.assertEqual(done.returncode, code, text)
 
     def test_msync_needs_neither_root_nor_the_first_name_of_the_file(self):
@@ -676,8 +680,9 @@ while True:
             unshare + [house.WRINGER, "crashcheck", "--setup",
                        "truncate -s 4096 old; ln old db", "--run",
                        PYTHON + self.write("save.py", MAP_AFTER_UNLINK),
-                       "--verify", 'test ! -s "$WRINGER_ACKS" || grep DATA db'],
-            cwd=self.path(""), capture_output=True, text=True, timeout=120)
+                       "--verify", 'test ! -s "$WRINGER_ACKS" || grep DATA db',
+                       "--for", "0"],
+            cwd=self.path(""), capture_output=True, text=True, timeout=1200)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_the_time_of_a_file_shows_whether_it_was_changed(self):

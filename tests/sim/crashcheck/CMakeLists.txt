@@ -1,7 +1,7 @@
 wringer_test(
   sim_crashcheck_parts_test
-  SOURCES missing_sync_test.cc program_test.cc storage_check_test.cc verifier_test.cc
-  DEPS sim_crashcheck sim_program_check engine_storage LABEL sim)
+  SOURCES cure_test.cc program_test.cc storage_check_test.cc verifier_test.cc
+  DEPS sim_crashcheck sim_program_verdict engine_storage LABEL sim)
 
 # Our own server, tested like any other program: a power loss at every moment of
 # four writes, as the file systems of most people allow it.
@@ -10,6 +10,6 @@ add_test(
   NAME wringerd_power_loss
   COMMAND
     ${CMAKE_COMMAND} -E env WRINGERD=$<TARGET_FILE:wringerd>
-    $<TARGET_FILE:wringer> crashcheck --setup "${server} setup" --run
+    $<TARGET_FILE:wringer> crashcheck --for 0 --setup "${server} setup" --run
     "${server} run" --verify "${server} verify")
 set_tests_properties(wringerd_power_loss PROPERTIES LABELS sim)

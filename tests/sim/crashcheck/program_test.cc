@@ -2,11 +2,15 @@
 // that a power loss may leave, and the proposal of a missing sync.
 #include <gtest/gtest.h>
 
+#include <map>
 #include <set>
 
-#include "sim/crashcheck/program/crash_points.h"
-#include "sim/crashcheck/program/missing_sync.h"
+#include "engine/base/random.h"
+#include "sim/crashcheck/program/crash_search.h"
 #include "sim/crashcheck/program/replay.h"
+#include "sim/crashcheck/verdict/cure.h"
+#include "sim/disk/crash_states.h"
+#include "tests/sim/crashcheck/found_states.h"
 
 namespace wringer::sim {
 namespace {
@@ -55,12 +59,8 @@ class Script {
 std::set<std::string> Possible(const Recording& recording,
                                const std::string& profile,
                                const std::string& path) {
-  CrashPointOptions options;
-  options.profiles = {profile};
-  options.states_per_point = 1024;
-  const CrashPoints points = FindCrashPoints(recording, options).value();
   std::set<std::string> found;
-  for (const ProgramCrash& crash : points.crashes) {
+  for (const FoundState& crash : FindStates(recording, {profile})) {
     if (crash.promises == 0) continue;
     found.insert(crash.state.Contains(path) ? crash.state.Read(path).value()
                                             : "absent");
@@ -157,12 +157,8 @@ TEST(ProgramStates, OnBtrfsAnySyncMayWriteTheNewNameOfASyncedFile) {
     script.Create(4, "/other", "x");
     script.Add(Kind::kSync, 4).path = "/other";
     script.Add(Kind::kPromise).data = "saved";
-    CrashPointOptions options;
-    options.profiles = {"btrfs"};
     OldAndEarly found;
-    const CrashPoints points =
-        FindCrashPoints(script.recording(), options).value();
-    for (const ProgramCrash& crash : points.crashes) {
+    for (const FoundState& crash : FindStates(script.recording(), {"btrfs"})) {
       if (crash.promises == 0) continue;
       found.emplace(crash.state.Read("/state").value() == "old",
                     crash.state.Contains("/early"));
@@ -214,11 +210,13 @@ TEST(ProgramStates, TheMissingSyncIsFoundAndHelps) {
   Script script = SavedWithoutFolderSync();
   SmallestLoss loss;
   loss.lost = {script.recording().operations.size() - 2};
-  const auto sync = ProposeSync(script.recording(), loss);
-  ASSERT_TRUE(sync.has_value());
-  EXPECT_EQ(sync->what,
-            "sync the folder $WRINGER_DIR after the rename of new to state");
-  EXPECT_EQ(Possible(sync->recording, "ext4-ordered", "/state"),
+  loss.operation = script.recording().operations.size();
+  const Cure cure = DeriveCure(script.recording(), loss);
+  EXPECT_EQ(cure.sync,
+            "sync the folder $WRINGER_DIR after the rename of new to state, "
+            "before the acknowledgement");
+  ApplyEdit(cure.syncs, &script.recording());
+  EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/state"),
             (std::set<std::string>{"new"}));
 }
 
@@ -249,22 +247,19 @@ TEST(ProgramStates, TwoNamesAreExchangedAtOnce) {
   exchange.path = "/a";
   exchange.to = "/b";
   script.Add(Kind::kPromise).data = "done";
-  CrashPointOptions options;
-  options.profiles = {"ext4-ordered"};
-  const CrashPoints points =
-      FindCrashPoints(script.recording(), options).value();
-  ASSERT_FALSE(points.crashes.empty());
-  for (const ProgramCrash& crash : points.crashes) {
+  const auto found = FindStates(script.recording(), {"ext4-ordered"});
+  ASSERT_FALSE(found.empty());
+  for (const FoundState& crash : found) {
     EXPECT_NE(crash.state.Read("/a").value(), crash.state.Read("/b").value());
   }
 }
 
-TEST(ProgramStates, ALongRunCountsWhatItLeavesOutAndTriesEachKindOfMoment) {
+TEST(ProgramStates, ALongRunBeginsWithEachKindOfMoment) {
   Script script;
   script.Create(1, "/log", "x");
   script.Create(2, "/conf", "old");
   script.EndSetup();
-  for (std::uint64_t i = 1; i <= 10; ++i) {
+  for (std::uint64_t i = 1; i <= 100; ++i) {
     FileOperation& write = script.Add(Kind::kWrite, 1);
     write.offset = i;
     write.data = "x";
@@ -273,24 +268,92 @@ TEST(ProgramStates, ALongRunCountsWhatItLeavesOutAndTriesEachKindOfMoment) {
   script.Add(Kind::kResize, 2).path = "/conf";
   script.Add(Kind::kWrite, 2).data = "new";
   script.Add(Kind::kSync, 2);
-  const auto find = [&](std::uint64_t work_max, std::size_t states_max) {
-    CrashPointOptions options;
-    options.profiles = {"ext4-ordered"};
-    options.work_max = work_max;
-    options.states_max = states_max;
-    return FindCrashPoints(script.recording(), options).value();
+  CrashSearch search(script.recording(), {{"ext4-ordered"}});
+  std::set<std::string> found;
+  const auto note = [&](std::size_t, const DurableImage& state) {
+    found.insert(state.Read("/conf").value());
   };
-  const CrashPoints all = find(0, 1000);
-  EXPECT_EQ(all.left_out, 0u);
-  for (const CrashPoints& some : {find(1, 1000), find(0, 1)}) {
-    EXPECT_GT(some.left_out, 0u);
-    EXPECT_EQ(some.points + some.left_out, all.points);
-    std::set<std::string> found;
-    for (const ProgramCrash& crash : some.crashes) {
-      found.insert(crash.state.Read("/conf").value());
+  ASSERT_TRUE(search
+                  .Run(ReadSet::Everything(), note,
+                       [&] { return search.crashes().size() == 5; })
+                  .ok());
+  EXPECT_EQ(search.crashes().size(), 5u);
+  EXPECT_EQ(search.coverage().stage, SearchStage::kPreview);
+  EXPECT_TRUE(found.contains(""));
+}
+
+// Writes, syncs and renames of three files, of which the check reads "/a".
+Script RandomScript(std::uint64_t seed) {
+  RandomStream random(seed, Purpose("test.script"));
+  Script script;
+  std::map<std::string, FileNumber> files = {{"/a", 1}, {"/b", 2}, {"/c", 3}};
+  for (const auto& [path, file] : files) script.Create(file, path, path);
+  script.EndSetup();
+  for (char step = '1'; step <= '5'; ++step) {
+    const auto [path, file] =
+        *std::next(files.begin(), int(random.Below(files.size())));
+    const std::uint64_t what = random.Below(6);
+    if (what == 0 && path != "/a") {
+      script.Rename(file, path, "/a");
+      files["/a"] = file;
+      files.erase(path);
+      continue;
     }
-    EXPECT_TRUE(found.contains(""));
+    FileOperation& op = script.Add(what == 1   ? Kind::kSync
+                                   : what == 2 ? Kind::kResize
+                                               : Kind::kWrite,
+                                   file);
+    op.path = path;
+    op.offset = op.kind == Kind::kWrite ? 4096 * random.Below(3) : 0;
+    op.data = std::string(1, step);
   }
+  return script;
+}
+
+// The search skips moments and files. Compares it with all states of all
+// moments.
+TEST(ProgramStates, TheSearchMissesNothingThatTheCheckCanRead) {
+  ReadSet reads;
+  reads.Add(Slice("s/a\0o/a\0", 8));
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    Script script = RandomScript(seed);
+    const Recording& recording = script.recording();
+    for (const char* profile :
+         {"ext4-ordered", "xfs-like", "btrfs", "posix-strict"}) {
+      std::set<std::string> all;
+      const auto replay = Replay::Start(recording, profile, 4096).value();
+      for (std::size_t n = recording.setup; n <= recording.operations.size();
+           ++n) {
+        ASSERT_TRUE(replay->RunUntil(n).ok());
+        std::vector<CrashUnit> units = replay->disk().PendingUnits();
+        const CrashStates states = LegalCrashStates(
+            replay->disk().options().profile, units, 1 << 14, 1);
+        for (const std::vector<bool>& kept : states.kept) {
+          KeepUnits(kept, &units);
+          all.insert(replay->disk().ImageKeeping(units).Read("/a").value());
+        }
+      }
+      std::set<std::string> found;
+      for (const FoundState& crash :
+           FindStates(recording, {profile}, reads, 1 << 14)) {
+        found.insert(crash.state.Read("/a").value());
+      }
+      ASSERT_TRUE(found == all) << "seed " << seed << " on " << profile;
+    }
+  }
+}
+
+TEST(ProgramStates, EachSingleLossIsTriedHoweverSmallTheSampleIs) {
+  Script script;
+  script.Create(1, "/db", std::string(20 * 4096, 'o'));
+  script.EndSetup();
+  script.Add(Kind::kWrite, 1).data = std::string(20 * 4096, 'n');
+  std::set<std::size_t> lost;
+  for (const FoundState& crash :
+       FindStates(script.recording(), {"xfs-like"}, ReadSet::Everything(), 2)) {
+    if (crash.lost == 1) lost.insert(crash.state.Read("/db")->find('o'));
+  }
+  EXPECT_EQ(lost.size(), 20u);
 }
 
 TEST(ProgramStates, AttributesSurvivePacking) {

@@ -197,6 +197,25 @@ TEST_F(RealCommands, ACheckSeesTheStateAndThePromises) {
   EXPECT_FALSE(verifier.Check(state, "other\n")->good);
 }
 
+TEST_F(RealCommands, WhatACheckReadsIsWatched) {
+  const DurableImage state = Replayed(Trace(
+      "mkdir d e; for f in a b c d/x e/y; do echo 1 > $f; done; ln -s e link"));
+  Verifier verifier = Checks(
+      "cat a link/y; test -s b; test -e missing; echo d/*; cat $WRINGER_ACKS");
+  ASSERT_TRUE(verifier.Check(state, "")->good);
+  const ReadSet& reads = verifier.reads();
+  ASSERT_FALSE(reads.everything());
+  EXPECT_TRUE(reads.SeesBytes("/a") && reads.SeesBytes("/e/y"));
+  EXPECT_TRUE(reads.SeesStatus("/b") && !reads.SeesBytes("/b"));
+  EXPECT_TRUE(reads.SeesStatus("/link") && reads.SeesStatus("/missing"));
+  EXPECT_TRUE(reads.SeesName("/d/any") && !reads.SeesBytes("/d/x"));
+  EXPECT_FALSE(reads.SeesName("/c"));
+  EXPECT_TRUE(reads.outside().contains(home_->acks()));
+  Verifier moves = Checks("mv d f");
+  ASSERT_TRUE(moves.Check(state, "")->good);
+  EXPECT_TRUE(moves.reads().everything());
+}
+
 TEST_F(RealCommands, AnOverlayShowsTheSameState) {
   const std::string folder = home_->folder();
   std::filesystem::create_directories(folder + "/d/e");

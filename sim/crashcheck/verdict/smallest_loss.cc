@@ -1,4 +1,4 @@
-#include "sim/crashcheck/program/smallest_loss.h"
+#include "sim/crashcheck/verdict/smallest_loss.h"
 
 #include <algorithm>
 #include <iterator>
@@ -14,7 +14,10 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kChecksMax = 60;  // for one failure
+constexpr std::size_t kChecksMax =
+    60;  // for restoring the changes of one failure
+// Only this many lost changes are searched for the cause of another one.
+constexpr std::size_t kRootsMax = 256;
 
 bool IsSize(const CrashUnit& unit) {
   return unit.kind == CrashUnit::Kind::kExtend ||
@@ -29,6 +32,7 @@ void DropConsequences(const DiskProfile& profile,
   std::vector<CrashUnit> lost;
   absl::c_copy_if(*units, std::back_inserter(lost),
                   [](const CrashUnit& unit) { return !unit.kept; });
+  lost.resize(std::min(lost.size(), kRootsMax));
   std::erase_if(*units, [&](const CrashUnit& unit) {
     if (unit.kept) return false;
     bool follows = false;
@@ -41,35 +45,52 @@ void DropConsequences(const DiskProfile& profile,
   });
 }
 
+std::set<UnitSeq> LostIn(const std::vector<CrashUnit>& units) {
+  std::set<UnitSeq> lost;
+  for (const CrashUnit& unit : units) {
+    if (!unit.kept) lost.insert(unit.seq);
+  }
+  return lost;
+}
+
+bool LeavesZeros(const std::vector<CrashUnit>& units) {
+  std::set<InodeId> with_gap;
+  for (const CrashUnit& unit : units) {
+    if (!unit.kept && unit.extends) with_gap.insert(unit.inode);
+    if (unit.kept && unit.kind == CrashUnit::Kind::kExtend &&
+        with_gap.contains(unit.inode))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 absl::StatusOr<SmallestLoss> LossReducer::Reduce(const ProgramCrash& crash,
-                                                 const std::string& profile,
                                                  const std::string& message) {
-  profile_ = profile;
-  commit_ = crash.commit;
+  crash_ = crash;
   message_ = message;
   kind_ = KindOfMessage(message);
-  replay_ = nullptr;
   checks_ = 0;
   WR_RETURN_IF_ERROR(GoTo(crash.operation));
   std::vector<CrashUnit> units = replay_->disk().PendingUnits();
-  Lost lost;
-  for (std::size_t i = 0; i < units.size(); ++i) {
-    if (!crash.kept[i]) lost.insert(units[i].seq);
-  }
+  KeepUnits(crash.kept, &units);
+  Lost lost = LostIn(units);
   WR_RETURN_IF_ERROR(GiveBack(&lost));
   SmallestLoss out;
   out.operation = crash.operation;
   WR_RETURN_IF_ERROR(MoveEarlier(lost, &out.operation));
 
   WR_RETURN_IF_ERROR(GoTo(out.operation));
+  lost = LostIn(Without(lost));
+  WR_RETURN_IF_ERROR(GiveBack(&lost));
   units = Without(lost);
+  out.zeros = LeavesZeros(units);
   out.promises = PromisesBefore(out.operation);
   out.message = message_;
   out.state = StateOf(units);
   DropConsequences(replay_->disk().options().profile, &units);
-  out.story = TellLoss(recording_, replay_.get(), units);
+  out.story = TellLoss(recording_, replay_, units);
   for (const CrashUnit& unit : units) {
     if (unit.kept) continue;
     const std::size_t operation = replay_->OperationOf(unit.seq);
@@ -86,11 +107,8 @@ DurableImage LossReducer::StateOf(const std::vector<CrashUnit>& units) {
 }
 
 absl::Status LossReducer::GoTo(std::size_t operation) {
-  if (replay_ == nullptr || replay_->done() > operation) {
-    WR_ASSIGN_OR_RETURN(
-        replay_, Replay::Start(recording_, profile_, tear_bytes_, commit_));
-  }
-  return replay_->RunUntil(operation);
+  WR_ASSIGN_OR_RETURN(replay_, replays_.At(crash_, operation));
+  return absl::OkStatus();
 }
 
 std::vector<CrashUnit> LossReducer::Without(const Lost& lost) {
@@ -119,7 +137,10 @@ absl::StatusOr<bool> LossReducer::StillFails(
     verdict = *known;
   } else {
     ++checks_;
-    WR_ASSIGN_OR_RETURN(verdict, verifier_.Check(state, promises));
+    if (budget_.IsOver()) return false;
+    const auto checked = verifier_.Check(state, promises, budget_);
+    if (absl::IsDeadlineExceeded(checked.status())) return false;
+    WR_ASSIGN_OR_RETURN(verdict, checked);
     if (verdict.good) verifier_.Remember(state, promises, verdict);
   }
   if (verdict.good || KindOfMessage(verdict.message) != kind_) return false;
@@ -127,28 +148,24 @@ absl::StatusOr<bool> LossReducer::StillFails(
   return true;
 }
 
-bool LossReducer::IsOver() const {
-  return checks_ >= kChecksMax || (is_over_ && is_over_());
-}
-
 // Restores lost changes for as long as the check still fails: first in large
 // groups, then in smaller ones.
 absl::Status LossReducer::GiveBack(Lost* lost) {
+  const auto is_over = [this] {
+    return checks_ >= kChecksMax || budget_.IsOver();
+  };
   std::size_t step = std::max<std::size_t>(1, lost->size() / 2);
-  for (bool again = true; again && !IsOver();) {
+  for (bool again = true; again && !is_over();) {
     again = false;
     const std::vector<UnitSeq> pieces(lost->begin(), lost->end());
-    for (std::size_t i = 0; i < pieces.size(); i += step) {
+    for (std::size_t i = 0; i < pieces.size() && !is_over(); i += step) {
       Lost less = *lost;
       for (std::size_t n = i; n < std::min(i + step, pieces.size()); ++n) {
         less.erase(pieces[n]);
       }
-      if (less.size() == lost->size() || IsOver()) continue;
+      if (less.size() == lost->size()) continue;
       const std::vector<CrashUnit> units = Without(less);
-      Lost closed;  // also has the changes that depend on a lost one
-      for (const CrashUnit& unit : units) {
-        if (!unit.kept) closed.insert(unit.seq);
-      }
+      Lost closed = LostIn(units);  // with the changes that depend on these
       if (closed.size() >= lost->size()) continue;
       WR_ASSIGN_OR_RETURN(const bool fails, StillFails(units));
       if (!fails) continue;
@@ -166,8 +183,8 @@ absl::Status LossReducer::GiveBack(Lost* lost) {
 absl::Status LossReducer::MoveEarlier(const Lost& lost,
                                       std::size_t* operation) {
   std::size_t low = recording_.setup;
-  if (!lost.empty()) low = replay_->OperationOf(*lost.rbegin()) + 1;
-  while (low < *operation) {
+  if (!lost.empty()) low = replay_->OperationOf(*lost.begin());
+  while (low < *operation && !budget_.IsOver()) {
     const std::size_t middle = low + (*operation - low) / 2;
     WR_RETURN_IF_ERROR(GoTo(middle));
     WR_ASSIGN_OR_RETURN(const bool fails, StillFails(Without(lost)));

@@ -8,21 +8,25 @@
 // A *promise* is a line that the program appends to the file $WRINGER_ACKS to
 // say what must not be lost. If the program makes no promise, its successful
 // exit counts as the promise "done". The *check* is the command `verify`. A
-// *state* is the contents of the folder after a power loss. A *piece* is a
-// persist unit: one unsynced change, which the power loss keeps or loses.
+// *state* is the contents of the folder after a power loss.
 //
 // The program runs once, under a tracer. Its file operations are repeated on
-// the virtual disk, and the check runs on the folders that a power loss may
+// the virtual disk, and the check runs on the states that a power loss may
 // leave. These steps prevent false findings:
 //   1. the replay must equal the real folder, byte for byte;
 //   2. the check must succeed twice on the undamaged folder, and a state that
 //      fails must fail twice;
-//   3. lost pieces are put back while the check still fails, so that only
+//   3. lost changes are put back while the check still fails, so that only
 //      those that cause the failure are reported;
-//   4. a sync is called missing only if the failures vanish with it;
+//   4. a sync is called the cure only after a counter-test (causes.h);
 //   5. on request, power is cut on real file systems as well.
-#ifndef WR_SIM_CRASHCHECK_PROGRAM_PROGRAM_CHECK_H_
-#define WR_SIM_CRASHCHECK_PROGRAM_PROGRAM_CHECK_H_
+// These prevent false passes:
+//   6. a promise is dated by its cause (tracer/ack_dates.h);
+//   7. the check must fail on an empty and on a stale folder (probes.h);
+//   8. the search must reach its end, which does not depend on time
+//      (program/crash_search.h).
+#ifndef WR_SIM_CRASHCHECK_VERDICT_PROGRAM_CHECK_H_
+#define WR_SIM_CRASHCHECK_VERDICT_PROGRAM_CHECK_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -31,6 +35,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "sim/crashcheck/program/crash_search.h"
 #include "sim/crashcheck/program/saved_case.h"
 
 namespace wringer::sim {
@@ -47,7 +52,9 @@ struct ProgramCheckOptions {
   std::vector<std::string> profiles = {"ext4-ordered", "xfs-like", "btrfs"};
   std::uint32_t tear_bytes = 4096;
   std::size_t states_per_point = 64;
-  int seconds = 60;         // for checks; 0: until all states are checked
+  std::size_t states_max = 0;  // for one search; 0: no limit
+  int seconds = 60;            // for the whole test; 0: no limit
+  int run_seconds = 0;  // for `run`; 0: two thirds of the time, at most 600 s
   int verify_seconds = 30;  // for one check
   bool host_network = false;
   // Real file systems on which the findings are repeated: ext4, xfs, btrfs.
@@ -55,14 +62,17 @@ struct ProgramCheckOptions {
   bool also_recovery = false;  // a second power loss during the recovery
   bool also_again = false;     // `run` a second time, after the recovery
   bool also_full = false;      // a full disk, and syncs that fail
+  bool score = false;          // after a pass: see score.h
 };
 
 // A missing sync, tested by adding it to the recording.
 struct TestedSync {
   std::string what;            // empty: no missing sync was found
   std::size_t checked = 0;     // states checked with the sync added
-  std::size_t still_fail = 0;  // states that still fail in the same way
-  std::size_t other_fail = 0;  // states that fail with another message
+  std::size_t failed = 0;      // of these, for any reason
+  std::size_t still_fail = 0;  // of these, for the same cause
+  bool complete = false;       // the counter-test reached the end of its search
+  bool after_others = false;   // it also had the syncs of earlier findings
 };
 
 // What the program did before the power failed.
@@ -71,9 +81,8 @@ struct ProgramStep {
   bool lost = false;
 };
 
-// States that fail with the same kind of message (KindOfMessage). For at most
-// five findings, it also describes the smallest loss that was found to cause
-// the failure.
+// The states that fail for one cause, and the smallest loss that shows it. At
+// most five findings are explained; the others have only a message and counts.
 struct ProgramFinding {
   std::string message;
   std::string during;  // names an extra test: "while it recovers from ..."
@@ -88,7 +97,7 @@ struct ProgramFinding {
   // False: nothing was lost, so a process kill at this moment is enough.
   bool needs_power_loss = true;
   TestedSync cure;
-  std::string advice;  // replaces `cure` if writes or syncs failed
+  std::string advice;                // replaces `cure` where no sync helps
   std::vector<std::string> seen_on;  // real file systems with this failure
   SavedCase saved;                   // the smallest state
 };
@@ -96,40 +105,66 @@ struct ProgramFinding {
 // The result of power losses on a real, not simulated, file system.
 struct RealResult {
   std::string file_system;
+  bool late = false;  // on a disk that finishes writes out of order
   std::size_t crashes = 0;
   std::size_t failed = 0;
-  std::string message;  // of the first that failed
+  std::string message;  // of the first that failed, or why there are no crashes
+};
+
+// A sync that was dropped or delayed on purpose (score.h).
+struct SyncChange {
+  enum class Outcome : std::uint8_t { kFound, kMissed, kHarmless, kUndecided };
+  std::string what;
+  Outcome outcome = Outcome::kUndecided;
+  std::size_t states = 0;  // up to the first that failed
 };
 
 struct ProgramCheckResult {
   std::size_t operations = 0;
   std::size_t syncs = 0;
   std::size_t promises = 0;
-  std::size_t points = 0;    // moments at which the power was cut
-  std::size_t states = 0;    // distinct disk states found
-  std::size_t verified = 0;  // states that were checked
-  std::size_t sampled = 0;   // moments with too many states to try all
-  std::size_t left_out = 0;  // moments that were not tried
+  // ---- the search of the first run ----
+  SearchCoverage coverage;
+  bool complete = false;
+  std::size_t checked = 0;  // states
   std::size_t failed = 0;
+  // ---- all tests ----
   std::size_t flaky = 0;  // failed first, but passed the second check
+  std::size_t slow = 0;   // timed out first, but passed the second check
+  // Why a success of the check proves nothing, each with a remedy.
+  std::vector<std::string> doubts;
+  // What a limit of time or of states did not allow to finish.
+  std::vector<std::string> cut_short;
+  // The program made no promise, and the check accepts the folder as it was
+  // before. So only atomicity was tested, and not durability.
+  bool accepts_old = false;
   bool explains = false;  // checks are done; causes are being searched
   // Actions of the program that could not be recorded or replayed exactly.
   std::vector<std::string> unfollowed;
   std::string outside;  // a file elsewhere that the program wrote; empty: none
   bool asynchronous = false;   // tried io_uring or io_submit (both are refused)
   bool mapped_writes = false;  // see Recording::mapped_writes
-  // Findings that need no power loss come first, then the most frequent ones.
+  // Findings that need no power loss come first.
   std::vector<ProgramFinding> findings;
   std::vector<RealResult> real;
-  std::int64_t search_us = 0;      // CPU time, to find the states
+  std::vector<SyncChange> score;
   std::size_t recoveries = 0;      // recoveries tested with a second power loss
   std::size_t repeats = 0;         // reruns of `run` after a recovery
   std::string not_repeated;        // why `run` cannot be repeated
   std::size_t failing_runs = 0;    // runs with failing writes or syncs
   std::size_t further_states = 0;  // checked in these extra runs
   std::size_t time_states = 0;    // checked again with other modification times
-  std::int64_t milliseconds = 0;  // real time for the `verified` states
+  std::int64_t milliseconds = 0;  // real time for the whole test
 };
+
+// Of several that apply, the first one wins.
+enum class ProgramVerdict : std::uint8_t {
+  kFail,
+  kInconclusive,  // more time would not help
+  kCutShort,
+  kPass,
+};
+ProgramVerdict VerdictOf(const ProgramCheckResult& result);
 
 // kInvalidArgument: `printed_acks` is invalid. kNotFound: a profile is unknown.
 // kFailedPrecondition: the test is impossible, for example because a command
@@ -142,4 +177,4 @@ absl::StatusOr<ProgramCheckResult> CheckProgram(
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_CRASHCHECK_PROGRAM_PROGRAM_CHECK_H_
+#endif  // WR_SIM_CRASHCHECK_VERDICT_PROGRAM_CHECK_H_

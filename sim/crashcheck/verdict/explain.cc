@@ -1,9 +1,8 @@
-#include "sim/crashcheck/program/explain.h"
+#include "sim/crashcheck/verdict/explain.h"
 
 #include <algorithm>
 #include <map>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
@@ -101,18 +100,19 @@ class Describer {
         absl::StrCat(lost.all && lost.low == 0
                          ? "the contents"
                          : absl::StrCat("bytes ", lost.low, " to ", lost.high),
-                     " of ", ShownPath(cause.path),
-                     SyncFailed(cause) ? ": written, but the sync failed"
-                                       : ": written, but never synced",
-                     CommandOf(recording_, cause)));
+                     " of ", ShownPath(cause.path), ": written, but ",
+                     WhyUnsynced(cause), CommandOf(recording_, cause)));
   }
 
-  bool SyncFailed(const FileOperation& write) const {
-    const auto& all = recording_.operations;
-    return absl::c_any_of(all, [&](const FileOperation& op) {
-      return op.kind == FileOperation::Kind::kFailedSync &&
-             (op.file == write.file || op.file == 0) && &op > &write;
-    });
+  const char* WhyUnsynced(const FileOperation& write) const {
+    const char* why = "never synced";
+    for (const FileOperation& op : recording_.operations) {
+      if (&op < &write || (op.file != write.file && op.file != 0)) continue;
+      if (op.kind == FileOperation::Kind::kFailedSync) return "the sync failed";
+      if (op.is_sync() && op.kind != FileOperation::Kind::kSyncFolder)
+        why = "not synced yet";
+    }
+    return why;
   }
 
   static void Shorten(std::vector<std::string>* lines) {

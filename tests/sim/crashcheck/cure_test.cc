@@ -1,11 +1,12 @@
 // Which sync is proposed, where it is added, and in which order states come.
-#include "sim/crashcheck/program/missing_sync.h"
+#include "sim/crashcheck/verdict/cure.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-#include "sim/crashcheck/program/crash_points.h"
+#include "sim/crashcheck/program/moments.h"
+#include "tests/sim/crashcheck/found_states.h"
 
 namespace wringer::sim {
 namespace {
@@ -43,6 +44,16 @@ std::size_t CountOf(const Recording& recording, Change kind) {
                     [&](const FileOperation& op) { return op.kind == kind; }));
 }
 
+// Adds the cure for the loss of operation `lost` before operation `trigger`.
+Cure ApplyCure(Program* program, std::size_t lost, std::size_t trigger) {
+  SmallestLoss loss;
+  loss.lost = {lost};
+  loss.operation = trigger + 1;
+  const Cure cure = DeriveCure(program->recording, loss);
+  ApplyEdit(cure.syncs, &program->recording);
+  return cure;
+}
+
 TEST(MissingSyncs, ContentsAreSyncedBeforeTheRename) {
   Program program;
   for (FileNumber file = 1; file <= 3; ++file) {
@@ -50,13 +61,11 @@ TEST(MissingSyncs, ContentsAreSyncedBeforeTheRename) {
     program.Add(Change::kRename, file, "/state.new", "/state");
   }
   program.Promise();
-  SmallestLoss loss;
-  loss.lost = {2};
-  const auto sync = ProposeSync(program.recording, loss);
-  ASSERT_TRUE(sync.has_value());
-  EXPECT_EQ(sync->what, "sync state.new before it is renamed to state");
-  const auto& all = sync->recording.operations;
-  EXPECT_EQ(CountOf(sync->recording, Change::kSync), 3u) << "all similar ones";
+  EXPECT_EQ(ApplyCure(&program, 2, 3).sync,
+            "sync state.new before it is renamed to state");
+  const auto& all = program.recording.operations;
+  EXPECT_EQ(CountOf(program.recording, Change::kSync), 3u)
+      << "all similar ones";
   for (std::size_t i = 1; i < all.size(); ++i) {
     if (all[i].kind != Change::kRename) continue;
     EXPECT_EQ(all[i - 1].kind, Change::kSync);
@@ -70,13 +79,11 @@ TEST(MissingSyncs, AFileThatKeepsItsNameIsSyncedBeforeThePromise) {
   program.Promise();
   program.Add(Change::kWrite, 1, "/log").data = "more";
   program.Promise();
-  SmallestLoss loss;
-  loss.lost = {2};
-  const auto sync = ProposeSync(program.recording, loss);
-  ASSERT_TRUE(sync.has_value());
-  EXPECT_EQ(CountOf(sync->recording, Change::kSync), 2u);
-  for (std::size_t i = 1; i < sync->recording.operations.size(); ++i) {
-    const auto& all = sync->recording.operations;
+  EXPECT_EQ(ApplyCure(&program, 2, 3).sync,
+            "sync log before the acknowledgement");
+  EXPECT_EQ(CountOf(program.recording, Change::kSync), 2u);
+  for (std::size_t i = 1; i < program.recording.operations.size(); ++i) {
+    const auto& all = program.recording.operations;
     if (all[i].kind != Change::kPromise) continue;
     EXPECT_EQ(all[i - 1].kind, Change::kSync);
   }
@@ -89,51 +96,53 @@ TEST(MissingSyncs, EarlierSyncsCoverWhatTheyCoveredBefore) {
   program.Add(Change::kWrite, 1, "/b").data = "late";
   // Began before the last write was complete.
   program.Add(Change::kSync, 1, "/b").covers = 4;
-  SmallestLoss loss;
-  loss.lost = {3};
-  const auto sync = ProposeSync(program.recording, loss);
-  ASSERT_TRUE(sync.has_value());
-  const auto& all = sync->recording.operations;
-  ASSERT_EQ(all.size(), program.size() + 1) << "a sync of the folder";
+  ApplyCure(&program, 3, 4);
+  const auto& all = program.recording.operations;
+  ASSERT_EQ(all.size(), 7u) << "a sync of the folder";
   EXPECT_EQ(all[4].kind, Change::kSyncFolder);
   EXPECT_EQ(all[4].path, "/");
   EXPECT_EQ(all.back().covers, all.size() - 2);
 }
 
-TEST(MissingSyncs, NothingIsMissingIfNothingWasLost) {
+TEST(MissingSyncs, NoSyncHelpsIfOnlyTheTriggerWasLost) {
   Program program;
   program.WriteFile(1, "/f");
-  EXPECT_FALSE(ProposeSync(program.recording, SmallestLoss()).has_value());
+  const Cure cure = ApplyCure(&program, 2, 2);
+  EXPECT_EQ(cure.sync, "");
+  EXPECT_NE(cure.advice.find("can be torn"), std::string::npos);
+  EXPECT_EQ(program.size(), 3u);
+}
+
+TEST(MissingSyncs, GeneratedNamesHaveOnePattern) {
+  EXPECT_EQ(PatternOf("/objects/tmp_obj_xKqmZr"), "/objects/tmp_obj_#");
+  EXPECT_EQ(PatternOf("/wal/0001a.log"), PatternOf("/wal/ff07.log"));
+  EXPECT_EQ(PatternOf("/Makefile"), "/Makefile");
 }
 
 TEST(CrashOrder, FirstComesTheLossOfAllAfterEachPromise) {
   Program program;
   program.recording.setup = 0;
-  for (FileNumber file = 1; file <= 4; ++file) {
+  for (FileNumber file = 1; file <= 3; ++file) {
     program.WriteFile(file, "/f" + std::string(file, 'x'));
     program.Promise();
   }
-  CrashPointOptions options;
-  options.profiles = {"ext4-ordered", "xfs-like"};
-  const CrashPoints points =
-      FindCrashPoints(program.recording, options).value();
-  ASSERT_GT(points.crashes.size(), 8u);
+  const auto found =
+      FindStates(program.recording, {"ext4-ordered", "xfs-like"});
+  ASSERT_GT(found.size(), 8u);
   std::vector<std::size_t> promises;
-  for (std::size_t i = 0; i < 4; ++i) {
-    EXPECT_TRUE(points.crashes[i].state.Files().empty()) << i;
-    promises.push_back(points.crashes[i].promises);
+  for (std::size_t i = 0; i < 3; ++i) {
+    EXPECT_TRUE(found[i].state.Files().empty()) << i;
+    promises.push_back(found[i].promises);
   }
   std::sort(promises.begin(), promises.end());
-  EXPECT_EQ(promises, (std::vector<std::size_t>{1, 2, 3, 4}));
-  EXPECT_EQ(points.crashes[0].file_systems, 3u) << "both allow it";
-  EXPECT_EQ(points.last.Files().size(), 4u);
-  EXPECT_TRUE(points.first.Files().empty());
+  EXPECT_EQ(promises, (std::vector<std::size_t>{1, 2, 3}));
+  EXPECT_EQ(found[0].file_systems, 3u) << "both allow it";
 }
 
 TEST(CrashOrder, AnUnknownFileSystemIsAnError) {
-  CrashPointOptions options;
-  options.profiles = {"ext5"};
-  EXPECT_FALSE(FindCrashPoints(Recording(), options).ok());
+  const Recording nothing;
+  CrashSearch search(nothing, {{"ext5"}});
+  EXPECT_FALSE(search.Run(ReadSet(), {}, {}).ok());
 }
 
 }  // namespace

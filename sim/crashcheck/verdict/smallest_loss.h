@@ -1,23 +1,19 @@
 // Searches for the smallest set of changes that a power loss must lose for the
 // check of a program to fail. The search has a limit of checks and of time, so
 // a smaller set may exist.
-#ifndef WR_SIM_CRASHCHECK_PROGRAM_SMALLEST_LOSS_H_
-#define WR_SIM_CRASHCHECK_PROGRAM_SMALLEST_LOSS_H_
+#ifndef WR_SIM_CRASHCHECK_VERDICT_SMALLEST_LOSS_H_
+#define WR_SIM_CRASHCHECK_VERDICT_SMALLEST_LOSS_H_
 
 #include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <memory>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "sim/crashcheck/program/crash_points.h"
-#include "sim/crashcheck/program/explain.h"
+#include "sim/crashcheck/program/crash_search.h"
 #include "sim/crashcheck/program/replay.h"
 #include "sim/crashcheck/program/verifier.h"
+#include "sim/crashcheck/verdict/explain.h"
 
 namespace wringer::sim {
 
@@ -30,26 +26,27 @@ struct SmallestLoss {
   // was lost only because it depends on an earlier lost operation. Empty:
   // nothing was lost, so a process kill at this moment is enough.
   std::vector<std::size_t> lost;
+  // A file has kept a new size, but lost appended bytes before that end.
+  bool zeros = false;
   DurableImage state;
 };
 
 class LossReducer {
  public:
-  // All arguments must outlive this object.
-  // `is_over` returns true when the time for reducing is over; it may be empty.
+  // All arguments must outlive this object. After `budget`, it runs no further
+  // check, and returns what it has.
   LossReducer(const Recording& recording, const Promises& promises,
-              std::uint32_t tear_bytes, Verifier* verifier,
-              std::function<bool()> is_over)
+              const CrashSearchOptions& options, Verifier* verifier,
+              Budget budget)
       : recording_(recording),
         promises_(promises),
-        tear_bytes_(tear_bytes),
         verifier_(*verifier),
-        is_over_(std::move(is_over)) {}
+        budget_(budget),
+        replays_(recording, options) {}
 
   // First restores lost changes, then moves the power loss to an earlier
   // moment, for as long as the check fails with the same kind of `message`.
   absl::StatusOr<SmallestLoss> Reduce(const ProgramCrash& crash,
-                                      const std::string& profile,
                                       const std::string& message);
 
  private:
@@ -62,22 +59,20 @@ class LossReducer {
   std::size_t PromisesBefore(std::size_t operation) const;
   absl::StatusOr<bool> StillFails(const std::vector<CrashUnit>& units);
   absl::Status GiveBack(Lost* lost);
-  bool IsOver() const;
   absl::Status MoveEarlier(const Lost& lost, std::size_t* operation);
 
   const Recording& recording_;
   const Promises& promises_;
-  const std::uint32_t tear_bytes_;
   Verifier& verifier_;
-  const std::function<bool()> is_over_;
-  std::string profile_;
-  std::size_t commit_ = 0;  // ProgramCrash::commit
+  const Budget budget_;
+  CrashReplay replays_;
+  ProgramCrash crash_;
   std::string message_;
   std::string kind_;
-  std::unique_ptr<Replay> replay_;
+  Replay* replay_ = nullptr;
   std::size_t checks_ = 0;
 };
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_CRASHCHECK_PROGRAM_SMALLEST_LOSS_H_
+#endif  // WR_SIM_CRASHCHECK_VERDICT_SMALLEST_LOSS_H_

@@ -1,6 +1,6 @@
 // Describes in words which changes of a program a power loss lost or kept.
-#ifndef WR_SIM_CRASHCHECK_PROGRAM_EXPLAIN_H_
-#define WR_SIM_CRASHCHECK_PROGRAM_EXPLAIN_H_
+#ifndef WR_SIM_CRASHCHECK_VERDICT_EXPLAIN_H_
+#define WR_SIM_CRASHCHECK_VERDICT_EXPLAIN_H_
 
 #include <string>
 #include <vector>
@@ -28,4 +28,4 @@ std::string DescribeWithOrigin(const Recording& recording,
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_CRASHCHECK_PROGRAM_EXPLAIN_H_
+#endif  // WR_SIM_CRASHCHECK_VERDICT_EXPLAIN_H_

@@ -5,14 +5,17 @@
 // "promise": a line in which the program says that some data is durable. The
 // copy equals the disk after a power loss. Then an unrelated file is synced,
 // which makes the journal commit, and the image is copied again.
-#ifndef WR_SIM_CRASHCHECK_PROGRAM_REAL_WITNESS_H_
-#define WR_SIM_CRASHCHECK_PROGRAM_REAL_WITNESS_H_
+//
+// On a *late* disk (late_disk.h), the write-back of all files starts before
+// each rename, sync and promise, but the disk does not finish these writes. At
+// each sync and promise, the journal commits and the image is copied.
+#ifndef WR_SIM_CRASHCHECK_VERDICT_REAL_FILE_SYSTEM_H_
+#define WR_SIM_CRASHCHECK_VERDICT_REAL_FILE_SYSTEM_H_
 
 #include <cstddef>
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/program/verifier.h"
@@ -29,14 +32,15 @@ struct RealCrash {
 // "ext4", "xfs" or "btrfs".
 bool IsRealFileSystem(const std::string& name);
 
-// Runs `setup` and then `run`, whose folder must be empty. Returns two states
-// for each promise, at most 16 in total. If the program makes no promises, its
-// exit counts as one. Returns kFailedPrecondition if `setup` fails, or without
-// root, loop devices or the program mkfs.
+// Runs `setup` and then `run`, whose folder must be empty. Returns at most 16
+// states. If the program makes no promises, its exit counts as one.
+// kFailedPrecondition: `setup` fails, or root, loop devices or the program mkfs
+// are missing. kUnavailable: the disk is `late`, and FUSE is missing.
+// kDeadlineExceeded: `budget` ended before the program did.
 absl::StatusOr<std::vector<RealCrash>> CutRealPower(
-    const std::string& file_system, const std::string& setup,
-    const TraceOptions& run);
+    const std::string& file_system, bool late, const std::string& setup,
+    const TraceOptions& run, Budget budget);
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_CRASHCHECK_PROGRAM_REAL_WITNESS_H_
+#endif  // WR_SIM_CRASHCHECK_VERDICT_REAL_FILE_SYSTEM_H_

@@ -1,7 +1,10 @@
-#include "sim/crashcheck/program/real_witness.h"
+#include "sim/crashcheck/verdict/real_file_system.h"
 
 #include <fcntl.h>
+#include <linux/btrfs.h>
+#include <linux/loop.h>
 #include <sched.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -12,6 +15,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <limits>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
@@ -19,6 +23,7 @@
 #include "sim/crashcheck/tracer/host_io.h"
 #include "sim/crashcheck/tracer/sandbox.h"
 #include "sim/crashcheck/tracer/tracer.h"
+#include "sim/crashcheck/verdict/late_disk.h"
 
 namespace wringer::sim {
 namespace {
@@ -66,6 +71,28 @@ absl::Status Command(std::string line,
       "this needs root and loop devices, and here \"", line, "\" fails"));
 }
 
+// Returns an open loop device for `file`, or -1. It is freed after its last
+// use.
+int OpenLoop(const std::string& file, std::string* path) {
+  const int control = ::open("/dev/loop-control", O_RDWR | O_CLOEXEC);
+  loop_config config{};
+  const int backing = ::open(file.c_str(), O_RDWR | O_CLOEXEC);
+  config.fd = std::uint32_t(backing);
+  // Without direct I/O, a loop device makes one write at a time.
+  config.info.lo_flags = LO_FLAGS_DIRECT_IO | LO_FLAGS_AUTOCLEAR;
+  int loop = -1;
+  // Another process may take the free device first.
+  for (int attempt = 0; attempt < 10 && loop < 0; ++attempt) {
+    *path = absl::StrCat("/dev/loop", ::ioctl(control, LOOP_CTL_GET_FREE));
+    loop = ::open(path->c_str(), O_RDWR | O_CLOEXEC);
+    if (::ioctl(loop, LOOP_CONFIGURE, &config) != 0)
+      ::close(std::exchange(loop, -1));
+  }
+  ::close(backing);
+  ::close(control);
+  return loop;
+}
+
 class RealDevice {
  public:
   RealDevice(const std::string& file_system, const TraceOptions& run)
@@ -75,7 +102,15 @@ class RealDevice {
         device_(home_ + "/device"),
         mounted_(home_ + "/mounted") {}
 
-  absl::Status Prepare() {
+  // The late disk must outlive the file system on it.
+  ~RealDevice() {
+    if (late_ != nullptr) Unmount().IgnoreError();
+  }
+  RealDevice(const RealDevice&) = delete;
+  RealDevice& operator=(const RealDevice&) = delete;
+
+  absl::Status Prepare(bool late) {
+    ::unlink(device_.c_str());
     ::close(::open(device_.c_str(), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC,
                    0600));
     if (::truncate(device_.c_str(), kDeviceBytes) != 0) {
@@ -88,28 +123,50 @@ class RealDevice {
     WR_RETURN_IF_ERROR(
         Command(absl::StrCat("mkfs.", file_system_, force), {device_}));
     ::mkdir(mounted_.c_str(), 0755);
-    WR_RETURN_IF_ERROR(Mount(device_));
+    WR_RETURN_IF_ERROR(late ? MountLate() : Mount(device_));
     const std::string tested = mounted_ + "/tested";
     ::mkdir(tested.c_str(), 0755);
     return Command("mount --bind", {tested, run_.folder});
   }
 
-  // Copies the disk twice, as a power loss would leave it: now, and after the
-  // sync of an unrelated file.
+  // On a late disk, starts to write all files, and holds these writes back.
+  void StartWriteBack() {
+    if (late_ == nullptr || copies() >= kCopiesMax) return;
+    late_->Hold([this] {
+      std::error_code error;
+      for (std::filesystem::recursive_directory_iterator at(run_.folder, error),
+           end;
+           at != end; at.increment(error)) {
+        if (!std::filesystem::is_regular_file(at->symlink_status(error)))
+          continue;
+        const int file = ::open(at->path().c_str(), O_RDONLY | O_CLOEXEC);
+        ::sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE);
+        ::close(file);
+      }
+    });
+  }
+
+  // Copies the disk as a power loss would leave it after a commit of the
+  // journal. A disk that is not late is also copied before that commit.
   void CutPower() {
-    Copy();
+    if (copies() >= kCopiesMax) return;
+    late_ == nullptr ? Copy() : StartWriteBack();
     const std::string other = mounted_ + "/other";
     const int file =
         ::open(other.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     (void)!::write(file, "x", 1);
     ::fsync(file);
+    std::uint64_t commit = 0;  // on btrfs, an fsync commits nothing else
+    if (late_ != nullptr && ::ioctl(file, BTRFS_IOC_START_SYNC, &commit) == 0) {
+      ::ioctl(file, BTRFS_IOC_WAIT_SYNC, &commit);
+    }
     ::close(file);
     Copy();
+    if (late_ != nullptr) late_->Release();
   }
 
   absl::StatusOr<std::vector<RealCrash>> Recover() {
-    WR_RETURN_IF_ERROR(Command("umount", {run_.folder}));
-    WR_RETURN_IF_ERROR(Command("umount", {mounted_}));
+    WR_RETURN_IF_ERROR(Unmount());
     std::vector<RealCrash> crashes;
     for (const auto& [copy, promises] : copies_) {
       WR_RETURN_IF_ERROR(Mount(copy));
@@ -134,13 +191,31 @@ class RealDevice {
     }
   }
 
-  absl::Status Mount(const std::string& device) {
+  absl::Status Unmount() {
+    if (late_ != nullptr) late_->Release();
+    absl::Status status = Command("umount", {run_.folder});
+    status.Update(Command("umount", {mounted_}));
+    late_ = nullptr;
+    return status;
+  }
+
+  absl::Status MountLate() {
+    WR_ASSIGN_OR_RETURN(late_, LateDisk::Start(device_, device_ + ".late"));
+    std::string path;
+    const int loop = OpenLoop(device_ + ".late", &path);
+    const absl::Status mounted = Mount(path, "mount");
+    ::close(loop);
+    return mounted;
+  }
+
+  absl::Status Mount(const std::string& device,
+                     const std::string& command = "mount -o loop") {
     // btrfs refuses to mount a copy of an image while the kernel still has the
     // original registered.
     if (file_system_ == "btrfs") {
       Command("btrfs device scan --forget").IgnoreError();
     }
-    return Command("mount -o loop", {device, mounted_});
+    return Command(command, {device, mounted_});
   }
 
   const std::string file_system_;
@@ -148,6 +223,7 @@ class RealDevice {
   const std::string home_;
   const std::string device_;
   const std::string mounted_;
+  std::unique_ptr<LateDisk> late_;  // null: the disk keeps the order
   std::vector<std::pair<std::string, std::string>> copies_;  // with promises
 };
 
@@ -169,32 +245,39 @@ bool IsRealFileSystem(const std::string& name) {
 }
 
 absl::StatusOr<std::vector<RealCrash>> CutRealPower(
-    const std::string& file_system, const std::string& setup,
-    const TraceOptions& run) {
+    const std::string& file_system, bool late, const std::string& setup,
+    const TraceOptions& run, Budget budget) {
   const OwnMounts mounts;
   if (!mounts.good()) {
     return absl::FailedPreconditionError(
         "a real file system needs root, to mount it");
   }
   RealDevice device(file_system, run);
-  WR_RETURN_IF_ERROR(device.Prepare());
+  WR_RETURN_IF_ERROR(device.Prepare(late));
   WR_RETURN_IF_ERROR(RunSetup(setup, run));
   (void)!::truncate(run.acks.c_str(), 0);
-  ::sync();
+  const int folder = ::open(run.folder.c_str(), O_RDONLY | O_CLOEXEC);
+  ::syncfs(folder);
+  ::close(folder);
   TraceOptions trace = run;
   trace.output = ::memfd_create("output", MFD_CLOEXEC);
-  trace.on_promise = [&] {
-    if (device.copies() < kCopiesMax) device.CutPower();
-  };
+  trace.seconds_max = budget.Limit(std::numeric_limits<int>::max());
+  trace.on_promise = [&] { device.CutPower(); };
+  if (late) {
+    // Leave room for the end of the program.
+    trace.on_sync = [&] {
+      if (device.copies() + 1 < kCopiesMax) device.CutPower();
+    };
+    trace.on_rename = [&] { device.StartWriteBack(); };
+  }
   Recording recording;
   const absl::Status traced = TraceProgram(trace, &recording);
   ::close(trace.output);
   WR_RETURN_IF_ERROR(traced);
-  if (device.copies() == 0) {  // the exit counts as the only promise
+  if (recording.timed_out) return absl::DeadlineExceededError("--run");
+  if (ReadText(run.acks).empty()) {  // the exit counts as the only promise
+    WR_RETURN_IF_ERROR(WriteText(run.acks, "done\n", O_APPEND));
     device.CutPower();
-    WR_ASSIGN_OR_RETURN(std::vector<RealCrash> crashes, device.Recover());
-    for (RealCrash& crash : crashes) crash.promises = "done\n";
-    return crashes;
   }
   return device.Recover();
 }

@@ -1,0 +1,128 @@
+// Makes the crash states of a recorded program one by one, in the order in
+// which they are checked. A *crash state* is the folder as a power loss leaves
+// it; a *promise* is an acknowledgement of the program.
+//
+// The order and the set of states depend only on the recording, the options and
+// the files that the check reads. So time decides only how far a search gets.
+#ifndef WR_SIM_CRASHCHECK_PROGRAM_CRASH_SEARCH_H_
+#define WR_SIM_CRASHCHECK_PROGRAM_CRASH_SEARCH_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
+#include "sim/crashcheck/program/replay.h"
+#include "sim/crashcheck/tracer/read_set.h"
+#include "sim/crashcheck/tracer/recording.h"
+#include "sim/disk/durable_image.h"
+
+namespace wringer::sim {
+
+// The stages of a search, in their order. moments.h explains "typical" and
+// "peak".
+enum class SearchStage : std::uint8_t {
+  kPreview,       // a long run: some of the next three, at typical moments
+  kPromises,      // after each promise, all unsynced changes are lost
+  kKills,         // at each moment, nothing is lost
+  kPeakLosses,    // at each peak: all, one file, one call or one unit is lost
+  kOtherLosses,   // the same at all other moments
+  kCombinations,  // at each peak, several units are lost
+  kDone,
+};
+
+// One power loss. CrashReplay makes its state.
+struct ProgramCrash {
+  // The file systems that allow its state: the index of the first one, and a
+  // bit mask of all.
+  std::size_t file_system = 0;
+  std::uint32_t file_systems = 0;
+  std::size_t operation = 0;  // the power fails after this many operations
+  std::size_t promises = 0;   // promises made before the power loss
+  // The files have the modification times that they had after this many
+  // operations, if that is not `operation`.
+  std::optional<std::size_t> times;
+  // The file system committed everything by itself after this many operations;
+  // 0: never. See Replay::Start.
+  std::size_t commit = 0;
+  std::vector<bool> kept;      // for each persist unit (sim/disk/README.md)
+  std::size_t lost = 0;        // number of units that are not kept
+  std::size_t first_lost = 0;  // the operation of the first of them
+  SearchStage stage = SearchStage::kPreview;  // that found it
+};
+
+struct CrashSearchOptions {
+  std::vector<std::string> profiles;  // sim/disk/README.md
+  std::uint32_t tear_bytes = 4096;
+  // A moment with more combinations of losses than this gets a sample of them.
+  std::size_t states_per_point = 64;
+};
+
+struct SearchCoverage {
+  SearchStage stage = SearchStage::kPreview;  // the earlier ones are complete
+  std::size_t moments = 0;
+  std::size_t sampled = 0;  // moments with more than `states_per_point` states
+  std::size_t unread = 0;   // changes that the check cannot notice
+};
+
+class CrashSearch {
+ public:
+  // Gets the index of a new crash in crashes(), and its state without the right
+  // modification times (file_times.h).
+  using Visit = std::function<void(std::size_t crash, DurableImage state)>;
+
+  // REQUIRES: `recording` outlives this object.
+  CrashSearch(const Recording& recording, CrashSearchOptions options)
+      : recording_(recording), options_(std::move(options)) {}
+
+  // Visits one state of each group that `reads` cannot tell apart, until
+  // `is_over` returns true. It may be called again with more reads, and then
+  // skips the states that it has visited. kNotFound: a profile is unknown.
+  absl::Status Run(const ReadSet& reads, const Visit& visit,
+                   const std::function<bool()>& is_over);
+
+  const std::vector<ProgramCrash>& crashes() const { return crashes_; }
+  const SearchCoverage& coverage() const { return coverage_; }  // of last Run
+
+ private:
+  class Round;
+
+  const Recording& recording_;
+  const CrashSearchOptions options_;
+  std::vector<ProgramCrash> crashes_;
+  // Indexes of `crashes_`, by the digest of the whole state and the promises.
+  absl::flat_hash_map<std::uint64_t, std::size_t> visited_;
+  SearchCoverage coverage_;
+};
+
+// Makes the states of crashes again. It is fastest if they come in the order of
+// their file systems and moments.
+class CrashReplay {
+ public:
+  // REQUIRES: both arguments outlive this object.
+  CrashReplay(const Recording& recording, const CrashSearchOptions& options)
+      : recording_(recording), options_(options) {}
+
+  // The replay for the file system of `crash`, after `done` operations. It is
+  // valid until the next call.
+  absl::StatusOr<Replay*> At(const ProgramCrash& crash, std::size_t done);
+  // With the right modification times.
+  absl::StatusOr<DurableImage> StateOf(const ProgramCrash& crash);
+
+ private:
+  const Recording& recording_;
+  const CrashSearchOptions& options_;
+  std::unique_ptr<Replay> replay_;
+  std::size_t file_system_ = 0;
+  std::size_t commit_ = 0;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_CRASHCHECK_PROGRAM_CRASH_SEARCH_H_

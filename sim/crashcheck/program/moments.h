@@ -1,0 +1,69 @@
+// Chooses the moments at which the power is cut while a recorded program runs:
+// after each acknowledgement, and after each operation that the check can
+// notice.
+#ifndef WR_SIM_CRASHCHECK_PROGRAM_MOMENTS_H_
+#define WR_SIM_CRASHCHECK_PROGRAM_MOMENTS_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "sim/crashcheck/tracer/read_set.h"
+#include "sim/crashcheck/tracer/recording.h"
+#include "sim/disk/crash_choice.h"
+
+namespace wringer::sim {
+
+// Replaces the parts of `path` that look like numbers or random names by '#'.
+// Paths with the same pattern probably come from the same code.
+std::string PatternOf(const std::string& path);
+// The kind of `op` and the pattern of its path; for a rename, of its target.
+std::string PatternOf(const FileOperation& op);
+
+// Says which changes of a recording a check can notice. A file counts from the
+// operation on that first gives it a name that the check reads.
+class Relevance {
+ public:
+  // REQUIRES: both arguments outlive this object.
+  Relevance(const Recording& recording, const ReadSet& reads);
+
+  // Whether operation number `index` changes something that the check reads.
+  bool OfOperation(std::size_t index) const;
+  // Whether the loss of `unit`, a part of operation number `index`, matters
+  // after `done` operations.
+  bool OfUnit(const CrashUnit& unit, std::size_t index, std::size_t done) const;
+
+ private:
+  // By file: the first operation after which the check can see it.
+  using Since = absl::flat_hash_map<FileNumber, std::size_t>;
+  bool Sees(const Since& since, FileNumber file, std::size_t done) const;
+  bool SeesChange(const FileOperation& op, std::size_t done) const;
+
+  const Recording& recording_;
+  const ReadSet& reads_;
+  Since status_;
+  Since bytes_;
+  // The first operation that may give many files a name that the check reads,
+  // such as the rename of a folder. From then on, everything counts.
+  std::size_t all_since_ = ~std::size_t{0};
+};
+
+struct Moment {
+  std::size_t done = 0;      // operations before it
+  std::size_t promises = 0;  // acknowledgements before it
+  bool after_promise = false;
+  // It is the last moment before a sync, an acknowledgement or the end. Its
+  // crash states include those of all moments since the previous such event.
+  bool peak = false;
+  // It follows one of the first operations with their pattern, or is the last.
+  bool typical = false;
+};
+
+// In order. The first moment is the start of the program.
+std::vector<Moment> FindMoments(const Recording& recording,
+                                const Relevance& relevance);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_CRASHCHECK_PROGRAM_MOMENTS_H_

@@ -1,0 +1,21 @@
+wringer_library(
+  sim_program_verdict
+  SOURCES
+    causes.cc
+    cure.cc
+    explain.cc
+    further_tests.cc
+    late_disk.cc
+    probes.cc
+    program_check.cc
+    program_runner.cc
+    real_file_system.cc
+    score.cc
+    smallest_loss.cc
+  DEPS
+    engine_base
+    sim_program_check
+    absl::status
+    absl::statusor
+  PRIVATE_DEPS
+    absl::strings)

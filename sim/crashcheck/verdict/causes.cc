@@ -1,0 +1,319 @@
+#include "sim/crashcheck/verdict/causes.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "sim/crashcheck/program/moments.h"
+#include "sim/crashcheck/tracer/stack_reader.h"
+#include "sim/crashcheck/verdict/cure.h"
+#include "sim/crashcheck/verdict/explain.h"
+#include "sim/crashcheck/verdict/smallest_loss.h"
+
+namespace wringer::sim {
+namespace {
+
+// At most this many findings are explained, from this many failures of a run.
+constexpr std::size_t kExplained = 5;
+constexpr std::size_t kReductions = 16;
+constexpr std::size_t kStepsShown = 12;
+
+std::vector<ProgramStep> StepsBefore(const Recording& recording,
+                                     const SmallestLoss& loss) {
+  std::set<std::size_t> shown(loss.lost.begin(), loss.lost.end());
+  const std::set<std::size_t> lost = shown;
+  for (std::size_t i = loss.operation;
+       i > recording.setup && shown.size() < kStepsShown;) {
+    const FileOperation& op = recording.operations[--i];
+    // Skip kCreate: the file has no name yet. A later operation names it.
+    if (op.kind != FileOperation::Kind::kCreate) shown.insert(i);
+  }
+  std::vector<ProgramStep> steps;
+  for (const std::size_t i : shown) {
+    steps.push_back({DescribeWithOrigin(recording, recording.operations[i]),
+                     lost.contains(i)});
+  }
+  return steps;
+}
+
+void AddCounts(const ProgramFinding& more, ProgramFinding* finding) {
+  finding->states += more.states;
+  for (std::size_t p = 0; p < more.by_profile.size(); ++p) {
+    finding->by_profile[p] += more.by_profile[p];
+  }
+}
+
+class CauseFinder {
+ public:
+  CauseFinder(ProgramRunner* runner, TestedRun* run, Budget budget,
+              std::vector<ProgramFinding>* findings)
+      : runner_(*runner),
+        run_(*run),
+        budget_(budget),
+        findings_(*findings),
+        checked_(run->states.checked()),
+        first_(findings->size()) {
+    for (const ProgramFinding& known : findings_) {
+      if (run_.advice.empty() || known.advice.empty() ||
+          known.advice == run_.advice) {
+        reported_.insert(KindOfMessage(known.message));
+      }
+    }
+  }
+
+  absl::Status Run() {
+    if (OpenGroups().empty()) return absl::OkStatus();
+    FindSourceLines(&run_.recording);
+    for (std::size_t n = 0; n < kReductions; ++n) {
+      const Groups open = OpenGroups();
+      if (open.empty() || findings_.size() >= kExplained) break;
+      // The first failure gets an explanation even if the time is over.
+      if (n > 0 && budget_.IsOver()) break;
+      const auto next =
+          absl::c_min_element(open, [this](const auto& a, const auto& b) {
+            return RankOf(a.second.front()) < RankOf(b.second.front());
+          });
+      WR_RETURN_IF_ERROR(Explain(next->first, next->second));
+    }
+    for (const auto& [key, failed] : OpenGroups())
+      AddUnexplained(Count(failed));
+    for (const ProgramFinding& unseen : not_retested_) {
+      if (!HasMessage(unseen.message)) AddUnexplained(unseen);
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  // Failures that probably have one cause, by KeyOf. The smallest loss of each
+  // group is first.
+  using Groups = std::map<std::string, std::vector<std::size_t>>;
+
+  // The kind of message, the first operation that was lost (or else the last
+  // one), and whether a promise followed it. It is the same after a cure.
+  std::string KeyOf(const ProgramCrash& crash,
+                    const std::string& message) const {
+    if (!run_.advice.empty() || crash.operation == 0)
+      return KindOfMessage(message);
+    const auto& all = run_.recording.operations;
+    const std::size_t first =
+        crash.lost > 0 ? crash.first_lost : crash.operation - 1;
+    const bool promised =
+        std::any_of(all.begin() + std::ptrdiff_t(first),
+                    all.begin() + std::ptrdiff_t(crash.operation),
+                    [](const FileOperation& op) {
+                      return op.kind == FileOperation::Kind::kPromise;
+                    });
+    return absl::StrCat(KindOfMessage(message), "\n", PatternOf(all[first]),
+                        crash.lost > 0 ? " lost" : "",
+                        promised ? " promised" : "");
+  }
+
+  Groups OpenGroups() const {
+    const std::vector<ProgramCrash>& crashes = run_.states.crashes;
+    Groups groups;
+    for (const auto& [crash, message] : run_.states.failed) {
+      if (reported_.contains(KindOfMessage(message))) continue;
+      const std::string key = KeyOf(crashes[crash], message);
+      if (!closed_.contains(key)) groups[key].push_back(crash);
+    }
+    for (auto& [key, failed] : groups) {
+      absl::c_stable_sort(failed, [&](std::size_t a, std::size_t b) {
+        return crashes[a].lost < crashes[b].lost;
+      });
+    }
+    return groups;
+  }
+
+  bool HasMessage(const std::string& message) const {
+    return std::any_of(findings_.begin() + std::ptrdiff_t(first_),
+                       findings_.end(), [&](const ProgramFinding& known) {
+                         return KindOfMessage(known.message) ==
+                                KindOfMessage(message);
+                       });
+  }
+
+  // Small losses come first, because they show a single cause.
+  std::tuple<bool, std::size_t, std::size_t> RankOf(std::size_t failed) const {
+    const ProgramCrash& crash = run_.states.crashes[failed];
+    return {HasMessage(run_.states.failed.at(failed)), crash.lost,
+            crash.operation};
+  }
+
+  ProgramFinding Count(const std::vector<std::size_t>& failed) const {
+    ProgramFinding finding =
+        FindingOf(run_.states, failed, runner_.search().profiles.size());
+    finding.checked = checked_;
+    finding.during = run_.during;
+    return finding;
+  }
+
+  absl::Status Explain(const std::string& key,
+                       const std::vector<std::size_t>& failed) {
+    LossReducer reducer(run_.recording, run_.promises, runner_.search(),
+                        &runner_.verifier(), budget_.Part(50));
+    ProgramFinding finding = Count(failed);
+    WR_ASSIGN_OR_RETURN(
+        SmallestLoss loss,
+        reducer.Reduce(run_.states.crashes[failed.front()], finding.message));
+    Cure cure = {.cause = key,
+                 .trigger = "",
+                 .sync = "",
+                 .advice = run_.advice,
+                 .syncs = {}};
+    if (run_.advice.empty()) cure = DeriveCure(run_.recording, loss);
+    if (const auto known = by_cause_.find(cure.cause);
+        known != by_cause_.end()) {
+      closed_.insert(key);
+      ProgramFinding& same = findings_[known->second];
+      if (cure.sync.empty()) AddCounts(finding, &same);
+      if (!cure.sync.empty()) same.cure.still_fail += failed.size();
+      return absl::OkStatus();
+    }
+    Tell(std::move(loss), &finding);
+    finding.advice = cure.advice;
+    finding.cure.what = cure.sync;
+    if (cure.sync.empty()) {
+      closed_.insert(key);
+    } else {
+      WR_RETURN_IF_ERROR(CounterTest(std::move(cure.syncs), &finding));
+    }
+    Add(cure, std::move(finding));
+    return absl::OkStatus();
+  }
+
+  void Tell(SmallestLoss loss, ProgramFinding* finding) const {
+    const Recording& recording = run_.recording;
+    finding->message = loss.message;
+    finding->needs_power_loss = !loss.lost.empty();
+    if (loss.operation > recording.setup) {
+      finding->when = DescribeWithOrigin(
+          recording, recording.operations[loss.operation - 1]);
+    }
+    finding->lost = loss.story.lost;
+    finding->kept = loss.story.kept;
+    finding->steps = StepsBefore(recording, loss);
+    finding->saved =
+        runner_.CaseOf(std::move(loss.state), run_.promises[loss.promises]);
+  }
+
+  // Syncs that are missing at the same place, and with the same message, are
+  // one finding.
+  void Add(const Cure& cure, ProgramFinding finding) {
+    std::size_t index = findings_.size();
+    if (!cure.sync.empty()) {
+      index = by_trigger_
+                  .try_emplace(absl::StrCat(cure.trigger,
+                                            KindOfMessage(finding.message)),
+                               index)
+                  .first->second;
+    }
+    by_cause_[cure.cause] = index;
+    if (index == findings_.size())
+      return findings_.push_back(std::move(finding));
+    ProgramFinding& same = findings_[index];
+    AddCounts(finding, &same);
+    same.states = std::min(same.states, same.checked);
+    finding.cure.what = absl::StrCat(same.cure.what, "; ", finding.cure.what);
+    same.cure = finding.cure;
+  }
+
+  // Failed states on each file system, and as the last element on any.
+  std::vector<std::size_t> Totals() const {
+    std::vector<std::size_t> all;
+    for (const auto& [crash, message] : run_.states.failed)
+      all.push_back(crash);
+    std::vector<std::size_t> totals(runner_.search().profiles.size());
+    if (!all.empty()) totals = Count(all).by_profile;
+    totals.push_back(all.size());
+    return totals;
+  }
+
+  absl::Status CounterTest(RecordingEdit syncs, ProgramFinding* finding) {
+    const std::vector<std::size_t> before = Totals();
+    std::vector<ProgramFinding> others;
+    for (const auto& [key, failed] : OpenGroups())
+      others.push_back(Count(failed));
+    ApplyEdit(std::move(syncs), &run_.recording);
+    WR_ASSIGN_OR_RETURN(
+        run_.states,
+        SearchAndCheck(run_.recording, run_.promises, runner_.search(),
+                       {.budget = budget_.Part(70),
+                        .states = runner_.options().states_max},
+                       &runner_.verifier()));
+    TestedSync& cure = finding->cure;
+    cure.checked = run_.states.checked();
+    cure.failed = run_.states.failed.size();
+    cure.complete = run_.states.complete;
+    cure.after_others = std::exchange(has_cures_, true);
+    if (!cure.complete) {
+      not_retested_.insert(not_retested_.end(), others.begin(), others.end());
+      return absl::OkStatus();
+    }
+    const std::vector<std::size_t> after = Totals();
+    for (std::size_t i = 0; i < after.size(); ++i) {
+      std::size_t& count =
+          i + 1 == after.size() ? finding->states : finding->by_profile[i];
+      count = std::max(count, before[i] - std::min(before[i], after[i]));
+    }
+    finding->states = std::min(finding->states, finding->checked);
+    return absl::OkStatus();
+  }
+
+  // Counts the failures with a finding that has their message and no sync.
+  void AddUnexplained(const ProgramFinding& failures) {
+    for (std::size_t i = first_; i < findings_.size(); ++i) {
+      if (findings_[i].cure.what.empty() &&
+          KindOfMessage(findings_[i].message) ==
+              KindOfMessage(failures.message)) {
+        return AddCounts(failures, &findings_[i]);
+      }
+    }
+    findings_.push_back(failures);
+  }
+
+  ProgramRunner& runner_;
+  TestedRun& run_;
+  const Budget budget_;
+  std::vector<ProgramFinding>& findings_;
+  const std::size_t checked_;       // states, before any cure
+  const std::size_t first_;         // the first finding of this run
+  std::set<std::string> reported_;  // kinds of messages of earlier runs
+  std::set<std::string> closed_;    // groups that belong to a finding
+  // Indexes of `findings_`.
+  std::map<std::string, std::size_t> by_cause_;
+  std::map<std::string, std::size_t> by_trigger_;
+  bool has_cures_ = false;
+  // Failures that an incomplete counter-test may not have reached.
+  std::vector<ProgramFinding> not_retested_;
+};
+
+}  // namespace
+
+absl::Status FindCauses(ProgramRunner* runner, TestedRun* run, Budget budget,
+                        std::vector<ProgramFinding>* findings) {
+  return CauseFinder(runner, run, budget, findings).Run();
+}
+
+ProgramFinding FindingOf(const CheckedStates& states,
+                         const std::vector<std::size_t>& failed,
+                         std::size_t profiles) {
+  ProgramFinding finding;
+  finding.message = states.failed.at(failed.front());
+  finding.needs_power_loss = states.crashes[failed.front()].lost > 0;
+  finding.states = failed.size();
+  finding.checked = states.checked();
+  finding.by_profile.resize(profiles);
+  for (const std::size_t i : failed) {
+    for (std::size_t p = 0; p < profiles; ++p) {
+      finding.by_profile[p] += states.crashes[i].file_systems >> p & 1;
+    }
+  }
+  return finding;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,405 @@
+#include "sim/crashcheck/verdict/further_tests.h"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/hash.h"
+#include "engine/base/status_macros.h"
+#include "sim/crashcheck/program/file_times.h"
+#include "sim/crashcheck/program/state_folder.h"
+#include "sim/crashcheck/verdict/causes.h"
+#include "sim/crashcheck/verdict/real_file_system.h"
+
+namespace wringer::sim {
+namespace {
+
+// The sizes of the samples: crash states after which the program recovers or
+// runs again, and the states from which they are chosen; runs in which calls
+// fail; states of each such run; states with other times.
+constexpr std::size_t kRecoveries = 8;
+constexpr std::size_t kCandidates = 400;
+constexpr std::size_t kFailingRuns = 32;
+constexpr std::size_t kFurtherStates = 48;
+constexpr std::size_t kTimeStates = 24;
+
+// Returns the numbers below `count` in the order in which an extra test tries
+// them: the first one of each kind, then the rest. The rest is shuffled,
+// because a fixed step could always hit the same part of the program's loop.
+std::vector<std::size_t> EachKindFirst(
+    std::size_t count, const std::function<std::string(std::size_t)>& kind_of) {
+  std::set<std::uint64_t> kinds;
+  std::vector<std::size_t> firsts;
+  std::vector<std::size_t> others;
+  for (std::size_t i = 0; i < count; ++i) {
+    const bool is_new = kinds.insert(Hash64(KindOfMessage(kind_of(i)))).second;
+    (is_new ? firsts : others).push_back(i);
+  }
+  absl::c_sort(others, [](std::uint64_t a, std::uint64_t b) {
+    return a * 0x9e3779b97f4a7c15u < b * 0x9e3779b97f4a7c15u;
+  });
+  firsts.insert(firsts.end(), others.begin(), others.end());
+  return firsts;
+}
+
+class FurtherTests {
+ public:
+  FurtherTests(ProgramRunner* runner, const TestedRun& run, Budget budget,
+               ProgramCheckResult* result)
+      : runner_(*runner),
+        options_(runner->options()),
+        run_(run),
+        budget_(budget),
+        result_(*result) {}
+
+  absl::Status Run() {
+    const std::string times = "the test of modification times";
+    WR_RETURN_IF_ERROR(Note(times, CheckTimes(/*old=*/true)));
+    WR_RETURN_IF_ERROR(Note(times, CheckTimes(/*old=*/false)));
+    if (options_.also_recovery) {
+      WR_RETURN_IF_ERROR(
+          Note("--also recovery", ForEachGood(&FurtherTests::CheckRecovery)));
+    }
+    if (options_.also_again)
+      WR_RETURN_IF_ERROR(Note("--also again", CheckRepeats()));
+    if (options_.also_full)
+      WR_RETURN_IF_ERROR(Note("--also full", CheckFull()));
+    for (const std::string& name : options_.real) {
+      WR_RETURN_IF_ERROR(
+          Note("--real " + name, AskRealFileSystem(name, false)));
+      WR_RETURN_IF_ERROR(Note("--real " + name, AskRealFileSystem(name, true)));
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  absl::Status Note(const std::string& test, const absl::Status& status) {
+    if (!absl::IsDeadlineExceeded(status)) return status;
+    NoteCutShort(absl::StrCat("the time ended before ", test, " did"));
+    return absl::OkStatus();
+  }
+
+  void NoteCutShort(const std::string& text) {
+    if (absl::c_linear_search(result_.cut_short, text)) return;
+    result_.cut_short.push_back(text);
+  }
+
+  absl::Status CheckBudget() const {
+    return budget_.IsOver() ? absl::DeadlineExceededError("")
+                            : absl::OkStatus();
+  }
+
+  // Finds programs that take a modification time as proof of the bytes. Tests
+  // new bytes with `old` times, or else old bytes with new times.
+  absl::Status CheckTimes(bool old) {
+    const OldTimes old_times(run_.recording, options_.profiles);
+    const Relevance relevance(run_.recording, runner_.verifier().reads());
+    std::vector<ProgramCrash> crashes;
+    for (const std::size_t i : run_.states.passed) {
+      const ProgramCrash& passed = run_.states.crashes[i];
+      auto crash = old ? old_times.Apply(passed)
+                       : WithNextTime(run_.recording, relevance, passed);
+      if (crash) crashes.push_back(*std::move(crash));
+      if (crashes.size() == kTimeStates) break;
+    }
+    WR_ASSIGN_OR_RETURN(
+        const CheckedStates states,
+        CheckStates(run_.recording, run_.promises, runner_.search(),
+                    std::move(crashes), budget_, &runner_.verifier()));
+    result_.time_states += states.checked();
+    result_.flaky += states.flaky;
+    result_.slow += states.slow;
+    if (!states.failed.empty())
+      WR_RETURN_IF_ERROR(NoteTimeFinding(states, old));
+    return states.complete ? absl::OkStatus() : absl::DeadlineExceededError("");
+  }
+
+  absl::Status NoteTimeFinding(const CheckedStates& states, bool old) {
+    std::vector<std::size_t> failed;
+    for (const auto& [crash, message] : states.failed) failed.push_back(crash);
+    ProgramFinding finding =
+        FindingOf(states, failed, options_.profiles.size());
+    finding.needs_power_loss = true;
+    finding.during =
+        old ? "with old modification times" : "with a new modification time";
+    finding.lost = {
+        old ? "the new modification time of overwritten files"
+            : "the bytes of a write, but not its modification time"};
+    finding.advice =
+        absl::StrCat("compare contents or a version number, not times: ",
+                     old ? "new bytes can reach the disk before their time, "
+                           "and fdatasync does not save the time"
+                         : "a new time can reach the disk before the bytes");
+    const ProgramCrash& crash = states.crashes[failed.front()];
+    WR_ASSIGN_OR_RETURN(
+        DurableImage state,
+        CrashReplay(run_.recording, runner_.search()).StateOf(crash));
+    finding.saved =
+        runner_.CaseOf(std::move(state), run_.promises[crash.promises]);
+    result_.findings.push_back(std::move(finding));
+    return absl::OkStatus();
+  }
+
+  // Returns true if the state counts towards kRecoveries.
+  using Test = absl::StatusOr<bool> (FurtherTests::*)(const ProgramCrash&,
+                                                      const DurableImage&);
+
+  // Runs `test` on some states that pass the check. They also differ in files
+  // that the check does not read, because the program may read them.
+  absl::Status ForEachGood(Test test) {
+    CrashSearch search(run_.recording, runner_.search());
+    std::vector<std::string> names;
+    WR_RETURN_IF_ERROR(search.Run(
+        ReadSet::Everything(),
+        [&](std::size_t, const DurableImage& state) {
+          names.push_back(absl::StrCat(absl::StrJoin(state.directories(), " "),
+                                       " ", absl::StrJoin(state.Files(), " ")));
+        },
+        [&] { return names.size() >= kCandidates || budget_.IsOver(); }));
+    WR_RETURN_IF_ERROR(CheckBudget());
+    CrashReplay replay(run_.recording, runner_.search());
+    std::size_t done = 0;
+    for (const std::size_t i :
+         EachKindFirst(names.size(), [&](std::size_t n) { return names[n]; })) {
+      if (done == kRecoveries) break;
+      const ProgramCrash& crash = search.crashes()[i];
+      const std::string promises = run_.promises[crash.promises];
+      WR_ASSIGN_OR_RETURN(const DurableImage state, replay.StateOf(crash));
+      WR_ASSIGN_OR_RETURN(const CheckOutcome verdict,
+                          runner_.verifier().Check(state, promises, budget_));
+      if (!verdict.good) continue;
+      WR_RETURN_IF_ERROR(runner_.Restore(state, promises));
+      WR_ASSIGN_OR_RETURN(const bool counts, (this->*test)(crash, state));
+      done += counts;
+    }
+    return absl::OkStatus();
+  }
+
+  // Cuts the power a second time, while the check recovers the program.
+  absl::StatusOr<bool> CheckRecovery(const ProgramCrash& crash,
+                                     const DurableImage&) {
+    TestedRun recovery;
+    recovery.during = "while it recovers from an earlier power loss";
+    WR_RETURN_IF_ERROR(runner_.Trace(options_.verify, {}, runner_.seconds_max(),
+                                     budget_, &recovery));
+    result_.slow += recovery.recording.timed_out;
+    // If the recovery changes no file, a second power loss has no effect.
+    if (recovery.recording.operations.size() == recovery.recording.setup)
+      return false;
+    ++result_.recoveries;
+    // The verify command may write more data and append its own promises to the
+    // earlier ones.
+    recovery.CollectPromises(false, run_.promises[crash.promises]);
+    WR_RETURN_IF_ERROR(CheckRun(&recovery));
+    return true;
+  }
+
+  // If `run` does not work a second time when no power was lost, it is not
+  // required to work after a power loss either.
+  absl::Status CheckRepeats() {
+    WR_RETURN_IF_ERROR(CheckBudget());
+    const std::size_t end = run_.recording.operations.size();
+    CrashReplay replays(run_.recording, runner_.search());
+    WR_ASSIGN_OR_RETURN(Replay* const replay, replays.At({}, end));
+    WR_RETURN_IF_ERROR(runner_.Restore(
+        WithTimes(run_.recording, end, replay->disk().VisibleImage()),
+        run_.promises[run_.promises.count()]));
+    const absl::Status again =
+        runner_.RunPlainly("the second --run", options_.run, budget_);
+    if (again.ok()) return ForEachGood(&FurtherTests::CheckRepeat);
+    if (!absl::IsFailedPrecondition(again)) return again;
+    result_.not_repeated = std::string(again.message());
+    return absl::OkStatus();
+  }
+
+  // Recovers the program, runs it again, and cuts the power in this second run.
+  absl::StatusOr<bool> CheckRepeat(const ProgramCrash& crash,
+                                   const DurableImage& state) {
+    const absl::Status recovered =
+        runner_.RunPlainly("--verify", options_.verify, budget_);
+    if (absl::IsFailedPrecondition(recovered)) {
+      ++result_.flaky;  // it has just passed
+      return false;
+    }
+    WR_RETURN_IF_ERROR(recovered);
+    runner_.WriteAcks("");
+    TestedRun repeat;
+    repeat.during = "when it runs again after an earlier power loss";
+    WR_RETURN_IF_ERROR(runner_.Trace(options_.run, {}, runner_.seconds_max(),
+                                     budget_, &repeat));
+    if (repeat.recording.exit_code != 0) {
+      NoteBrokenRepeat(crash, state, repeat.said);
+      return repeat.recording.timed_out;
+    }
+    ++result_.repeats;
+    repeat.CollectPromises(result_.promises == 0);
+    WR_RETURN_IF_ERROR(CheckRun(&repeat));
+    return true;
+  }
+
+  void NoteBrokenRepeat(const ProgramCrash& crash, const DurableImage& state,
+                        const std::string& said) {
+    ProgramFinding finding;
+    finding.message = absl::StrCat("--run does not work any more: ", said);
+    for (const ProgramFinding& known : result_.findings) {
+      if (KindOfMessage(known.message) == KindOfMessage(finding.message))
+        return;
+    }
+    finding.during = "and a recovery";
+    finding.states = finding.checked = 1;
+    finding.by_profile.resize(options_.profiles.size());
+    finding.by_profile[crash.file_system] = 1;
+    finding.needs_power_loss = crash.lost > 0;
+    finding.advice =
+        "let the program remove or reuse what an interrupted run leaves, such "
+        "as lock files and temporary files";
+    finding.saved = runner_.CaseOf(state, run_.promises[crash.promises]);
+    finding.saved.verify =
+        absl::StrCat("(", options_.verify, ") && (", options_.run, ")");
+    finding.saved.seconds_max = runner_.seconds_max();
+    result_.findings.push_back(std::move(finding));
+  }
+
+  absl::Status CheckFull() {
+    if (std::ranges::any_of(run_.recording.operations,
+                            &FileOperation::moved_in)) {
+      result_.unfollowed.push_back(
+          "failing writes and syncs of a file that was moved in. Create it "
+          "in $WRINGER_DIR");
+    }
+    WR_RETURN_IF_ERROR(CheckFailing(FailingCalls::Kind::kDiskFull));
+    return CheckFailing(FailingCalls::Kind::kSyncFails);
+  }
+
+  // Returns the operation of the original run that would fail first if call
+  // number `from` failed; null if there is none. `from` counts the calls that
+  // need space if `full` is true, and otherwise the syncs.
+  const FileOperation* FirstToFail(bool full, std::size_t from) const {
+    const Recording& recording = run_.recording;
+    const auto& all = recording.operations;
+    const auto found = std::find_if(
+        all.begin() + std::ptrdiff_t((full ? recording.space_calls
+                                           : recording.sync_calls)[from]),
+        all.end(), [full](const FileOperation& op) {
+          // Skip kCreate: the file has no name yet. A later operation names it.
+          return full ? op.kind != FileOperation::Kind::kCreate : op.is_sync();
+        });
+    return found == all.end() ? nullptr : &*found;
+  }
+
+  // Reruns the program with a disk that becomes full, or with one failing sync.
+  // All promised data must still be there afterwards.
+  absl::Status CheckFailing(FailingCalls::Kind kind) {
+    const bool full = kind == FailingCalls::Kind::kDiskFull;
+    const std::size_t calls =
+        (full ? run_.recording.space_calls : run_.recording.sync_calls).size();
+    const auto describe = [&](std::size_t call) {
+      const FileOperation* op = FirstToFail(full, call);
+      return op == nullptr ? "call" : Describe(*op);
+    };
+    std::vector<std::size_t> order = EachKindFirst(calls, describe);
+    order.resize(std::min(calls, kFailingRuns));
+    for (const std::size_t from : order) {
+      WR_RETURN_IF_ERROR(runner_.SetUp(budget_));
+      TestedRun run;
+      const FileOperation* first = FirstToFail(full, from);
+      const std::string what = describe(from);
+      run.during =
+          full ? absl::StrCat("with a disk that is full from the ", what, " on")
+               : absl::StrCat("if only sync number ", from + 1, " fails (",
+                              what, ")");
+      run.advice =
+          full ? "check the result of each call, and acknowledge only what was "
+                 "written"
+          : first != nullptr && first->kind == FileOperation::Kind::kSyncAll
+              ? "use fsync, or syncfs and its result: sync() does not report "
+                "that bytes were lost"
+              : "stop when a sync fails, or write everything again: the next "
+                "sync succeeds without the lost bytes";
+      // A program may try for ever to write to a full disk.
+      WR_RETURN_IF_ERROR(runner_.Trace(options_.run, {kind, from},
+                                       runner_.seconds_max(), budget_, &run));
+      ++result_.failing_runs;
+      // If the program makes no explicit promises, exit code 0 counts as a
+      // promise.
+      run.CollectPromises(run.recording.exit_code == 0 &&
+                          result_.promises == 0);
+      WR_RETURN_IF_ERROR(CheckRun(&run));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckRun(TestedRun* run) {
+    WR_RETURN_IF_ERROR(
+        runner_.CompareReplay(*run, &result_.unfollowed).status());
+    const bool fewer =
+        options_.states_max > 0 && options_.states_max < kFurtherStates;
+    const std::size_t states = fewer ? options_.states_max : kFurtherStates;
+    WR_ASSIGN_OR_RETURN(
+        run->states,
+        SearchAndCheck(run->recording, run->promises, runner_.search(),
+                       {.budget = budget_, .states = states},
+                       &runner_.verifier()));
+    if (fewer && !run->states.complete)
+      NoteCutShort("--also needs more crash states than --max-states allows");
+    result_.further_states += run->states.checked();
+    result_.flaky += run->states.flaky;
+    result_.slow += run->states.slow;
+    WR_RETURN_IF_ERROR(FindCauses(&runner_, run, budget_, &result_.findings));
+    return CheckBudget();
+  }
+
+  absl::Status AskRealFileSystem(const std::string& file_system, bool late) {
+    WR_RETURN_IF_ERROR(CheckBudget());
+    EmptyFolder(runner_.home().folder());
+    TraceOptions run{runner_.InFolder(options_.run)};
+    run.acks = runner_.home().acks();
+    run.printed_acks = options_.printed_acks;
+    RealResult real;
+    real.file_system = file_system;
+    real.late = late;
+    const auto crashes =
+        CutRealPower(file_system, late, options_.setup, run, budget_);
+    if (absl::IsUnavailable(crashes.status())) {
+      real.message = std::string(crashes.status().message());
+      result_.real.push_back(std::move(real));
+      return absl::OkStatus();
+    }
+    WR_RETURN_IF_ERROR(crashes.status());
+    RealResult& noted = result_.real.emplace_back(std::move(real));
+    for (const RealCrash& crash : *crashes) {
+      WR_ASSIGN_OR_RETURN(
+          const CheckOutcome verdict,
+          runner_.verifier().Check(crash.state, crash.promises, budget_));
+      ++noted.crashes;
+      if (verdict.good) continue;
+      if (noted.failed++ == 0) noted.message = verdict.message;
+      for (ProgramFinding& finding : result_.findings) {
+        if (KindOfMessage(finding.message) == KindOfMessage(verdict.message) &&
+            !absl::c_linear_search(finding.seen_on, file_system)) {
+          finding.seen_on.push_back(file_system);
+        }
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  ProgramRunner& runner_;
+  const ProgramCheckOptions& options_;
+  const TestedRun& run_;
+  const Budget budget_;
+  ProgramCheckResult& result_;
+};
+
+}  // namespace
+
+absl::Status RunFurtherTests(ProgramRunner* runner, const TestedRun& run,
+                             Budget budget, ProgramCheckResult* result) {
+  return FurtherTests(runner, run, budget, result).Run();
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,127 @@
+#include "sim/crashcheck/verdict/probes.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+
+namespace wringer::sim {
+namespace {
+
+// The check does not see the other files in the runner's folder, and it does
+// not depend on Python's cache.
+bool MayBeData(const ProgramRunner& runner, const std::string& path) {
+  return !absl::StartsWith(path, runner.home().path() + "/") &&
+         !absl::StrContains(path, "__pycache__");
+}
+
+// A timeout says nothing about a check: the machine may be busy.
+absl::StatusOr<CheckOutcome> Probe(Verifier* verifier,
+                                   const DurableImage& state,
+                                   const std::string& promises, Budget budget) {
+  auto verdict = verifier->Check(state, promises, budget);
+  if (!verdict.ok() || !verdict->late) return verdict;
+  return absl::DeadlineExceededError(verdict->message);
+}
+
+}  // namespace
+
+absl::Status ProbeGoodFolders(ProgramRunner* runner, const TestedRun& run,
+                              const DurableImage& first,
+                              const DurableImage& last, Budget budget) {
+  Verifier& verifier = runner->verifier();
+  int seconds = runner->options().verify_seconds;
+  // A short limit is meant for checks that hang after a crash.
+  verifier.set_seconds_max(std::max(seconds, VerifierOptions().seconds_max));
+  const auto check = [&](const DurableImage& state, std::size_t promises) {
+    const std::int64_t start = Budget::NowMs();
+    auto verdict = Probe(&verifier, state, run.promises[promises], budget);
+    seconds = std::max(seconds, TimeoutAfter(Budget::NowMs() - start));
+    runner->AllowTimeOf(Budget::NowMs() - start);
+    return verdict;
+  };
+  // The last state of a program that was killed is a crash state.
+  for (int i = 0; i < 2 && !run.recording.timed_out; ++i) {
+    WR_ASSIGN_OR_RETURN(const CheckOutcome verdict,
+                        check(last, run.promises.count()));
+    if (verdict.good) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "--verify fails although no power was lost: ", verdict.message));
+  }
+  WR_ASSIGN_OR_RETURN(const CheckOutcome verdict, check(first, 0));
+  verifier.set_seconds_max(seconds);
+  if (verdict.good) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "--verify fails on the folder as it was before --run: ", verdict.message,
+      ". It may ask only for what $WRINGER_ACKS lists; or let --setup make "
+      "the first version"));
+}
+
+absl::Status ProbeBadFolders(ProgramRunner* runner, const TestedRun& run,
+                             const DurableImage& first, Budget budget,
+                             ProgramCheckResult* result) {
+  Verifier& verifier = runner->verifier();
+  const std::string promises = run.promises[run.promises.count()];
+  DurableImage nothing;
+  nothing.SetAttributes("/", first.Attributes("/"));
+  WR_ASSIGN_OR_RETURN(const CheckOutcome empty,
+                      Probe(&verifier, nothing, promises, budget));
+  if (empty.good) {
+    result->doubts.push_back(
+        "the check also passes on an empty folder. It must exit with an error "
+        "if data is missing; a pipe has the exit code of its last command");
+    return absl::OkStatus();
+  }
+  if (first.files().empty() && first.directories().empty()) {
+    return absl::OkStatus();
+  }
+  WR_ASSIGN_OR_RETURN(const CheckOutcome stale,
+                      Probe(&verifier, first, promises, budget));
+  if (!stale.good) return absl::OkStatus();
+  if (result->promises == 0) {
+    result->accepts_old = true;
+    return absl::OkStatus();
+  }
+  const ReadSet& reads = verifier.reads();
+  const bool reads_acks =
+      reads.everything() || reads.outside().contains(runner->home().acks());
+  result->doubts.push_back(absl::StrCat(
+      reads_acks ? "the check ignores the acknowledgements"
+                 : "the check never read $WRINGER_ACKS",
+      ": it also passes if all that --run acknowledged is lost. It must fail "
+      "if the data of a line in $WRINGER_ACKS is missing"));
+  return absl::OkStatus();
+}
+
+std::string WrittenOutside(const ProgramRunner& runner,
+                           const Recording& recording) {
+  std::string first;
+  for (const auto& [key, path] : recording.outside) {
+    if (!MayBeData(runner, path) || ::access(path.c_str(), F_OK) != 0) continue;
+    if (first.empty() || path < first) first = path;
+  }
+  return first;
+}
+
+// Compares inode numbers, because the program may have renamed the file.
+void ProbeOutsideData(ProgramRunner* runner, const Recording& recording,
+                      ProgramCheckResult* result) {
+  for (const std::string& path : runner->verifier().reads().outside()) {
+    struct stat file;
+    if (!MayBeData(*runner, path) || ::stat(path.c_str(), &file) != 0 ||
+        !recording.outside.contains(KeyOf(file))) {
+      continue;
+    }
+    result->doubts.push_back(
+        absl::StrCat("--run wrote and --verify read ", path,
+                     ", which is not tested. Keep it in $WRINGER_DIR, for "
+                     "instance with HOME=$WRINGER_DIR"));
+    return;
+  }
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,224 @@
+#include "sim/crashcheck/verdict/program_runner.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "sim/crashcheck/program/state_folder.h"
+#include "sim/crashcheck/tracer/host_io.h"
+#include "sim/crashcheck/tracer/script_lines.h"
+
+namespace wringer::sim {
+namespace {
+
+// After a crash, a command may take this many times as long as without one.
+constexpr int kSlower = 10;
+// A folder with more pages than this is written once, and each check writes
+// only its differences: see VerifierOptions::base_folder.
+constexpr std::uint64_t kLargeFolderPages = 16 << 10;
+
+std::uint64_t PagesOf(const DurableImage& state) {
+  std::uint64_t pages = 0;
+  for (const PageTable& bytes : state.contents()) pages += bytes.pages_held();
+  return pages;
+}
+
+std::string LastLine(int file) {
+  const off_t size = ::lseek(file, 0, SEEK_END);
+  std::string text(std::size_t(std::min<off_t>(size, 400)), '\0');
+  const ssize_t n =
+      ::pread(file, text.data(), text.size(), size - off_t(text.size()));
+  text.resize(std::size_t(std::max<ssize_t>(n, 0)));
+  while (!text.empty() && text.back() == '\n') text.pop_back();
+  return text.substr(text.rfind('\n') + 1);
+}
+
+std::string NotFinished(int seconds) {
+  return absl::StrCat("not finished after ", seconds, " s (--verify-limit)");
+}
+
+// Waits until the process ends. Returns false on timeout.
+bool EndsWithin(pid_t process, int seconds) {
+  pollfd end{int(::syscall(SYS_pidfd_open, process, 0)), POLLIN, 0};
+  const timespec limit{seconds, 0};
+  const bool ended = ::ppoll(&end, 1, &limit, nullptr) != 0;
+  ::close(end.fd);
+  return ended;
+}
+
+}  // namespace
+
+void TestedRun::CollectPromises(bool ended_well, const std::string& before) {
+  constexpr auto kPromise = FileOperation::Kind::kPromise;
+  if (ended_well) {
+    FileOperation& done = recording.operations.emplace_back();
+    done.kind = kPromise;
+    done.data = "done";
+  }
+  promises = Promises(before);
+  for (const FileOperation& op : recording.operations) {
+    if (op.kind == kPromise) promises.Add(op.data);
+  }
+}
+
+absl::Status CommandStatus(Slice option, int code, const std::string& said) {
+  if (code == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(option, " ended with exit code ", code,
+                   said.empty() ? "" : absl::StrCat(": ", said)));
+}
+
+int TimeoutAfter(std::int64_t milliseconds) {
+  return int(kSlower * milliseconds / 1000);
+}
+
+ProgramRunner::ProgramRunner(const ProgramCheckOptions& options,
+                             std::unique_ptr<Home> home)
+    : options_(options),
+      search_{options.profiles, options.tear_bytes, options.states_per_point},
+      home_(std::move(home)),
+      seconds_max_(options.verify_seconds) {}
+
+ShellCommand ProgramRunner::InFolder(const std::string& command) const {
+  return {command, home_->folder(), home_->Environment(options_.from),
+          options_.host_network};
+}
+
+absl::Status ProgramRunner::SetUp(Budget budget) {
+  EmptyFolder(home_->folder());
+  WriteAcks("");
+  if (options_.setup.empty()) return absl::OkStatus();
+  const absl::Status done =
+      Run("--setup", options_.setup, std::numeric_limits<int>::max(), budget);
+  WriteAcks("");  // discard the promises that the setup command wrote
+  return done;
+}
+
+absl::Status ProgramRunner::Restore(const DurableImage& state,
+                                    const std::string& promises) {
+  EmptyFolder(home_->folder());
+  WriteAcks(promises);
+  return WriteState(state, home_->folder());
+}
+
+void ProgramRunner::WriteAcks(const std::string& promises) {
+  WriteText(home_->acks(), promises, O_TRUNC).IgnoreError();
+}
+
+absl::Status ProgramRunner::RunPlainly(Slice option, const std::string& command,
+                                       Budget budget) {
+  return Run(option, command, seconds_max_, budget);
+}
+
+absl::Status ProgramRunner::Run(Slice option, const std::string& command,
+                                int seconds, Budget budget) {
+  SandboxOptions sandbox{InFolder(command)};
+  sandbox.output = ::memfd_create("output", MFD_CLOEXEC);
+  WR_ASSIGN_OR_RETURN(const pid_t process, StartInSandbox(sandbox));
+  const bool late = !EndsWithin(process, budget.Limit(seconds));
+  if (late) KillSandbox(process);
+  int status = 0;
+  ::waitpid(process, &status, 0);
+  const std::string said =
+      late ? NotFinished(seconds) : LastLine(sandbox.output);
+  ::close(sandbox.output);
+  if (late && budget.IsOver()) return absl::DeadlineExceededError(option);
+  return CommandStatus(option, WIFEXITED(status) ? WEXITSTATUS(status) : 1,
+                       said);
+}
+
+absl::Status ProgramRunner::Trace(const std::string& command,
+                                  const FailingCalls& failing, int seconds,
+                                  Budget budget, TestedRun* run) {
+  TraceOptions trace{InFolder(command)};
+  trace.acks = home_->acks();
+  for (auto& variable : WriteLineModules(home_->path() + "/lines")) {
+    trace.environment.push_back(std::move(variable));
+  }
+  trace.output = ::memfd_create("output", MFD_CLOEXEC);
+  if (command == options_.run) trace.printed_acks = options_.printed_acks;
+  trace.failing = failing;
+  trace.seconds_max = budget.Limit(seconds);
+  const absl::Status traced = TraceProgram(trace, &run->recording);
+  const bool late = run->recording.timed_out;
+  run->said = late ? NotFinished(seconds) : LastLine(trace.output);
+  ::close(trace.output);
+  if (late && budget.IsOver()) return absl::DeadlineExceededError(command);
+  return traced;
+}
+
+absl::StatusOr<DurableImage> ProgramRunner::CompareReplay(
+    const TestedRun& run, std::vector<std::string>* unfollowed) {
+  const auto& all = run.recording.operations;
+  std::vector<std::string> found = run.recording.unfollowed;
+  // Only a sync of a byte range needs a replay on each file system.
+  const bool in_part = absl::c_any_of(
+      all, [](const FileOperation& op) { return !op.synced.is_whole(); });
+  CrashReplay replays(run.recording, search_);
+  Replay* replay = nullptr;
+  ProgramCrash end;
+  for (; end.file_system < (in_part ? options_.profiles.size() : 1);
+       ++end.file_system) {
+    WR_ASSIGN_OR_RETURN(replay, replays.At(end, all.size()));
+    if (replay->widened_sync() == nullptr) continue;
+    found.push_back(absl::StrCat(
+        "the ", Describe(*replay->widened_sync()),
+        " (msync or O_SYNC): the file also had a new size, so the test took "
+        "its other bytes as synced, although they may be lost. Call fsync "
+        "after the size changes"));
+    break;
+  }
+  DurableImage last = replay->disk().VisibleImage();
+  const std::string difference = DifferenceFrom(last, home_->folder());
+  if (!difference.empty()) return absl::DataLossError(difference);
+  for (std::string& what : found) {
+    const auto is_same = [&](const std::string& known) {
+      return absl::StartsWith(known, what);
+    };
+    if (absl::c_any_of(*unfollowed, is_same)) continue;
+    if (!run.during.empty()) absl::StrAppend(&what, " (", run.during, ")");
+    unfollowed->push_back(std::move(what));
+  }
+  return last;
+}
+
+absl::Status ProgramRunner::StartVerifier(const DurableImage& first) {
+  VerifierOptions verify;
+  verify.command = options_.verify;
+  verify.home = home_->path();
+  verify.environment = home_->Environment(options_.from);
+  verify.seconds_max = options_.verify_seconds;
+  verify.host_network = options_.host_network;
+  if (PagesOf(first) > kLargeFolderPages) {
+    verify.base = first;
+    verify.base_folder = home_->base();
+    ::mkdir(verify.base_folder.c_str(), 0755);
+    WR_RETURN_IF_ERROR(WriteState(verify.base, verify.base_folder));
+  }
+  verifier_ = std::make_unique<Verifier>(std::move(verify));
+  return absl::OkStatus();
+}
+
+void ProgramRunner::AllowTimeOf(std::int64_t milliseconds) {
+  seconds_max_ = std::max(seconds_max_, TimeoutAfter(milliseconds));
+}
+
+SavedCase ProgramRunner::CaseOf(DurableImage state,
+                                std::string promises) const {
+  return {std::move(state), std::move(promises),      options_.verify,
+          options_.from,    verifier_->seconds_max(), options_.host_network};
+}
+
+}  // namespace wringer::sim

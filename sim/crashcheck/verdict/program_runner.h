@@ -1,0 +1,93 @@
+// Runs the user's commands in the tested folder, and keeps what all parts of a
+// test share. program_check.h explains "check", "state" and "promise".
+//
+// Each function that takes a budget returns kDeadlineExceeded if it ends first.
+#ifndef WR_SIM_CRASHCHECK_VERDICT_PROGRAM_RUNNER_H_
+#define WR_SIM_CRASHCHECK_VERDICT_PROGRAM_RUNNER_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sim/crashcheck/program/check_states.h"
+#include "sim/crashcheck/program/home.h"
+#include "sim/crashcheck/tracer/tracer.h"
+#include "sim/crashcheck/verdict/program_check.h"
+
+namespace wringer::sim {
+
+// One recorded run, and the results of checking its crash states.
+struct TestedRun {
+  Recording recording;
+  std::string said;  // its last line of output
+  Promises promises;
+  CheckedStates states;
+  std::string during;  // ProgramFinding::during
+  std::string advice;  // for all its findings, instead of a search for a cure
+
+  // Sets `promises` to `before` and those of the recording. If `ended_well`,
+  // first adds the program's exit to the recording as the promise "done".
+  void CollectPromises(bool ended_well, const std::string& before = "");
+};
+
+// kFailedPrecondition unless `code` is 0. `option` names the command.
+absl::Status CommandStatus(Slice option, int code, const std::string& said);
+
+class ProgramRunner {
+ public:
+  // REQUIRES: `options` outlives this object.
+  ProgramRunner(const ProgramCheckOptions& options, std::unique_ptr<Home> home);
+
+  const ProgramCheckOptions& options() const { return options_; }
+  const CrashSearchOptions& search() const { return search_; }
+  const Home& home() const { return *home_; }
+  // REQUIRES: StartVerifier has succeeded.
+  Verifier& verifier() { return *verifier_; }
+  ShellCommand InFolder(const std::string& command) const;
+
+  // Empties the folder and runs the setup command.
+  absl::Status SetUp(Budget budget);
+  // Puts a crash state and its promises into the folder.
+  absl::Status Restore(const DurableImage& state, const std::string& promises);
+  void WriteAcks(const std::string& promises);
+
+  // Runs `command` without the tracer. It fails after seconds_max().
+  absl::Status RunPlainly(Slice option, const std::string& command,
+                          Budget budget);
+  // Runs `command` under the tracer, and kills it after `seconds`.
+  absl::Status Trace(const std::string& command, const FailingCalls& failing,
+                     int seconds, Budget budget, TestedRun* run);
+  // Returns the last state of `run`, or kDataLoss if it differs from the
+  // folder. Adds to `unfollowed` what the tracer or the virtual disk could not
+  // follow.
+  absl::StatusOr<DurableImage> CompareReplay(
+      const TestedRun& run, std::vector<std::string>* unfollowed);
+
+  // `first`: the state after the setup.
+  absl::Status StartVerifier(const DurableImage& first);
+
+  // The timeout of a command that may hang after a crash.
+  int seconds_max() const { return seconds_max_; }
+  // Raises it for a command that took so long without a crash.
+  void AllowTimeOf(std::int64_t milliseconds);
+
+  SavedCase CaseOf(DurableImage state, std::string promises) const;
+
+ private:
+  absl::Status Run(Slice option, const std::string& command, int seconds,
+                   Budget budget);
+
+  const ProgramCheckOptions& options_;
+  const CrashSearchOptions search_;
+  const std::unique_ptr<Home> home_;
+  std::unique_ptr<Verifier> verifier_;
+  int seconds_max_;
+};
+
+// The timeout for a command that took `milliseconds` without a crash.
+int TimeoutAfter(std::int64_t milliseconds);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_CRASHCHECK_VERDICT_PROGRAM_RUNNER_H_
