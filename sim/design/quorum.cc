@@ -442,6 +442,9 @@ class Quorum final : public Design {
     if (q.scope == QuorumScope::kRegion) {
       q.n = s->cluster.nodes;
       q.w = q.r = 1;
+      // Only the copies in the region of the client count.
+      std::uint32_t& copies = s->workload.levels.write.copies;
+      copies = std::min(copies, std::uint32_t(SmallestRegion(*s)));
     }
     // `mix` says how often clients choose each kind of operation. A merge
     // changes a counter or a set. It is allowed only if each region accepts
