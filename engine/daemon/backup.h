@@ -1,11 +1,17 @@
 // A backup of a running node: its data at one point in time.
 //
 //   backup/data.resp     commands that create the data (data_writer.h)
-//   backup/backup.toml   key count, size and CRC-32C of data.resp, and the
+//   backup/keys          the names of all keys, also in an incremental backup
+//   backup/backup.toml   key count, sizes and CRC-32Cs of these files, and the
 //                        BackupPlace: the cluster id and the last executed log
 //                        entry of each group. Written last, so a folder without
 //                        this file is incomplete
 //   backup/failed        the error message; written instead of backup.toml
+//
+// An incremental backup lacks the deletions, because the node may have purged
+// their tombstones. It has `format = 2`, so that nobody restores it. `wringer
+// deploy` compares its keys with those of the earlier backup, adds the
+// deletions, and changes the format to 1.
 #ifndef WR_ENGINE_DAEMON_BACKUP_H_
 #define WR_ENGINE_DAEMON_BACKUP_H_
 

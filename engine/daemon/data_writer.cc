@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/status_macros.h"
 #include "engine/query/index.h"
@@ -50,6 +51,39 @@ absl::Status ReadIndexes(storage::Iterator* it, IndexOrders* indexes) {
   return it->status();
 }
 
+// Calls `append` for each value that was written after the entry `after`.
+absl::Status WriteValues(
+    storage::Iterator* it, LogIndex after,
+    absl::FunctionRef<void(Slice key, const replica::StoredValue&,
+                           std::string*)>
+        append,
+    absl::FunctionRef<absl::Status(Slice bytes)> put,
+    absl::FunctionRef<void()> pause, WrittenData* written) {
+  std::string buffer;
+  const auto flush = [&]() -> absl::Status {
+    written->bytes += buffer.size();
+    written->crc = Crc32c(buffer, written->crc);
+    const absl::Status done = put(buffer);
+    buffer.clear();
+    return done;
+  };
+  std::uint64_t seen = 0;
+  for (it->Seek(Slice(&replica::kDataPrefix, 1));
+       it->Valid() && replica::IsDataKey(it->key()); it->Next()) {
+    if (++seen % kSlice == 0) pause();
+    replica::StoredValue stored;
+    if (!replica::DecodeStored(it->value(), &stored)) {
+      return absl::DataLossError("a stored value cannot be read");
+    }
+    if (stored.tombstone || stored.position.index <= after) continue;
+    ++written->keys;
+    append(it->key().substr(1), stored, &buffer);
+    if (buffer.size() >= kBufferBytes) WR_RETURN_IF_ERROR(flush());
+  }
+  WR_RETURN_IF_ERROR(it->status());
+  return flush();
+}
+
 }  // namespace
 
 void AppendVersion(Slice key, const txn::Version& version, std::string* out) {
@@ -69,37 +103,31 @@ absl::Status WriteData(storage::StorageEngine* engine,
                        const storage::ReadView* view, LogIndex after,
                        absl::FunctionRef<absl::Status(Slice bytes)> put,
                        absl::FunctionRef<void()> pause, WrittenData* written) {
-  std::string commands;
-  const auto flush = [&]() -> absl::Status {
-    written->bytes += commands.size();
-    written->crc = Crc32c(commands, written->crc);
-    const absl::Status done = put(commands);
-    commands.clear();
-    return done;
-  };
   const auto it = engine->NewIterator(view);
   WR_RETURN_IF_ERROR(ReadIndexes(it.get(), &written->indexes));
-  std::uint64_t seen = 0;
-  for (it->Seek(Slice(&replica::kDataPrefix, 1));
-       it->Valid() && replica::IsDataKey(it->key()); it->Next()) {
-    if (++seen % kSlice == 0) pause();
-    replica::StoredValue stored;
-    if (!replica::DecodeStored(it->value(), &stored)) {
-      return absl::DataLossError("a stored value cannot be read");
-    }
-    const bool all = after == LogIndex{0};
-    if (all ? stored.tombstone : stored.position.index <= after) continue;
-    ++written->keys;
-    const Slice key = it->key().substr(1);
+  const auto append = [after](Slice key, const replica::StoredValue& stored,
+                              std::string* out) {
     // Delete the key first, because HSET would keep its old fields.
-    if (!all && (stored.tombstone || stored.is_record)) {
-      resp::AppendCommand({"DEL", key}, &commands);
+    if (after != LogIndex{0} && stored.is_record) {
+      resp::AppendCommand({"DEL", key}, out);
     }
-    if (!stored.tombstone) AppendValue(key, stored, &commands);
-    if (commands.size() >= kBufferBytes) WR_RETURN_IF_ERROR(flush());
-  }
-  WR_RETURN_IF_ERROR(it->status());
-  return flush();
+    AppendValue(key, stored, out);
+  };
+  return WriteValues(it.get(), after, append, put, pause, written);
+}
+
+absl::Status WriteKeys(storage::StorageEngine* engine,
+                       const storage::ReadView* view,
+                       absl::FunctionRef<absl::Status(Slice bytes)> put,
+                       absl::FunctionRef<void()> pause, WrittenData* written) {
+  const auto append = [](Slice key, const replica::StoredValue&,
+                         std::string* out) {
+    Writer writer(out);
+    writer.U32(std::uint32_t(key.size()));
+    writer.Raw(key);
+  };
+  return WriteValues(engine->NewIterator(view).get(), LogIndex{0}, append, put,
+                     pause, written);
 }
 
 }  // namespace wringer::daemon

@@ -16,7 +16,7 @@
 namespace wringer::daemon {
 
 struct WrittenData {
-  std::uint64_t keys = 0;  // deleted ones included
+  std::uint64_t keys = 0;
   std::uint64_t bytes = 0;
   std::uint32_t crc = 0;  // CRC-32C of these bytes
   // All indexes. They are not among the commands, because Redis has none.
@@ -24,13 +24,19 @@ struct WrittenData {
 };
 
 // Writes the state in `view` while the replica keeps running, and adds the
-// counts to `*written`. If `after` is not 0, writes only the changes after that
-// log entry, including deletions; the target cluster must already have the
-// state at that entry. Passes the bytes to `put`, about 1 MiB at a time. Calls
-// `pause` regularly, so that other fibers can run. Fails if `put` fails or a
-// value cannot be read. May yield.
+// counts to `*written`. If `after` is not 0, writes only the values that were
+// written after that log entry, and no deletions. Passes the bytes to `put`,
+// about 1 MiB at a time. Calls `pause` regularly, so that other fibers can run.
+// Fails if `put` fails or a value cannot be read. May yield.
 absl::Status WriteData(storage::StorageEngine* engine,
                        const storage::ReadView* view, LogIndex after,
+                       absl::FunctionRef<absl::Status(Slice bytes)> put,
+                       absl::FunctionRef<void()> pause, WrittenData* written);
+
+// Like WriteData, but writes only the names of all keys that have a value, in
+// ascending order. Each name is preceded by its length as a u32.
+absl::Status WriteKeys(storage::StorageEngine* engine,
+                       const storage::ReadView* view,
                        absl::FunctionRef<absl::Status(Slice bytes)> put,
                        absl::FunctionRef<void()> pause, WrittenData* written);
 

@@ -14,12 +14,14 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/coding.h"
 #include "engine/base/counted.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/status_macros.h"
 #include "engine/deploy/import.h"
 #include "engine/deploy/tasks.h"
 #include "engine/posix/small_files.h"
+#include "engine/resp/reply.h"
 
 namespace wringer::deploy {
 namespace {
@@ -28,18 +30,36 @@ namespace fs = std::filesystem;
 
 constexpr char kWriteWhole[] = "write a whole backup: name only the new folder";
 
+// The format of an incremental backup as a node writes it.
+constexpr std::uint64_t kLacksDeletions = 2;
+
 // The contents of backup.toml.
 struct Manifest {
   std::uint64_t format = 0;
   std::uint64_t keys = 0;
   std::uint64_t bytes = 0;
   std::uint64_t crc32c = 0;
+  // Of the file `keys`. Backups of older versions and of `rescue` have none.
+  std::optional<std::uint64_t> keys_bytes;
+  std::uint64_t keys_crc32c = 0;
   std::string place;  // the backup's log positions; see daemon::BackupPlace
   std::string after;  // if incremental: `place` of the previous backup
   daemon::IndexOrders indexes;
 };
 
-absl::StatusOr<Manifest> ReadManifest(const std::string& folder) {
+std::uint64_t* NumberOf(Slice name, Manifest* manifest) {
+  if (name == "format") return &manifest->format;
+  if (name == "keys") return &manifest->keys;
+  if (name == "bytes") return &manifest->bytes;
+  if (name == "crc32c") return &manifest->crc32c;
+  if (name == "keys_bytes") return &manifest->keys_bytes.emplace();
+  if (name == "keys_crc32c") return &manifest->keys_crc32c;
+  return nullptr;
+}
+
+// `newest` is the newest format to accept.
+absl::StatusOr<Manifest> ReadManifest(const std::string& folder,
+                                      std::uint64_t newest = 1) {
   const absl::StatusOr<std::string> text =
       posix::ReadFile(folder + "/backup.toml");
   if (!text.ok()) return text.status();
@@ -47,11 +67,7 @@ absl::StatusOr<Manifest> ReadManifest(const std::string& folder) {
   manifest.indexes = daemon::ReadIndexLines(*text);
   for (const Slice line : absl::StrSplit(*text, '\n')) {
     const std::pair<Slice, Slice> parts = absl::StrSplit(line, " = ");
-    std::uint64_t* const number = parts.first == "format"   ? &manifest.format
-                                  : parts.first == "keys"   ? &manifest.keys
-                                  : parts.first == "bytes"  ? &manifest.bytes
-                                  : parts.first == "crc32c" ? &manifest.crc32c
-                                                            : nullptr;
+    std::uint64_t* const number = NumberOf(parts.first, &manifest);
     if (number != nullptr && !absl::SimpleAtoi(parts.second, number)) {
       return absl::DataLossError(
           absl::StrCat(folder, "/backup.toml: no number in \"", line, "\""));
@@ -59,7 +75,11 @@ absl::StatusOr<Manifest> ReadManifest(const std::string& folder) {
     if (parts.first == "place") manifest.place = std::string(parts.second);
     if (parts.first == "after") manifest.after = std::string(parts.second);
   }
-  if (manifest.format == 1) return manifest;
+  if (manifest.format >= 1 && manifest.format <= newest) return manifest;
+  if (manifest.format == kLacksDeletions) {
+    return absl::FailedPreconditionError(
+        folder + " is incomplete: it lacks the deletions");
+  }
   return absl::FailedPreconditionError(
       absl::StrCat(folder, "/backup.toml has format ", manifest.format,
                    ", but this program reads only format 1"));
@@ -78,22 +98,93 @@ Manifest Measure(const std::string& file) {
   return found;
 }
 
-absl::Status CheckData(const std::string& file, const Manifest& manifest) {
+absl::Status CheckFile(const std::string& file, std::uint64_t bytes,
+                       std::uint64_t crc32c) {
   const Manifest found = Measure(file);
-  if (found.bytes != manifest.bytes) {
+  if (found.bytes != bytes) {
     return absl::DataLossError(absl::StrCat(file, " is damaged: it has ",
-                                            found.bytes, " bytes, and ",
-                                            manifest.bytes, " were written"));
+                                            found.bytes, " bytes, and ", bytes,
+                                            " were written"));
   }
-  if (found.crc32c == manifest.crc32c) return absl::OkStatus();
+  if (found.crc32c == crc32c) return absl::OkStatus();
   return absl::DataLossError(file + " is damaged: its checksum is wrong");
 }
 
+absl::Status CheckData(const std::string& file, const Manifest& manifest) {
+  return CheckFile(file, manifest.bytes, manifest.crc32c);
+}
+
+absl::Status CheckKeys(const std::string& folder, const Manifest& manifest) {
+  if (!manifest.keys_bytes) return absl::OkStatus();
+  return CheckFile(folder + "/keys", *manifest.keys_bytes,
+                   manifest.keys_crc32c);
+}
+
 absl::Status SyncBackup(const std::string& folder) {
+  std::error_code error;
+  if (fs::exists(folder + "/keys", error)) {
+    WR_RETURN_IF_ERROR(posix::SyncPath(folder + "/keys"));
+  }
   for (const Slice name : {"/data.resp", "/backup.toml", "/.", "/.."}) {
     WR_RETURN_IF_ERROR(posix::SyncPath(absl::StrCat(folder, name)));
   }
   return absl::OkStatus();
+}
+
+// Reads the next name of a file `keys` (daemon::WriteKeys); nullopt at its end.
+std::optional<std::string> NextKey(std::ifstream& in) {
+  std::array<char, sizeof(std::uint32_t)> size{};
+  if (!in.read(size.data(), size.size())) return std::nullopt;
+  std::string key(Reader(Slice(size.data(), size.size())).U32(), '\0');
+  if (!in.read(key.data(), std::streamsize(key.size()))) return std::nullopt;
+  return key;
+}
+
+// Completes the incremental backup in `folder`: appends a DEL for each key that
+// only the backup in `earlier` has. REQUIRES: both files `keys` are intact.
+absl::Status AddDeletions(const std::string& earlier, const std::string& folder,
+                          Manifest* manifest) {
+  std::ifstream before(earlier + "/keys", std::ios::binary);
+  std::ifstream now(folder + "/keys", std::ios::binary);
+  std::ofstream data(folder + "/data.resp", std::ios::binary | std::ios::app);
+  std::optional<std::string> kept = NextKey(now);
+  while (const std::optional<std::string> key = NextKey(before)) {
+    while (kept && *kept < *key) kept = NextKey(now);
+    if (kept == key) continue;
+    std::string command;
+    resp::AppendCommand({"DEL", *key}, &command);
+    data << command;
+    ++manifest->keys;
+    manifest->bytes += command.size();
+    manifest->crc32c = Crc32c(command, std::uint32_t(manifest->crc32c));
+  }
+  data.close();
+  if (!data || !before.eof() || (!kept && !now.eof())) {
+    return absl::UnavailableError("cannot add the deletions to " + folder);
+  }
+  WR_RETURN_IF_ERROR(posix::SyncPath(folder + "/data.resp"));
+  return posix::ReplaceFile(
+      folder + "/backup.toml",
+      absl::StrCat("format = 1\nkeys = ", manifest->keys, "\nbytes = ",
+                   manifest->bytes, "\ncrc32c = ", manifest->crc32c,
+                   "\nkeys_bytes = ", manifest->keys_bytes.value_or(0),
+                   "\nkeys_crc32c = ", manifest->keys_crc32c,
+                   "\nplace = ", manifest->place, "\nafter = ", manifest->after,
+                   "\n", daemon::IndexLines(manifest->indexes)));
+}
+
+// Checks and completes the backup that was fetched into `folders[0]`. If it is
+// incremental, `folders[1]` is the earlier one.
+absl::StatusOr<Manifest> Complete(const std::vector<std::string>& folders) {
+  const std::string& folder = folders.front();
+  const std::uint64_t newest = folders.size() > 1 ? kLacksDeletions : 1;
+  WR_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(folder, newest));
+  WR_RETURN_IF_ERROR(CheckData(folder + "/data.resp", manifest));
+  WR_RETURN_IF_ERROR(CheckKeys(folder, manifest));
+  if (manifest.format == kLacksDeletions) {
+    WR_RETURN_IF_ERROR(AddDeletions(folders[1], folder, &manifest));
+  }
+  return manifest;
 }
 
 // Fetches the backup from the node's folder, which may be on another machine or
@@ -102,6 +193,8 @@ absl::Status Take(const DeployedNode& node, const std::string& to) {
   const std::string from = node.folder + "/backup";
   std::error_code error;
   if (!node.host.empty()) {
+    // A node of an older version writes no such file. Complete checks it.
+    Fetch(node.host, from + "/keys", to + "/keys").IgnoreError();
     // Fetch backup.toml last, because it marks the folder as complete.
     for (const Slice file : {"/data.resp", "/backup.toml"}) {
       WR_RETURN_IF_ERROR(
@@ -173,7 +266,8 @@ Outcome BackUp(const Order& order) {
   std::vector<std::string> after;
   if (order.backups.size() > 1) {
     const absl::StatusOr<Manifest> earlier = ReadManifest(order.backups[1]);
-    if (!earlier.ok() || earlier->place.empty()) {
+    if (!earlier.ok() || !earlier->keys_bytes ||
+        !CheckKeys(order.backups[1], *earlier).ok()) {
       return order.Refuse(
           absl::StrCat(order.backups[1], " is no backup that can be continued"),
           kWriteWhole);
@@ -220,12 +314,11 @@ Outcome BackUp(const Order& order) {
   }
   done = Take(node, folder);
   order.deployment.Do(node, "fetched").IgnoreError();  // only frees space
-  const absl::StatusOr<Manifest> manifest = ReadManifest(folder);
-  done.Update(manifest.status());
-  if (done.ok()) done = CheckData(folder + "/data.resp", *manifest);
-  if (!done.ok()) {
+  const absl::StatusOr<Manifest> manifest =
+      done.ok() ? Complete(order.backups) : absl::StatusOr<Manifest>(done);
+  if (!manifest.ok()) {
     fs::remove_all(folder, error);  // this command has created it
-    return order.Fail(done);
+    return order.Fail(manifest.status());
   }
   order.say(absl::StrCat(
       "  ", Counted(manifest->keys, after.empty() ? "key" : "change"), ", ",
