@@ -19,6 +19,10 @@
 //   4   a batch that would return more than kMostReturnedBytes is refused as a
 //       whole
 //   5   a batch whose work on values exceeds kMostWork is refused as a whole
+//   6   a command does not see a value that had expired at the time in its log
+//       entry. A leader may purge tombstones (engine/replica/purger.h), and a
+//       group discards a copy of a moving range that differs from the original.
+//       An operation may compare the old value (txn::Op::Match)
 //
 // To change what a log may contain: add a row above, and raise kNewestFormat.
 #ifndef WR_ENGINE_BASE_FORMAT_H_
@@ -31,7 +35,7 @@ namespace wringer {
 using Format = std::uint32_t;
 
 inline constexpr Format kFirstFormat = 1;
-inline constexpr Format kNewestFormat = 5;
+inline constexpr Format kNewestFormat = 6;
 
 }  // namespace wringer
 

@@ -153,6 +153,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.keep_log = file.replication.keep_log;
   options.overload_protection = file.overload.protection;
   options.keeps_digest = false;
+  options.keep_tombstones = 10 * kSecond;
   options.limits.backlog_entries = 16'384;
   // Entries are large, because commands that a client sends together share one
   // entry. Send replies after every 8 applied entries, so that the clients can

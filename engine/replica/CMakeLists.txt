@@ -16,6 +16,7 @@ wringer_library(
     lock_waiters.cc
     maintenance.cc
     promises.cc
+    purger.cc
     recovery.cc
     replica.cc
     state/applier.cc

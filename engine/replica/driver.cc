@@ -19,6 +19,18 @@ using replication::Role;
 using wire::ClientReply;
 using wire::Outcome;
 
+namespace {
+
+// True if the execution of the command may depend on the time.
+bool NeedsTime(const wire::Command& command) {
+  return command.time.has_value() || command.kind == wire::OpKind::kDelete ||
+         command.kind == wire::OpKind::kCas ||
+         command.kind == wire::OpKind::kBatch ||
+         command.kind == wire::OpKind::kTxn;
+}
+
+}  // namespace
+
 Driver::Driver(Parts* parts)
     : parts_(parts),
       admission_(parts->env->clock),
@@ -76,15 +88,17 @@ void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload,
     wire::EncodeCommand(request.command, &overruled);
     payload = overruled;
   }
-  SharedBytes entry = payload;
-  if (request.command.time.has_value() && parts_->has_log()) {
-    request.command.time = parts_->env->clock->Wall() / kMillisecond;
-    entry = wire::WithTime(payload, *request.command.time);
+  std::string timed;
+  if (NeedsTime(request.command) && parts_->has_log() &&
+      parts_->config_machine == nullptr) {
+    const std::int64_t now = parts_->env->clock->Wall() / kMillisecond;
+    timed = wire::WithTime(payload, request.command.time.has_value(), now);
+    payload = timed;
+    request.command.time = now;
   }
   const LogIndex next = parts_->replicator->status().last.index.next();
-  Give(replication::Submit{.ticket = ticket,
-                           .request = std::move(request),
-                           .payload = std::move(entry)});
+  Give(replication::Submit{
+      .ticket = ticket, .request = std::move(request), .payload = payload});
   if (parts_->replicator->status().last.index >= next) {
     answers_.OnAppended(ticket, next);
   }
@@ -324,6 +338,7 @@ void Driver::OnExecuted(const replication::LogEntry& entry,
 void Driver::OnAppliedUpTo(LogPosition applied) {
   parts_->reader->OnApplied(applied.index);
   parts_->expirer->Poke();
+  parts_->purger->Poke();
   parts_->upgrader->Poke();
   parts_->index_builder->Poke();
   Give(replication::Applied{.upto = applied});
@@ -382,7 +397,8 @@ void Driver::StartRead(const replication::Read& read) {
        .key = open->key,
        .read = open->read,
        .epoch = open->epoch,
-       .refuses_locked = read.delivered.kind != wire::ReadLevelKind::kLocal});
+       .refuses_locked = read.delivered.kind != wire::ReadLevelKind::kLocal,
+       .linearizable = read.delivered.kind >= wire::ReadLevelKind::kLease});
   // A read may wait for a log index that was lost in a failover. Only new
   // writes make the log reach this index again. So waiting reads may use only
   // half of the allowed open requests, and the rest stays free for writes.
@@ -528,6 +544,7 @@ void Driver::NoticeRole() {
   }
   if (parts_->expirer == nullptr) return;
   parts_->expirer->Poke();
+  parts_->purger->Poke();
   parts_->upgrader->Poke();
   parts_->index_builder->Poke();
 }
@@ -545,6 +562,7 @@ void Driver::StopParts() {
   answers_.FailAll();
   parts_->maintenance->Stop();
   if (parts_->expirer != nullptr) parts_->expirer->Stop();
+  if (parts_->purger != nullptr) parts_->purger->Stop();
   if (parts_->index_builder != nullptr) parts_->index_builder->Stop();
   parts_->config->Stop();
   if (parts_->config_member != nullptr) parts_->config_member->Stop();

@@ -5,7 +5,6 @@
 
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
-#include "engine/txn/step.h"
 
 namespace wringer::replica {
 namespace {
@@ -59,23 +58,6 @@ void Expirer::OnTimer(std::uint64_t) {
   });
 }
 
-void Expirer::BeforeStep(Slice encoded) {
-  if (overdue_.empty() || !Leads()) return;
-  txn::Step step;
-  if (!txn::DecodeStep(encoded, &step).ok()) return;
-  std::vector<EndedValue> values;
-  StringSet keys;
-  for (const txn::Expect& expect : step.part.expects) keys.insert(expect.key);
-  for (const txn::Op& op : step.part.ops) keys.insert(op.key);
-  for (const std::string& key : keys) {
-    const auto found = overdue_.find(key);
-    if (found == overdue_.end()) continue;
-    values.push_back({found->second, key});
-    if (values.size() == kMostKeysInEntry) break;
-  }
-  if (!values.empty()) order_(values);
-}
-
 absl::StatusOr<Nanos> Expirer::Look() {
   // Seek to the earliest expiry time, to skip the records of deleted values.
   std::string from;
@@ -112,13 +94,6 @@ absl::StatusOr<Nanos> Expirer::Look() {
     due.back().push_back({end, std::string(KeyOfEnd(it->key()))});
   }
   WR_RETURN_IF_ERROR(it->status());
-  const std::int64_t before = std::exchange(looked_at_, now);
-  overdue_.clear();
-  for (const std::vector<EndedValue>& values : due) {
-    for (const EndedValue& value : values) {
-      if (value.end <= before) overdue_[value.key] = value.end;
-    }
-  }
   if (due.empty() || stopped_ || !Leads()) return pause;
   const LogPosition last = replicator_->status().last;
   for (const std::vector<EndedValue>& values : due) order_(values);

@@ -1,14 +1,11 @@
-// Finds values whose time to live has passed, and proposes their deletion.
+// Frees the space of expired values: finds them, and proposes their deletion.
 //
-// Only the leader checks its clock. It deletes expired values through a log
-// entry (state/batch_executor.h), so all replicas delete a value at the same
-// log position. Clients may still read an expired value: usually for a few
-// milliseconds, but longer if the key is locked, its shard is moving, or the
-// group has no leader.
-//
-// The entry has no effect on a locked key, and transactions may lock a busy key
-// nearly all the time. So if the deletion of a key has failed, it is proposed
-// again directly before each transaction that uses the key.
+// No command sees an expired value (Viewpoint in state/stored_value.h), so
+// clients do not notice how late the deletion comes. Only the leader looks for
+// such values. It deletes them through a log entry (state/batch_executor.h), so
+// that all replicas store the same data. The entry leaves out keys that are
+// locked or whose shard is moving; they are proposed again. The deletion leaves
+// a tombstone, which purger.h removes.
 //
 // Costs nothing while no value has an expiry time.
 #ifndef WR_ENGINE_REPLICA_EXPIRER_H_
@@ -49,9 +46,6 @@ class Expirer final : private env::TimerTarget {
     const std::int64_t end = applier_->first_end();
     if (end != 0 && (armed_for_ == 0 || end < armed_for_)) Arm(0);
   }
-  // Call before a client's step of a transaction is appended to the log. Does
-  // not yield.
-  void BeforeStep(Slice encoded);
   void Stop() { stopped_ = true; }
 
  private:
@@ -83,10 +77,6 @@ class Expirer final : private env::TimerTarget {
   // expiry times that had been written until then. To keep up with the writers,
   // the next Look() may remove one more value for each newer expiry time.
   std::optional<std::uint64_t> behind_at_;
-  std::int64_t looked_at_ = 0;  // Now() of the last Look
-  // Expiry times by key, of values that had already expired at the previous
-  // Look, and still exist.
-  StringMap<std::int64_t> overdue_;
 };
 
 }  // namespace wringer::replica

@@ -18,6 +18,11 @@ constexpr std::uint64_t kScrubbedAtOnce = 256 << 10;
 constexpr Nanos kPausePerRead = 9;
 // How often a nearly full disk is checked for space that can be freed.
 constexpr Nanos kRoomEvery = kSecond;
+// A purge has ended if it has removed nothing for this long.
+constexpr Nanos kPurgeIsOver = kSecond;
+// Reclaiming space reads all data. It is worth that only if one in this many
+// entries of the engine was purged.
+constexpr std::uint64_t kEntriesPerPurged = 8;
 
 }  // namespace
 
@@ -87,7 +92,27 @@ void Maintenance::MakeRoom() {
   making_room_ = false;
 }
 
+// Without further writes, no checkpoint would come, and the engine's files
+// would keep the purged keys and their old values.
+void Maintenance::ReclaimPurged() {
+  while (purged_seen_ != applier_->tombstones_purged()) {
+    purged_seen_ = applier_->tombstones_purged();
+    env_->fibers->Sleep(kPurgeIsOver);
+  }
+  awaits_purge_ = false;
+  const std::uint64_t purged = purged_seen_ - purged_reclaimed_;
+  if (stopped_ || kEntriesPerPurged * purged < engine_->stats().keys) return;
+  purged_reclaimed_ = purged_seen_;
+  room_due_ = true;
+  work_.WakeOne();
+}
+
 void Maintenance::Poke() {
+  if (applier_ != nullptr && !awaits_purge_ &&
+      purged_seen_ != applier_->tombstones_purged()) {
+    awaits_purge_ = true;
+    env_->fibers->Spawn("reclaim", [this] { ReclaimPurged(); });
+  }
   const Nanos now = env_->clock->Monotonic();
   if (now >= look_at_ && applier_ != nullptr && !making_room_) {
     look_at_ = now + kRoomEvery / 10;

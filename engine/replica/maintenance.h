@@ -44,6 +44,8 @@ class Maintenance {
   void Scrub();
   // Forces checkpoints while the disk is nearly full, to free space.
   void MakeRoom();
+  // Lets the engine free the space of purged keys once the purge has ended.
+  void ReclaimPurged();
   bool NearlyFull() const;
   void OnScrubDamage(const absl::Status& damage);
   bool CheckpointDue() const;
@@ -65,8 +67,13 @@ class Maintenance {
   bool writing_ = false;      // the engine is writing files
   bool making_room_ = false;  // MakeRoom runs
   bool no_space_ = false;     // the last work failed for lack of space
-  // MakeRoom asks for a checkpoint, and then for StorageEngine::Reclaim.
+  // Asks for a checkpoint, and then for StorageEngine::Reclaim.
   bool room_due_ = false;
+  bool awaits_purge_ = false;  // ReclaimPurged runs
+  // Applier::tombstones_purged() when ReclaimPurged last looked, and when it
+  // last asked for a checkpoint.
+  std::uint64_t purged_seen_ = 0;
+  std::uint64_t purged_reclaimed_ = 0;
   Nanos look_at_ = 0;  // when Poke looks at the free space again
   std::uint64_t bytes_at_checkpoint_ = 0;
   LogIndex index_at_checkpoint_;

@@ -16,6 +16,7 @@
 #include "engine/replica/links/detector_link.h"
 #include "engine/replica/links/outbox.h"
 #include "engine/replica/maintenance.h"
+#include "engine/replica/purger.h"
 #include "engine/replica/recent_requests.h"
 #include "engine/replica/state/applier.h"
 #include "engine/replica/state/config_machine.h"
@@ -52,6 +53,7 @@ struct Parts {
   std::unique_ptr<Applier> applier;
   std::unique_ptr<KeyReader> reader;
   std::unique_ptr<Expirer> expirer;
+  std::unique_ptr<Purger> purger;
   std::unique_ptr<Upgrader> upgrader;
   std::unique_ptr<IndexBuilder> index_builder;
   shard::LoadMeter meter;  // request load, in clusters with shards

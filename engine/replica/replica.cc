@@ -112,28 +112,7 @@ absl::Status Replica::Build() {
     p.config_machine = std::make_unique<ConfigMachine>(*p.options.config_group);
   }
   if (p.has_log()) {
-    p.applier =
-        std::make_unique<Applier>(p.options, p.env, p.engine.get(), p.log.get(),
-                                  host, p.config_machine.get());
-    p.reader = std::make_unique<KeyReader>(p.options, p.env, p.engine.get(),
-                                           p.applier.get(), host, &p.meter);
-    p.expirer = std::make_unique<Expirer>(
-        p.env, p.engine.get(), p.applier.get(), p.replicator.get(), host,
-        [this](const std::vector<EndedValue>& values) { Expire(values); });
-    p.upgrader = std::make_unique<Upgrader>(
-        p.options, p.env, p.applier.get(), p.replicator.get(), p.outbox.get(),
-        [this](Format format) {
-          std::string value;
-          Writer(&value).Varint(format);
-          Order(wire::OpKind::kFormat, std::move(value));
-        });
-    p.index_builder = std::make_unique<IndexBuilder>(
-        p.env, p.applier.get(), p.replicator.get(),
-        [this](const std::string& name) { BuildIndex(name); });
-    p.snapshot_sender =
-        std::make_unique<SnapshotSender>(p.env, p.engine.get(), host);
-    p.snapshot_receiver = std::make_unique<SnapshotReceiver>(
-        p.options, p.env, p.engine.get(), p.applier.get(), host);
+    BuildLogParts();
   } else {
     p.merge_applier =
         std::make_unique<MergeApplier>(p.options, p.env, p.engine.get(), host);
@@ -142,6 +121,41 @@ absl::Status Replica::Build() {
       p.options, p.env, p.engine.get(), p.log.get(), p.applier.get(), host);
   if (p.config_machine != nullptr) BuildConfigMember();
   return absl::OkStatus();
+}
+
+void Replica::BuildLogParts() {
+  Parts& p = parts_;
+  Driver* const host = driver_.get();
+  p.applier =
+      std::make_unique<Applier>(p.options, p.env, p.engine.get(), p.log.get(),
+                                host, p.config_machine.get());
+  p.reader = std::make_unique<KeyReader>(p.options, p.env, p.engine.get(),
+                                         p.applier.get(), p.replicator.get(),
+                                         host, &p.meter);
+  p.expirer = std::make_unique<Expirer>(
+      p.env, p.engine.get(), p.applier.get(), p.replicator.get(), host,
+      [this](const std::vector<EndedValue>& values) { Expire(values); });
+  p.purger = std::make_unique<Purger>(
+      p.options, p.env, p.engine.get(), p.applier.get(), p.replicator.get(),
+      host, [this](const Purge& purge) {
+        std::string value;
+        EncodePurge(purge, &value);
+        Order(wire::OpKind::kPurge, std::move(value));
+      });
+  p.upgrader = std::make_unique<Upgrader>(
+      p.options, p.env, p.applier.get(), p.replicator.get(), p.outbox.get(),
+      [this](Format format) {
+        std::string value;
+        Writer(&value).Varint(format);
+        Order(wire::OpKind::kFormat, std::move(value));
+      });
+  p.index_builder = std::make_unique<IndexBuilder>(
+      p.env, p.applier.get(), p.replicator.get(),
+      [this](const std::string& name) { BuildIndex(name); });
+  p.snapshot_sender =
+      std::make_unique<SnapshotSender>(p.env, p.engine.get(), host);
+  p.snapshot_receiver = std::make_unique<SnapshotReceiver>(
+      p.options, p.env, p.engine.get(), p.applier.get(), host);
 }
 
 void Replica::BuildConfigMember() {
@@ -315,9 +329,6 @@ void Replica::OnClientRequest(NodeId from, Nanos timeout, Slice body) {
     return driver_->Refuse(from, request, wire::Outcome::kNoSpace);
   }
   if (parts_.options.born_with.has_value()) Meter(request.command);
-  if (request.command.kind == wire::OpKind::kTxn && parts_.expirer != nullptr) {
-    parts_.expirer->BeforeStep(request.command.value);
-  }
   driver_->Submit(from, std::move(request), command, admission.Admit(work));
 }
 
@@ -490,6 +501,11 @@ Slice Replica::Promote() {
   driver_->Step(replication::ConfigChanged{
       .view = {}, .lease_until = 0, .by_hand = true});
   return parts_.replicator->status().refused;
+}
+
+void Replica::KeepTombstonesFor(Nanos time) {
+  parts_.options.keep_tombstones = time;
+  if (driver_->started() && parts_.purger != nullptr) parts_.purger->Poke();
 }
 
 // ---- introspection ----

@@ -67,6 +67,10 @@ class Replica {
   // config service. The old primary goes on until it learns of the new epoch.
   Slice Promote();
 
+  // Changes ReplicaOptions::keep_tombstones. Does not yield.
+  // REQUIRES: `time` > 0.
+  void KeepTombstonesFor(Nanos time);
+
   // Stops the replica, because the node has left the group. Waiting fibers
   // remain; the owner of `env` ends them.
   void Close() { driver_->Close(); }
@@ -135,6 +139,8 @@ class Replica {
   Replica(const ReplicaOptions& options, env::Env* env,
           ReplicaObserver* observer);
   absl::Status Build();
+  // Builds the parts that only models with a log have.
+  void BuildLogParts();
   void BuildConfigMember();
   // Proposes the deletion of these values.
   void Expire(const std::vector<EndedValue>& values);

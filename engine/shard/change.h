@@ -87,10 +87,13 @@ struct ChangeResult {
     kDone = 0,
     kAlreadyDone = 1,  // done before, or outdated: nothing was changed
     kRefused = 2,      // not possible in this state of the range
-    kDiffers = 3,      // kGrant: the group's records do not match `contents`
+    // kGrant: the group's records do not match `contents`. Since format 6 the
+    // group then deletes them, so that the move can begin again.
+    kDiffers = 3,
   };
   Status status = Status::kDone;
-  bool more = false;  // kDrop: records are left; send another drop
+  // kDrop, kDiffers: records are left to delete; send the change again.
+  bool more = false;
   bool operator==(const ChangeResult&) const = default;
 };
 

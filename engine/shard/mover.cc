@@ -103,6 +103,7 @@ void Mover::Ask(GroupId group, Change::Kind kind) {
 
 void Mover::OnChanged(const ChangeResult& result, Nanos took) {
   WR_CHECK(step_.kind == Step::Kind::kChange);
+  if (result.status == ChangeResult::Status::kDiffers && result.more) return;
   if (result.status != ChangeResult::Status::kDone &&
       result.status != ChangeResult::Status::kAlreadyDone) {
     step_ = {.kind = Step::Kind::kFailed};

@@ -10,7 +10,9 @@
 //   copy     A last pass sends the remaining changes. It also computes a
 //            summary of the range: the number of records and their hash.
 //   grant    The new owner compares its copy with the summary. If they match,
-//            it takes over the range.
+//            it takes over the range. They differ if a key was deleted and its
+//            tombstone purged between two passes. Then the new owner deletes
+//            its copy, and the move must begin again.
 //   publish  The directory, where clients look up owners, gets the new owner.
 //   drop     The old owner deletes its records.
 //

@@ -148,15 +148,19 @@ void EncodeCommand(const Command& command, std::string* out) {
   if (command.time) writer.U64(std::uint64_t(*command.time));
 }
 
-std::string WithTime(Slice command, std::int64_t time) {
-  std::string changed(command.substr(0, command.size() - sizeof time));
-  Writer(&changed).U64(std::uint64_t(time));
+std::string WithTime(Slice command, bool has_time, std::int64_t time) {
+  if (has_time) command.remove_suffix(sizeof time);
+  std::string changed;
+  changed.reserve(command.size() + sizeof time);
+  changed.append(command.data(), command.size());
+  static_assert(std::endian::native == std::endian::little);
+  changed.append(reinterpret_cast<const char*>(&time), sizeof time);
   return changed;
 }
 
 absl::Status DecodeCommand(Slice bytes, CommandView* command) {
   Reader in(bytes);
-  command->kind = in.Enum(OpKind::kExpire);
+  command->kind = in.Enum(OpKind::kPurge);
   command->client = in.As<ClientId>();
   command->seq = in.As<RequestSeq>();
   command->op = in.As<OpId>();
@@ -316,6 +320,8 @@ const char* OpKindName(OpKind kind) {
       return "measure";
     case OpKind::kExpire:
       return "expire";
+    case OpKind::kPurge:
+      return "purge";
   }
   return "?";
 }

@@ -76,6 +76,7 @@ enum class OpKind : std::uint8_t {
   // Deletes expired values (engine/replica/state/batch_executor.h). Only the
   // leader proposes this, so it needs no session.
   kExpire = 12,
+  kPurge = 13,  // removes tombstones; like kExpire, it comes from the leader
 };
 // Reads have no effect, so they may be repeated and need no session.
 inline bool IsRead(OpKind kind) {
@@ -99,18 +100,19 @@ struct Command {
   OpKind kind = OpKind::kGet;
   std::string key;
   std::string value;
-  // For kCas: the tag that the key must have. 0 expects a key that was never
-  // written; after a deletion, the tag is that of the tombstone.
+  // For kCas: the tag that the key must have. After a deletion, it is that of
+  // the tombstone; a key that was never written has AbsentTag.
   OpId expected_tag;
   // The client has received the answers to all requests up to this sequence
   // number, so the session table may drop these answers.
   RequestSeq acknowledged;
   // Version of the shard table with which the client chose the group.
   ShardEpoch epoch;
-  // In ms since 1970. If the execution needs a time, the client sends 0, and
-  // the leader fills in its own clock when it proposes the command. So all
-  // replicas execute it with the same time. With a leaderless model, the client
-  // sends the expiry time of a put's value instead.
+  // In ms since 1970. The leader fills in its own clock when it proposes a
+  // command that reads old values or sets an expiry time. So all replicas agree
+  // on which values have expired. A client that sets an expiry time sends 0,
+  // because leaders before format 6 add no time by themselves. With a
+  // leaderless model, the client sends the expiry time of a put's value.
   std::optional<std::int64_t> time{};
   bool operator==(const Command&) const = default;
 };
@@ -131,9 +133,9 @@ struct CommandView {
   std::optional<std::int64_t> time{};
 };
 absl::Status DecodeCommand(Slice bytes, CommandView* command);
-// Returns the encoded command with its time replaced. REQUIRES: the command has
-// a time.
-std::string WithTime(Slice command, std::int64_t time);
+// Returns the encoded command with `time` as its time. `has_time`: whether
+// `command` has a time already, which is then replaced.
+std::string WithTime(Slice command, bool has_time, std::int64_t time);
 
 // An expired value is replaced by a tombstone with this tag, which identifies
 // the write that expired. Operation numbers are below 2^63, so the highest bit
@@ -143,6 +145,13 @@ inline OpId ExpiredTag(OpId value) {
 }
 // The inverse of ExpiredTag. Returns all other tags unchanged.
 inline OpId TagBeforeExpiry(OpId tag) { return OpId(tag.value() << 1 >> 1); }
+// The tag of all keys that have neither a value nor a tombstone, in a group
+// that has purged tombstones up to the log index `purged`. It is 0 until the
+// first purge, and changes with each purge. So a client that expects this tag
+// notices if the key was written, deleted and purged since it read the key.
+inline OpId AbsentTag(LogIndex purged) {
+  return purged == LogIndex{} ? OpId{} : OpId(~purged.value());
+}
 
 struct ClientRequest {
   Command command;
@@ -187,7 +196,7 @@ struct ClientReply {
   std::uint32_t boot = 0;  // for kOtherBoot
   NodeId hint;             // for kNotLeader: the probable leader; 0 if unknown
   // The version that the operation read (get, failed cas) or wrote. If `found`
-  // is false, `tag` is the tag of a tombstone, or 0 for a key never written.
+  // is false, `tag` is the tag of a tombstone, or AbsentTag.
   bool found = false;
   bool cas_applied = false;
   OpId tag;

@@ -50,6 +50,7 @@ void SimNode::StartProcess(env::Env* env) {
       // With ClusterSpec::upgrade, the first boot runs the old program, which
       // knows no newer log format.
       if (boot == Incarnation{1}) one.newest_format = one.born_format;
+      one.keep_tombstones = keep_tombstones_;
     }
   }
   if (options.shards.has_value()) {
@@ -64,6 +65,13 @@ void SimNode::StartProcess(env::Env* env) {
   WR_CHECK_MSG(node.ok(), std::string(node.status().message()));
   node_ = std::move(*node);
   node_->Boot();
+}
+
+void SimNode::KeepTombstonesFor(Nanos time) {
+  keep_tombstones_ = time;
+  if (!up()) return;
+  const WorldScope scope(runtime().world(), id());
+  for (const auto& replica : replicas()) replica->KeepTombstonesFor(time);
 }
 
 replica::ReplicaView SimNode::Inspect() const {

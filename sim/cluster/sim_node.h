@@ -93,6 +93,11 @@ class SimNode {
   // From now on, an empty disk means that the replica has lost its data.
   void NoteBorn(GroupId group) { born_.insert(group); }
 
+  // Lets the replicas purge tombstones after `time`, now and after each boot.
+  // Until then they keep them, because the checks identify a deletion by the
+  // tag in its tombstone.
+  void KeepTombstonesFor(Nanos time);
+
   NodeRuntime& runtime() { return machine_.runtime(); }
   const NodeRuntime& runtime() const { return machine_.runtime(); }
   SimDisk& disk() { return machine_.disk(); }
@@ -134,6 +139,7 @@ class SimNode {
   // that data was lost.
   std::set<GroupId> born_;
   std::set<GroupId> left_;
+  Nanos keep_tombstones_ = 0;
 
   std::unique_ptr<node::Node> node_;
 };

@@ -33,6 +33,7 @@ ScriptKind KindOf(const PlannedOp& op) {
     case wire::OpKind::kFormat:
     case wire::OpKind::kMeasure:
     case wire::OpKind::kExpire:
+    case wire::OpKind::kPurge:
       break;
   }
   return ScriptKind::kGet;

@@ -5,12 +5,22 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/format.h"
+#include "sim/run/settling.h"
 
 namespace wringer::sim {
 namespace {
 
 // The first format in which a leader may complete an index by itself.
 constexpr Format kBuildsIndexes = 2;
+
+constexpr Nanos kKeepTombstones = 50 * kMillisecond;
+
+// A group purges nothing until it has been upgraded.
+bool MayPurge(const SimNode* node) {
+  return node->up() && absl::c_all_of(node->replicas(), [](const auto& one) {
+           return one->format() == kNewestFormat;
+         });
+}
 
 bool IsPrepared(const txn::Participant::Records::value_type& record) {
   return record.second.state == txn::TxnRecord::State::kPrepared;
@@ -161,6 +171,28 @@ std::uint64_t WorkDone(const Cluster& cluster) {
     }
   }
   return sum;
+}
+
+PurgeResult AwaitPurge(const Scenario& scenario, const Cluster& cluster,
+                       const Recoverability& core, const FinalLook& look,
+                       absl::FunctionRef<bool(Nanos pause)> dump_after) {
+  if (!absl::c_all_of(core.Core(), MayPurge)) return {};
+  if (!dump_after(0) || !look.dumps_done()) return {};
+  auto left = look.Tombstones();
+  PurgeResult result{.tombstones = left.size(), .left = {}};
+  for (const auto& node : cluster.nodes()) {
+    node->KeepTombstonesFor(kKeepTombstones);
+  }
+  const Nanos limit = kSecond + RepairTimeOf(scenario);
+  for (Nanos waited = 0; !left.empty() && waited < limit;) {
+    const Nanos pause = waited + 2 * kKeepTombstones;
+    if (!dump_after(pause) || !look.dumps_done()) return {};
+    waited += pause;
+    const auto stored = look.Tombstones();
+    std::erase_if(left, [&](const auto& one) { return !stored.contains(one); });
+  }
+  for (const auto& [key, tag] : left) result.left.push_back(key);
+  return result;
 }
 
 }  // namespace wringer::sim

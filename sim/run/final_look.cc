@@ -147,6 +147,16 @@ std::map<reports::KeyId, reports::Tag> FinalLook::TxnVersions(
   return versions;
 }
 
+std::set<std::pair<std::string, OpId>> FinalLook::Tombstones() const {
+  std::set<std::pair<std::string, OpId>> tombstones;
+  for (const Dump& dump : state_->dumps) {
+    for (const SimNode::StoredItem& item : dump.items) {
+      if (!item.found) tombstones.emplace(item.key, item.tag);
+    }
+  }
+  return tombstones;
+}
+
 std::vector<reports::KeyOwners> FinalLook::FindOwners() const {
   std::vector<reports::KeyOwners> all;
   StoreMirror* stores = cluster_->stores();

@@ -63,6 +63,8 @@ class FinalLook {
   // has expired to `*expired`.
   std::map<reports::KeyId, reports::Tag> TxnVersions(
       std::set<reports::KeyId>* expired) const;
+  // The tombstones in the dumps, as keys and tags.
+  std::set<std::pair<std::string, OpId>> Tombstones() const;
 
  private:
   void StartDump(SimNode* node, GroupId group, std::size_t place);

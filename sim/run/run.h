@@ -144,6 +144,12 @@ struct CopyCoverage {
   std::uint64_t judged = 0;
 };
 
+// See AwaitPurge in background_work.h.
+struct PurgeResult {
+  std::uint64_t tombstones = 0;   // that the replicas were allowed to purge
+  std::vector<std::string> left;  // the keys of those that stayed
+};
+
 struct RunResult {
   std::uint64_t seed = 0;
   // When each operation was due, by client and ordinal (OpSource::schedule).
@@ -196,6 +202,7 @@ struct RunResult {
   // The final version of each key that transactions use, if it is known.
   std::map<reports::KeyId, reports::Tag> txn_versions;
   std::set<reports::KeyId> txn_expired;  // those whose last version has expired
+  PurgeResult purge;                     // only in runs with times to live
   // Set only for leaderless models.
   std::optional<CopyCoverage> copies;
   // Statistics of write conflicts, if several leaders accept writes.

@@ -90,6 +90,7 @@ class Runner {
     if (!over()) options_.query ? AskQuery() : LastLook();
     CollectCopies();
     if (!over() && !options_.query) Probe();
+    if (!over() && !options_.query) Purge();
     Collect();
     return std::move(result_);
   }
@@ -125,6 +126,7 @@ class Runner {
   void AskQuery();
   void LastLook();
   void Probe();
+  void Purge();
   void CollectCopies();
   void CollectOracles();
   void Collect();
@@ -547,6 +549,21 @@ void Runner::Probe() {
   const bool owners_differ =
       !oracles_.empty() && oracles_.front()->OwnersMayDisagree();
   liveness_->Probe(unread_, TermWasReused() || owners_differ);
+}
+
+void Runner::Purge() {
+  if (scenario_.workload.ttl == 0 || !result_.converged_after ||
+      result_.end != RunEnd::kCompleted || !cluster_->capabilities().has_log) {
+    return;
+  }
+  FinalLook look(cluster_.get(), core_.get(), &result_.history);
+  const auto dump_after = [&](Nanos pause) {
+    loop_.RunTo(world_.now() + pause);
+    if (!over()) ReadReplicas(&look);
+    return !over();
+  };
+  result_.purge = AwaitPurge(scenario_, *cluster_, *core_, look, dump_after);
+  if (!oracles_.empty()) look.Audit(oracles_.front().get());
 }
 
 // Reads all data of each replica (a "dump"). An unanswered write may be

@@ -181,12 +181,14 @@ constexpr Slice kOfHistories[] = {
     "safety/wrong-count",         // not the number of the matching keys
     "safety/changed-sum",         // transfers made or lost money
     "safety/early-expiry",        // a value expired before its time
+    "safety/late-expiry",         // a value was read after its time
     "safety/revived-value",       // a value was read again after it had expired
-    "safety/no-expiry",           // a value outlived its time to live
-    "safety/stale-holder",        // a former holder of a lock had an effect
-    "safety/conflict",            // regions dropped a write that they must keep
-    "safety/divergence",          // replicas differ at the end
-    "safety/late-convergence",    // replicas converged later than allowed
+    "safety/no-expiry",           // an expired value was never deleted
+    "safety/no-purge",          // a deleted or expired key takes space for ever
+    "safety/stale-holder",      // a former holder of a lock had an effect
+    "safety/conflict",          // regions dropped a write that they must keep
+    "safety/divergence",        // replicas differ at the end
+    "safety/late-convergence",  // replicas converged later than allowed
 };
 // These end a run before it has a verdict.
 constexpr Slice kOfDeaths[] = {

@@ -228,7 +228,6 @@ class SafetyRules {
     if (scenario_.workload.ttl > 0) {
       checks.push_back(
           CheckExpiry(scenario_, result_, level == reports::TxnLevel::kStrict));
-      checks.back().promised = true;
     }
     CountLostWrites(scenario_, result_, &checks);
     JudgeUnexplained();
@@ -404,8 +403,10 @@ class SafetyRules {
       const bool tolerated = rule == Rule::kLostAcks && most > 0u;
       check.promised |= tolerated && check.violations > *most;
       if (!check.promised) {
-        result.waiver =
-            tolerated ? Waiver::kScenario : WaiverOf(HazardOf(*rule));
+        result.waiver = tolerated ? Waiver::kScenario
+                        : rule == Rule::kExpiry
+                            ? Waiver::kBeyondDesign  // a clock fault
+                            : WaiverOf(HazardOf(*rule));
       }
       const bool quiet = result.status == RuleStatus::kHeld ||
                          result.status == RuleStatus::kUntested;

@@ -27,6 +27,7 @@ reports::OpKind KindOf(wire::OpKind kind) {
     case wire::OpKind::kMeasure:
     case wire::OpKind::kQuery:
     case wire::OpKind::kExpire:
+    case wire::OpKind::kPurge:
       break;
   }
   return reports::OpKind::kGet;

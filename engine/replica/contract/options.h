@@ -111,6 +111,9 @@ struct ReplicaOptions {
   // If false, the deadlines of requests are ignored (../admission.h), and only
   // `limits` bounds the queues.
   bool overload_protection = true;
+  // With a log: how long a tombstone stays at least, before the leader purges
+  // it (engine/replica/purger.h). 0: for ever.
+  Nanos keep_tombstones = 0;
   CpuCosts cpu;
   ReplicaLimits limits;
 };

@@ -67,6 +67,7 @@ absl::Status Applier::Load() {
                         engine_->Get(kFormatKey));
     if (format.has_value()) WR_RETURN_IF_ERROR(TakeFormat(*format));
   }
+  WR_RETURN_IF_ERROR(LoadPurged());
   WR_RETURN_IF_ERROR(sessions_.Load(engine_));
   WR_RETURN_IF_ERROR(shards_.Load(engine_));
   WR_RETURN_IF_ERROR(txns_.Load(engine_, &first_end_));
@@ -78,7 +79,19 @@ absl::Status Applier::Load() {
   sequence_offset_ =
       applied_sequence_.value() - kSequencesPerEntry * applied_.index.value();
   commit_ = applied_.index;
+  last_tombstone_ = applied_.index;
   return absl::OkStatus();
+}
+
+absl::Status Applier::LoadPurged() {
+  WR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
+                      engine_->Get(kPurgedKey));
+  purged_ = LogIndex{};
+  if (!bytes.has_value()) return absl::OkStatus();
+  Reader in(*bytes);
+  purged_ = in.As<LogIndex>();
+  if (in.done()) return absl::OkStatus();
+  return absl::DataLossError("the index of the last purge cannot be read");
 }
 
 void Applier::Start() {
@@ -166,12 +179,13 @@ absl::Status Applier::ApplyEntry(const LogEntry& entry) {
   Result result;
   result.position = entry.position();
   WR_RETURN_IF_ERROR(Execute(entry, &result));
+  const std::int64_t new_end = NoteWrites(entry.index);
   WR_RETURN_IF_ERROR(indexes_.Follow(engine_, &batch_));
   WR_RETURN_IF_ERROR(Write(entry));
   // Report the expiry time only after its record is written. The Expirer clears
   // `first_end_` and rebuilds it from the written records, so a time that is
   // reported earlier could be lost.
-  if (new_end_ != 0) FoundEnd(std::exchange(new_end_, 0));
+  if (new_end != 0) FoundEnd(new_end);
   bytes_applied_ += entry.payload.size();
   host_->OnExecuted(entry, result);
   return absl::OkStatus();
@@ -228,6 +242,7 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
     batch_.Put(kFormatKey, command.value);
     return TakeFormat(command.value);
   }
+  if (command.kind == OpKind::kPurge) return ExecutePurge(command);
   if (command.kind > OpKind::kBatch && command.kind != OpKind::kShard &&
       command.kind != OpKind::kTxn && command.kind != OpKind::kExpire) {
     return absl::UnimplementedError(absl::StrCat(
@@ -259,8 +274,22 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
       command.kind == OpKind::kTxn && txn::IsForIndexes(command.value)) {
     return indexes_.Execute(command, engine_, result, &batch_);
   }
-  WR_RETURN_IF_ERROR(ExecuteOnce(command, result));
-  NoteEnds(command);
+  return ExecuteOnce(command, result);
+}
+
+absl::Status Applier::ExecutePurge(const wire::CommandView& command) {
+  Purge purge;
+  if (!DecodePurge(command.value, &purge)) {
+    return absl::DataLossError("a list of tombstones cannot be read");
+  }
+  WR_ASSIGN_OR_RETURN(const std::size_t removed,
+                      RemoveTombstones(purge, shards_.owned(), command.epoch,
+                                       engine_, &batch_, &delta_));
+  tombstones_purged_ += removed;
+  if (removed > 0 && purge.upto > purged_) {
+    purged_ = purge.upto;
+    Writer(batch_.PutAt(kPurgedKey)).Id(purged_);
+  }
   return absl::OkStatus();
 }
 
@@ -278,19 +307,19 @@ absl::Status Applier::TakeFormat(Slice number) {
   return absl::OkStatus();
 }
 
-// Sets `new_end_` to the earliest expiry time that this entry writes. Only the
-// commands checked below can write one.
-void Applier::NoteEnds(const wire::CommandView& command) {
-  const bool may = command.time.has_value() || command.kind == OpKind::kTxn ||
-                   command.kind == OpKind::kShard;
-  if (!may) return;
+std::int64_t Applier::NoteWrites(LogIndex index) {
+  std::int64_t earliest = 0;
   for (const storage::Write& write : batch_.writes()) {
-    if (IsEndKey(write.key) && write.kind == storage::Write::Kind::kPut) {
+    if (write.kind != storage::Write::Kind::kPut) continue;
+    if (IsDataKey(write.key)) {
+      if (IsTombstone(write.value)) last_tombstone_ = index;
+    } else if (IsEndKey(write.key)) {
       const std::int64_t end = TimeOfEnd(write.key);
-      if (new_end_ == 0 || end < new_end_) new_end_ = end;
+      if (earliest == 0 || end < earliest) earliest = end;
       ++ends_written_;
     }
   }
+  return earliest;
 }
 
 bool Applier::Refuses(const wire::CommandView& command, Result* result) const {
@@ -352,16 +381,18 @@ absl::Status Applier::ExecuteOnce(const wire::CommandView& command,
         !host_->Awaited(result->position)) {
       return absl::OkStatus();
     }
-    WR_RETURN_IF_ERROR(
-        shards_.Execute(command, locks(), engine_, result, &batch_, &delta_));
+    WR_RETURN_IF_ERROR(shards_.Execute(command, format_, locks(), engine_,
+                                       result, &batch_, &delta_));
   } else if (command.kind == OpKind::kTxn && txn::IsForIndexes(command.value)) {
     WR_RETURN_IF_ERROR(indexes_.Execute(command, engine_, result, &batch_));
   } else if (command.kind == OpKind::kTxn) {
-    WR_RETURN_IF_ERROR(txns_.Execute(command, format_, shards_.owned(), engine_,
-                                     result, &batch_, delta));
+    WR_RETURN_IF_ERROR(txns_.Execute(command, format_, ViewpointOf(command),
+                                     shards_.owned(), engine_, result, &batch_,
+                                     delta));
   } else if (command.kind == OpKind::kBatch) {
-    WR_RETURN_IF_ERROR(ExecuteBatch(command, format_, shards_.owned(), locks(),
-                                    engine_, result, &batch_, delta));
+    WR_RETURN_IF_ERROR(ExecuteBatch(command, format_, ViewpointOf(command),
+                                    shards_.owned(), locks(), engine_, result,
+                                    &batch_, delta));
   } else if (!Refuses(command, result)) {
     WR_RETURN_IF_ERROR(ExecuteWrite(command, result));
   }
@@ -386,11 +417,11 @@ absl::Status Applier::ExecuteWrite(const wire::CommandView& command,
     WR_ASSIGN_OR_RETURN(before, engine_->Find(key_, &found_));
   }
   StoredValue held;
-  if (before.has_value() && !DecodeStored(*before, &held)) {
+  if (!ViewpointOf(command).Decode(before, &held)) {
     return absl::DataLossError("a stored value cannot be read");
   }
   result->tag = held.tag;
-  result->found = before.has_value() && !held.tombstone;
+  result->found = !held.tombstone;
   // A tombstone is a version like any other: a client that read its tag may
   // replace it.
   const OpId current = held.tag;

@@ -105,6 +105,12 @@ class Applier {
   }
   // Number of expiry times that were written since the start.
   std::uint64_t ends_written() const { return ends_written_; }
+  // No tombstone was written after this index.
+  LogIndex last_tombstone() const { return last_tombstone_; }
+  // Number of tombstones that were purged since the start.
+  std::uint64_t tombstones_purged() const { return tombstones_purged_; }
+  // What a command sees at the time `now`, in ms since 1970.
+  Viewpoint At(std::int64_t now) const { return Viewpoint(now, purged_); }
 
   // A replica snapshot replaces the engine's contents first, and then Load
   // reads ownership, locks and indexes from the engine. Between the two steps,
@@ -134,7 +140,15 @@ class Applier {
   absl::Status TakeFormat(Slice number);
   absl::Status ExecuteOnce(const wire::CommandView& command,
                            session::Result* result);
-  void NoteEnds(const wire::CommandView& command);
+  // Before format 6, commands see expired values until they are deleted.
+  Viewpoint ViewpointOf(const wire::CommandView& command) const {
+    return At(format_ >= 6 ? command.time.value_or(0) : 0);
+  }
+  absl::Status LoadPurged();
+  absl::Status ExecutePurge(const wire::CommandView& command);
+  // Notes the tombstones and counts the expiry times in `batch_`. Returns the
+  // earliest of these times, or 0.
+  std::int64_t NoteWrites(LogIndex index);
   // True if the command must be refused: the group does not own the key, or got
   // it only after the client chose the group, or a transaction has locked it.
   bool Refuses(const wire::CommandView& command, session::Result* result) const;
@@ -177,8 +191,10 @@ class Applier {
   std::uint64_t sequence_offset_ = 0;
   std::uint64_t bytes_applied_ = 0;
   std::int64_t first_end_ = 0;
-  std::int64_t new_end_ = 0;  // the earliest expiry time in `batch_`; 0: none
   std::uint64_t ends_written_ = 0;
+  LogIndex last_tombstone_;
+  LogIndex purged_;  // the value of kPurgedKey
+  std::uint64_t tombstones_purged_ = 0;
 
   std::optional<ArrivedSnapshot> install_;
   bool installing_ = false;

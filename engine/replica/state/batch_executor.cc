@@ -86,7 +86,7 @@ bool TakeTime(const wire::CommandView& command, txn::Batch* batch) {
 }
 
 absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
-                          const shard::Ownership& owned,
+                          Viewpoint viewpoint, const shard::Ownership& owned,
                           const txn::LockTable& locks,
                           storage::StorageEngine* engine,
                           session::Result* result, storage::WriteBatch* effects,
@@ -125,7 +125,7 @@ absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
     RefuseLocked(result);
     return absl::OkStatus();
   }
-  BatchState state(engine, result->position, effects, delta);
+  BatchState state(engine, viewpoint, result->position, effects, delta);
   if (delta != nullptr) {  // the digest needs the old version of each key
     for (const txn::Op& op : batch.ops) {
       if (op.blind) WR_RETURN_IF_ERROR(state.Read(op.key).status());
@@ -177,7 +177,7 @@ absl::Status DeleteExpired(const wire::CommandView& command,
   if (!DecodeEnded(command.value, &values)) {
     return absl::DataLossError("a list of ended values cannot be read");
   }
-  BatchState state(engine, position, effects, delta);
+  BatchState state(engine, Viewpoint(), position, effects, delta);
   std::string record;
   for (const EndedValue& value : values) {
     if (!locks.MayWrite(value.key)) {
@@ -195,6 +195,51 @@ absl::Status DeleteExpired(const wire::CommandView& command,
     }
   }
   return absl::OkStatus();
+}
+
+// ---- tombstones ----
+
+void EncodePurge(const Purge& purge, std::string* out) {
+  Writer writer(out);
+  writer.Id(purge.upto);
+  writer.Varint(purge.keys.size());
+  for (const std::string& key : purge.keys) writer.Bytes(key);
+}
+
+bool DecodePurge(Slice bytes, Purge* purge) {
+  Reader in(bytes);
+  *purge = {.upto = in.As<LogIndex>()};
+  for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
+    purge->keys.push_back(in.String());
+  }
+  return in.done();
+}
+
+absl::StatusOr<std::size_t> RemoveTombstones(const Purge& purge,
+                                             const shard::Ownership& owned,
+                                             ShardEpoch routed,
+                                             storage::StorageEngine* engine,
+                                             storage::WriteBatch* effects,
+                                             StateDigest* delta) {
+  std::size_t removed = 0;
+  std::string data_key;
+  std::string buffer;
+  for (const std::string& key : purge.keys) {
+    if (!owned.Owns(key, routed)) continue;
+    MakeDataKey(key, &data_key);
+    WR_ASSIGN_OR_RETURN(const std::optional<Slice> bytes,
+                        engine->Find(data_key, &buffer));
+    if (!bytes.has_value()) continue;
+    StoredValue held;
+    if (!DecodeStored(*bytes, &held)) {
+      return absl::DataLossError("a stored value cannot be read");
+    }
+    if (!held.tombstone || held.position.index > purge.upto) continue;
+    delta->Remove(data_key, *bytes);
+    effects->Delete(data_key);
+    ++removed;
+  }
+  return removed;
 }
 
 }  // namespace wringer::replica

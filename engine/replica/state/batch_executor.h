@@ -31,9 +31,11 @@ class BatchState {
  public:
   // `position` is that of the log entry being executed. `delta` is null if the
   // replica keeps no digest.
-  BatchState(storage::StorageEngine* engine, LogPosition position,
-             storage::WriteBatch* effects, StateDigest* delta)
+  BatchState(storage::StorageEngine* engine, Viewpoint viewpoint,
+             LogPosition position, storage::WriteBatch* effects,
+             StateDigest* delta)
       : engine_(engine),
+        viewpoint_(viewpoint),
         position_(position),
         effects_(effects),
         delta_(delta) {}
@@ -44,12 +46,11 @@ class BatchState {
     MakeDataKey(key, &data_key);
     WR_ASSIGN_OR_RETURN(const std::optional<Slice> bytes,
                         engine_->Find(data_key, &found_));
-    txn::Version version;
-    if (!bytes.has_value()) return version;
     StoredValue held;
-    if (!DecodeStored(*bytes, &held)) {
+    if (!viewpoint_.Decode(bytes, &held)) {
       return absl::DataLossError("a stored value cannot be read");
     }
+    txn::Version version;
     version.tag = held.tag;
     version.is_record = held.is_record;
     version.expires = held.expires;
@@ -57,7 +58,9 @@ class BatchState {
     if (!held.tombstone) {
       version.value.emplace(held.value.data(), held.value.size());
     }
-    if (delta_ != nullptr) before_.emplace(std::move(data_key), *bytes);
+    if (delta_ != nullptr && bytes.has_value()) {
+      before_.emplace(std::move(data_key), *bytes);
+    }
     return version;
   }
 
@@ -101,6 +104,7 @@ class BatchState {
   }
 
   storage::StorageEngine* const engine_;
+  Viewpoint viewpoint_;
   const LogPosition position_;
   storage::WriteBatch* const effects_;
   StateDigest* const delta_;
@@ -122,7 +126,7 @@ bool TakeTime(const wire::CommandView& command, txn::Batch* batch);
 // - kLocked if a transaction has locked one of its keys
 // REQUIRES: result->position is the entry's position. May yield.
 absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
-                          const shard::Ownership& owned,
+                          Viewpoint viewpoint, const shard::Ownership& owned,
                           const txn::LockTable& locks,
                           storage::StorageEngine* engine,
                           session::Result* result, storage::WriteBatch* effects,
@@ -130,9 +134,9 @@ absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
 
 // ---- times to live ----
 
-// Values whose time to live has passed are deleted by a log entry
-// (OpKind::kExpire). The leader lists the values (engine/replica/expirer.h), so
-// executing the entry needs no clock.
+// No command sees an expired value (Viewpoint). A log entry (OpKind::kExpire)
+// frees its space: it replaces the value by a tombstone. The leader lists the
+// values (engine/replica/expirer.h), so executing the entry needs no clock.
 //
 // An entry may come late or twice, so a value is deleted only if it still has
 // the expiry time in the entry. The deletion gets the tag wire::ExpiredTag.
@@ -154,6 +158,30 @@ absl::Status DeleteExpired(const wire::CommandView& command,
                            const txn::LockTable& locks,
                            storage::StorageEngine* engine, LogPosition position,
                            storage::WriteBatch* effects, StateDigest* delta);
+
+// ---- tombstones ----
+
+// A log entry (OpKind::kPurge) removes the tombstones of `keys`, except those
+// that were written after `upto`. The leader lists the keys
+// (engine/replica/purger.h).
+//
+//   value of the command: upto varint · count, then per key: bytes
+struct Purge {
+  LogIndex upto;
+  std::vector<std::string> keys{};
+};
+void EncodePurge(const Purge& purge, std::string* out);
+bool DecodePurge(Slice bytes, Purge* purge);
+
+// Adds the effects to `*effects` and the change of the digest to `*delta`.
+// Leaves out keys that the group does not own, because a range that moves must
+// not change. Returns the number of removed tombstones. May yield.
+absl::StatusOr<std::size_t> RemoveTombstones(const Purge& purge,
+                                             const shard::Ownership& owned,
+                                             ShardEpoch routed,
+                                             storage::StorageEngine* engine,
+                                             storage::WriteBatch* effects,
+                                             StateDigest* delta);
 
 }  // namespace wringer::replica
 

@@ -16,11 +16,13 @@ namespace wringer::replica {
 
 KeyReader::KeyReader(const ReplicaOptions& options, env::Env* env,
                      storage::StorageEngine* engine, const Applier* applier,
-                     Host* host, const shard::LoadMeter* meter)
+                     const replication::Replicator* replicator, Host* host,
+                     const shard::LoadMeter* meter)
     : options_(options),
       env_(env),
       engine_(engine),
       applier_(applier),
+      replicator_(replicator),
       host_(host),
       meter_(meter),
       ready_(env->fibers),
@@ -74,11 +76,22 @@ void KeyReader::OnApplied(LogIndex applied) {
 
 void KeyReader::Run() {
   while (!stopped_) {
-    const ReadJob job = ready_.Pop();
+    ReadJob job = ready_.Pop();
     // A late answer may still be of use, unless it delays other reads.
     if (!ready_.empty() && host_->DropIfExpired(job.ticket)) continue;
     env_->cpu->Charge(options_.cpu.per_read);
-    host_->OnRead(job.ticket, Answer(job));
+    Viewpoint viewpoint = applier_->At(job.time ? *job.time : Now());
+    const LogIndex proposed = replicator_->status().last.index;
+    const bool may_be_renewed =
+        job.linearizable && !job.time && applier_->applied().index < proposed;
+    absl::StatusOr<ReadAnswer> answer = Answer(job, &viewpoint);
+    if (answer.ok() && may_be_renewed && viewpoint.met_expired()) {
+      job.at_least = proposed;
+      job.time = viewpoint.now();
+      Submit(std::move(job));
+    } else {
+      host_->OnRead(job.ticket, std::move(answer));
+    }
   }
 }
 
@@ -132,7 +145,8 @@ absl::Status NotOwned() {
 // ownership before and after the read. This also detects a range that left and
 // came back: the group then owns it since a later version of the shard table
 // than the request used (`job.epoch`).
-absl::StatusOr<ReadAnswer> KeyReader::Answer(const ReadJob& job) {
+absl::StatusOr<ReadAnswer> KeyReader::Answer(const ReadJob& job,
+                                             Viewpoint* viewpoint) {
   txn::MultiRead many;
   if (job.kind == wire::OpKind::kRead) {
     WR_RETURN_IF_ERROR(txn::DecodeMultiRead(job.read, &many));
@@ -150,7 +164,7 @@ absl::StatusOr<ReadAnswer> KeyReader::Answer(const ReadJob& job) {
     return Locked();
   const std::uint64_t installs = applier_->installs();
   absl::StatusOr<ReadAnswer> answer =
-      one ? Read(job.key) : ReadAll(many, refuses_locked);
+      one ? Read(job.key, viewpoint) : ReadAll(many, refuses_locked, viewpoint);
   if (answer.ok() && applier_->ReplacedSince(installs)) return Replaced();
   if (!owns()) return NotOwned();
   return answer;
@@ -158,7 +172,8 @@ absl::StatusOr<ReadAnswer> KeyReader::Answer(const ReadJob& job) {
 
 // The position in the answer must be exactly that of the state that was read.
 // If an entry was applied during the read, read again, from a read view.
-absl::StatusOr<ReadAnswer> KeyReader::Read(const std::string& key) {
+absl::StatusOr<ReadAnswer> KeyReader::Read(const std::string& key,
+                                           Viewpoint* viewpoint) {
   std::string data_key;
   MakeDataKey(key, &data_key);
   SequenceNumber sequence = engine_->last_sequence();
@@ -172,9 +187,8 @@ absl::StatusOr<ReadAnswer> KeyReader::Read(const std::string& key) {
   WR_RETURN_IF_ERROR(bytes.status());
   ReadAnswer answer;
   answer.position = position;
-  if (!bytes->has_value()) return answer;
   StoredValue stored;
-  if (!DecodeStored(**bytes, &stored)) {
+  if (!viewpoint->Decode(*bytes, &stored)) {
     return absl::DataLossError("a stored value cannot be read");
   }
   answer.found = !stored.tombstone;
@@ -188,9 +202,9 @@ bool KeyReader::ReadNow(Slice key, StoredValue* found) {
   std::optional<Slice> stored;
   MakeDataKey(key, &data_key_);
   if (!engine_->FindNow(data_key_, &buffer_, &stored)) return false;
-  *found = StoredValue();
-  found->tombstone = true;
-  return !stored.has_value() || DecodeStored(*stored, found);
+  // Most values never expire, and then the clock need not be read.
+  return applier_->At(0).Decode(stored, found) &&
+         (found->expires == 0 || found->expires > Now());
 }
 
 absl::StatusOr<ReadAnswer> KeyReader::Measure(const std::string& wanted) {
@@ -206,13 +220,15 @@ absl::StatusOr<ReadAnswer> KeyReader::Measure(const std::string& wanted) {
 }
 
 absl::StatusOr<ReadAnswer> KeyReader::ReadAll(const txn::MultiRead& wanted,
-                                              bool refuses_locked) {
+                                              bool refuses_locked,
+                                              Viewpoint* viewpoint) {
   const auto view = engine_->NewReadView();
   if (refuses_locked && !MayReadAll(applier_->locks(), wanted)) return Locked();
   ReadAnswer answer;
   answer.position = applier_->PositionAt(view->sequence());
-  WR_ASSIGN_OR_RETURN(const txn::MultiReadResult result,
-                      ReadMany(*env_->clock, engine_, *view, wanted));
+  WR_ASSIGN_OR_RETURN(
+      const txn::MultiReadResult result,
+      ReadMany(*env_->clock, engine_, *view, wanted, viewpoint));
   env_->cpu->Charge(options_.cpu.per_read * Nanos(result.items.size()));
   answer.found = true;
   txn::EncodeMultiReadResult(result, &answer.value);

@@ -1,6 +1,11 @@
 // Reads for clients: single keys, many keys, and queries. A read waits until
 // enough of the log is executed, and then reads the engine. A few fibers do
 // this, so that one slow read from disk does not delay the others.
+//
+// A read hides the values that have expired by this node's clock. But a write
+// that the leader proposed before that time may still renew such a value. So a
+// linearizable read that meets an expired value waits until this node's log is
+// executed, and reads again. Otherwise the value would seem to come back.
 #ifndef WR_ENGINE_REPLICA_STATE_KEY_READER_H_
 #define WR_ENGINE_REPLICA_STATE_KEY_READER_H_
 
@@ -15,6 +20,7 @@
 #include "engine/replica/state/applier.h"
 #include "engine/replica/state/query_reader.h"
 #include "engine/replica/state/stored_value.h"
+#include "engine/replication/replicator.h"
 #include "engine/shard/load.h"
 #include "engine/storage/storage_engine.h"
 #include "engine/txn/multi_read.h"
@@ -34,12 +40,17 @@ struct ReadJob {
   // transaction may have committed already. Reads of level `local` may be
   // stale, so they ignore locks.
   bool refuses_locked = true;
+  bool linearizable = false;
+  // Set by the reader when it repeats a read: the time of the first attempt, in
+  // ms since 1970.
+  std::optional<std::int64_t> time{};
 };
 
 class KeyReader {
  public:
   KeyReader(const ReplicaOptions& options, env::Env* env,
-            storage::StorageEngine* engine, const Applier* applier, Host* host,
+            storage::StorageEngine* engine, const Applier* applier,
+            const replication::Replicator* replicator, Host* host,
             const shard::LoadMeter* meter);
 
   void Start();
@@ -50,9 +61,9 @@ class KeyReader {
   // If more than `most` reads wait for the log, removes the one that needs the
   // highest index and returns its ticket.
   std::optional<replication::Ticket> DropFurthest(std::size_t most);
-  // Reads the newest version without yielding. False if it is not in memory or
-  // is damaged. A missing key is returned as a tombstone. `found->value` is
-  // valid until the next read or write.
+  // Reads the newest version without yielding. False if it is not in memory, is
+  // damaged or has expired. A missing key is returned as a tombstone.
+  // `found->value` is valid until the next read or write.
   bool ReadNow(Slice key, StoredValue* found);
   void Stop() {
     stopped_ = true;
@@ -60,23 +71,25 @@ class KeyReader {
   }
 
  private:
+  std::int64_t Now() const { return env_->clock->Wall() / kMillisecond; }
   void Run();
   void RunMeasures();
   // Call when the log is executed as far as `job` needs.
   void Begin(ReadJob job);
   // Returns kOutOfRange if the group does not own the keys, and kAborted if a
   // transaction has locked one of them.
-  absl::StatusOr<ReadAnswer> Answer(const ReadJob& job);
-  absl::StatusOr<ReadAnswer> Read(const std::string& key);
+  absl::StatusOr<ReadAnswer> Answer(const ReadJob& job, Viewpoint* viewpoint);
+  absl::StatusOr<ReadAnswer> Read(const std::string& key, Viewpoint* viewpoint);
   // The answer's value is the encoded result.
   absl::StatusOr<ReadAnswer> Measure(const std::string& wanted);
   absl::StatusOr<ReadAnswer> ReadAll(const txn::MultiRead& wanted,
-                                     bool refuses_locked);
+                                     bool refuses_locked, Viewpoint* viewpoint);
 
   const ReplicaOptions& options_;
   env::Env* const env_;
   storage::StorageEngine* const engine_;
   const Applier* const applier_;
+  const replication::Replicator* const replicator_;
   Host* const host_;
   const shard::LoadMeter* const meter_;
   bool stopped_ = false;

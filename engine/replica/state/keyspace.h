@@ -3,6 +3,8 @@
 //
 //   \0 c                    the applied cursor, or the summary of a leaderless
 //                           store (stored_value.h)
+//   \0 d                    the log index up to which tombstones may have been
+//                           purged (../purger.h), a varint; if missing, 0
 //   \0 f                    the format of the group (engine/base/format.h), a
 //                           varint; if missing, the group's initial format
 //   \0 h owner(4, BE) key   a hint: a versioned value kept for another node
@@ -35,6 +37,7 @@ namespace wringer::replica {
 inline constexpr Slice kCursorKey("\0c", 2);
 inline constexpr Slice kConfigKey("\0m", 2);
 inline constexpr Slice kFormatKey("\0f", 2);
+inline constexpr Slice kPurgedKey("\0d", 2);
 inline constexpr Slice kHintPrefix("\0h", 2);
 inline constexpr Slice kShardPrefix("\0o", 2);
 inline constexpr Slice kTxnPrefix("\0t", 2);

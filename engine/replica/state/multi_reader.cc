@@ -23,9 +23,10 @@ constexpr std::size_t kMostExamined = 10'000;
 // slow disk.
 constexpr Nanos kMostPartTime = 100 * kMillisecond;
 
-absl::StatusOr<ReadItem> ItemOf(Slice stored) {
+absl::StatusOr<ReadItem> ItemOf(std::optional<Slice> stored,
+                                Viewpoint* viewpoint) {
   StoredValue held;
-  if (!DecodeStored(stored, &held)) {
+  if (!viewpoint->Decode(stored, &held)) {
     return absl::DataLossError("a stored value cannot be read");
   }
   ReadItem item;
@@ -39,7 +40,8 @@ absl::StatusOr<ReadItem> ItemOf(Slice stored) {
 
 absl::StatusOr<MultiReadResult> ReadKeys(storage::StorageEngine* engine,
                                          const storage::ReadView& view,
-                                         const MultiRead& read) {
+                                         const MultiRead& read,
+                                         Viewpoint* viewpoint) {
   MultiReadResult result;
   std::string data_key;
   std::size_t bytes = 0;
@@ -51,10 +53,7 @@ absl::StatusOr<MultiReadResult> ReadKeys(storage::StorageEngine* engine,
     MakeDataKey(key, &data_key);
     WR_ASSIGN_OR_RETURN(const std::optional<std::string> stored,
                         engine->Get(data_key, &view));
-    ReadItem item;
-    if (stored.has_value()) {
-      WR_ASSIGN_OR_RETURN(item, ItemOf(*stored));
-    }
+    WR_ASSIGN_OR_RETURN(ReadItem item, ItemOf(stored, viewpoint));
     bytes += item.value.size();
     result.items.push_back(std::move(item));
   }
@@ -63,7 +62,8 @@ absl::StatusOr<MultiReadResult> ReadKeys(storage::StorageEngine* engine,
 
 absl::StatusOr<MultiReadResult> ReadRange(storage::StorageEngine* engine,
                                           const storage::ReadView& view,
-                                          const MultiRead& read) {
+                                          const MultiRead& read,
+                                          Viewpoint* viewpoint) {
   MultiReadResult result;
   std::string first;
   MakeDataKey(read.begin, &first);
@@ -80,7 +80,7 @@ absl::StatusOr<MultiReadResult> ReadRange(storage::StorageEngine* engine,
       break;
     }
     ++examined;
-    WR_ASSIGN_OR_RETURN(ReadItem item, ItemOf(it->value()));
+    WR_ASSIGN_OR_RETURN(ReadItem item, ItemOf(it->value(), viewpoint));
     if (!item.found) continue;
     item.key.assign(key.data(), key.size());
     bytes += item.key.size() + item.value.size();
@@ -142,11 +142,12 @@ absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
 absl::StatusOr<MultiReadResult> ReadMany(const env::Clock& clock,
                                          storage::StorageEngine* engine,
                                          const storage::ReadView& view,
-                                         const MultiRead& read) {
+                                         const MultiRead& read,
+                                         Viewpoint* viewpoint) {
   if (read.moving_after.has_value())
     return ReadMoving(clock, engine, view, read);
-  return read.keys.empty() ? ReadRange(engine, view, read)
-                           : ReadKeys(engine, view, read);
+  return read.keys.empty() ? ReadRange(engine, view, read, viewpoint)
+                           : ReadKeys(engine, view, read, viewpoint);
 }
 
 }  // namespace wringer::replica

@@ -4,6 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/env/clock.h"
+#include "engine/replica/state/stored_value.h"
 #include "engine/storage/storage_engine.h"
 #include "engine/txn/multi_read.h"
 
@@ -12,11 +13,12 @@ namespace wringer::replica {
 // Stops early and sets `more` in the result if it reaches a limit of keys or
 // bytes. May yield. kDataLoss if a stored value cannot be read. For a range
 // that moves to another group, `clock` limits the time spent on reading one
-// part.
+// part, and its records are returned as they are stored, without `viewpoint`.
 absl::StatusOr<txn::MultiReadResult> ReadMany(const env::Clock& clock,
                                               storage::StorageEngine* engine,
                                               const storage::ReadView& view,
-                                              const txn::MultiRead& read);
+                                              const txn::MultiRead& read,
+                                              Viewpoint* viewpoint);
 
 }  // namespace wringer::replica
 

@@ -121,17 +121,18 @@ absl::StatusOr<ReadAnswer> QueryReader::Answer(const QueryJob& job) {
   ReadAnswer answer;
   answer.found = true;
   const std::uint64_t installs = applier_->installs();
-  const View view = Open(page, &answer.position);
+  std::int64_t time = 0;
+  const View view = Open(page, &answer.position, &time);
   if (first && job.refuses_locked && MeetsLock(applier_->locks(), page)) {
     return Locked();
   }
   query::PageResult result{.status = query::PageResult::Status::kGone};
   if (view != nullptr) {
-    WR_RETURN_IF_ERROR(Read(page, answer.position.index, *view, &result));
+    WR_RETURN_IF_ERROR(Read(page, answer.position.index, time, *view, &result));
   }
   if (applier_->ReplacedSince(installs)) return Replaced();
   if (MayGoOn(page, result) && !stopped_) {
-    Keep(answer.position, view,
+    Keep(answer.position, view, time,
          began + (page.within > 0 ? page.within : kKeptFor), first);
   } else if (!first) {
     Release(page.at);
@@ -140,14 +141,16 @@ absl::StatusOr<ReadAnswer> QueryReader::Answer(const QueryJob& job) {
   return answer;
 }
 
-QueryReader::View QueryReader::Open(const query::Page& page,
-                                    LogPosition* at) const {
+QueryReader::View QueryReader::Open(const query::Page& page, LogPosition* at,
+                                    std::int64_t* time) const {
   const bool first = page.at.index == LogIndex{};
   const auto kept = views_.find(page.at);
   *at = page.at;
   if (!first && kept != views_.end() && !WR_MUTANT(kQueryPageReadsNow)) {
+    *time = kept->second.time;
     return kept->second.view;
   }
+  *time = env_->clock->Wall() / kMillisecond;
   View newest = engine_->NewReadView();
   const LogPosition now = applier_->PositionAt(newest->sequence());
   if (first) *at = now;
@@ -156,10 +159,12 @@ QueryReader::View QueryReader::Open(const query::Page& page,
 }
 
 absl::Status QueryReader::Read(const query::Page& page, LogIndex at,
-                               const storage::ReadView& view,
+                               std::int64_t time, const storage::ReadView& view,
                                query::PageResult* result) {
   query::PageScan scan(page);
-  Progress progress{.scan = &scan, .end = std::numeric_limits<Nanos>::max()};
+  Progress progress{.scan = &scan,
+                    .viewpoint = applier_->At(time),
+                    .end = std::numeric_limits<Nanos>::max()};
   // A key takes longer in a complex query, so yield after fewer keys.
   constexpr std::size_t kUsualTerms = 16;
   const std::size_t terms =
@@ -191,7 +196,7 @@ absl::Status QueryReader::Read(const query::Page& page, LogIndex at,
 [[gnu::always_inline]] inline bool QueryReader::Take(Slice key, Slice stored,
                                                      Progress* progress) {
   StoredValue& held = progress->held;
-  if (!DecodeStored(stored, &held)) {
+  if (!progress->viewpoint.Decode(stored, &held)) {
     progress->damaged = true;
     return false;
   }
@@ -251,10 +256,12 @@ absl::Status QueryReader::LookUp(const std::vector<std::string>& keys,
 
 // ---- kept views ----
 
-void QueryReader::Keep(LogPosition at, View view, Nanos until, bool first) {
+void QueryReader::Keep(LogPosition at, View view, std::int64_t time,
+                       Nanos until, bool first) {
   Kept& kept = views_[at];
   if (first || kept.queries == 0) ++kept.queries;
   kept.view = std::move(view);
+  kept.time = std::max(kept.time, time);
   kept.until = std::max(kept.until, until);
   if (views_.size() > options_.limits.query_views) {
     views_.erase(views_.begin());  // drop the oldest view

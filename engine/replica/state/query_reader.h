@@ -8,6 +8,9 @@
 // page whose view was dropped is answered with kGone, unless nothing was
 // written since the view was made. Views are dropped early because an engine
 // cannot free old data while a view is open.
+//
+// All pages of a view hide the values that had expired when its first page was
+// read. A later time would hide values that clients have renewed since.
 #ifndef WR_ENGINE_REPLICA_STATE_QUERY_READER_H_
 #define WR_ENGINE_REPLICA_STATE_QUERY_READER_H_
 
@@ -62,6 +65,7 @@ class QueryReader final : private env::TimerTarget {
   using View = std::shared_ptr<const storage::ReadView>;
   struct Kept {
     View view;
+    std::int64_t time = 0;  // at which it was the newest; ms since 1970
     Nanos until = 0;
     std::size_t queries = 0;  // that have not read their last page yet
   };
@@ -70,10 +74,12 @@ class QueryReader final : private env::TimerTarget {
   void Run();
   absl::StatusOr<ReadAnswer> Answer(const QueryJob& job);
   // The view of the state that the page asks for; sets `at` to its position in
-  // the log. Null if that state is neither kept nor the newest.
-  View Open(const query::Page& page, LogPosition* at) const;
+  // the log. Null if that state is neither kept nor the newest. Sets `time`
+  // to Kept::time, or to the present.
+  View Open(const query::Page& page, LogPosition* at, std::int64_t* time) const;
   struct Progress {
     query::PageScan* scan = nullptr;
+    Viewpoint viewpoint;
     Nanos end = 0;           // deadline of the read
     std::size_t unpaid = 0;  // keys read but not yet charged as CPU time
     std::size_t slice = 0;   // the reader yields after this many keys
@@ -81,7 +87,7 @@ class QueryReader final : private env::TimerTarget {
     bool damaged = false;
     StoredValue held{};  // the last value that was read
   };
-  absl::Status Read(const query::Page& page, LogIndex at,
+  absl::Status Read(const query::Page& page, LogIndex at, std::int64_t time,
                     const storage::ReadView& view, query::PageResult* result);
   // Reads all keys of the page.
   absl::Status Walk(const query::Page& page, const storage::ReadView& view,
@@ -96,7 +102,8 @@ class QueryReader final : private env::TimerTarget {
     env_->cpu->Charge(options_.cpu.per_scanned *
                       Nanos(std::exchange(progress->unpaid, 0)));
   }
-  void Keep(LogPosition at, View view, Nanos until, bool first);
+  void Keep(LogPosition at, View view, std::int64_t time, Nanos until,
+            bool first);
   // Call after the last page of a query.
   void Release(LogPosition at);
   // Drops the views whose time has passed, and arms the timer for the next one.

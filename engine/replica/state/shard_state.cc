@@ -41,7 +41,7 @@ absl::Status ShardState::Load(storage::StorageEngine* engine) {
 }
 
 absl::Status ShardState::Execute(const wire::CommandView& command,
-                                 const txn::LockTable& locks,
+                                 Format format, const txn::LockTable& locks,
                                  storage::StorageEngine* engine,
                                  session::Result* result,
                                  storage::WriteBatch* effects,
@@ -61,8 +61,8 @@ absl::Status ShardState::Execute(const wire::CommandView& command,
     WR_MARK(kShardAwaitsTxn);
     result->outcome = wire::Outcome::kLocked;
     next_ = owned_;
-    only_closes_ = next_->Close(change.keys);
-    only_closes_ ? Store(effects) : next_.reset();
+    refused_ = next_->Close(change.keys);
+    refused_ ? Store(effects) : next_.reset();
     return absl::OkStatus();
   }
   if (done.status == ChangeResult::Status::kDone) {
@@ -79,6 +79,9 @@ absl::Status ShardState::Execute(const wire::CommandView& command,
     if (watched_) WR_RETURN_IF_ERROR(Count(changed_, engine));
   } else {
     next_.reset();
+    if (done.status == ChangeResult::Status::kDiffers && format >= 6) {
+      WR_RETURN_IF_ERROR(Discard(change, engine, effects, delta, &done.more));
+    }
   }
   result->tag = command.op;
   shard::EncodeChangeResult(done, &result->value);
@@ -147,6 +150,42 @@ absl::Status ShardState::Drop(const Change& change,
   return absl::OkStatus();
 }
 
+absl::Status ShardState::Discard(const Change& grant,
+                                 storage::StorageEngine* engine,
+                                 storage::WriteBatch* effects,
+                                 StateDigest* delta, bool* more) {
+  const auto copy = owned_.intervals().find(grant.keys.begin);
+  if (copy == owned_.intervals().end() ||
+      copy->second.holding != shard::Holding::kImporting) {
+    return absl::OkStatus();
+  }
+  shard::Contents contents = copy->second.contents;
+  std::string first;
+  MakeDataKey(grant.keys.begin, &first);
+  const auto it = engine->NewIterator();
+  std::size_t dropped = 0;
+  for (it->Seek(first); it->Valid() && IsDataKey(it->key()); it->Next()) {
+    const Slice key = it->key().substr(1);
+    if (!grant.keys.Contains(key)) break;
+    *more = dropped++ == shard::kDropAtOnce;
+    if (*more) break;
+    StoredValue held;
+    if (!DecodeStored(it->value(), &held)) {
+      return absl::DataLossError("a stored value cannot be read");
+    }
+    contents.Remove(key, held.tombstone, held.tag, held.value, held.is_record,
+                    held.expires);
+    effects->Delete(it->key());
+    delta->Remove(it->key(), it->value());
+  }
+  WR_RETURN_IF_ERROR(it->status());
+  next_ = owned_;
+  next_->SetContents(grant.keys.begin, contents);
+  refused_ = true;
+  Store(effects);
+  return absl::OkStatus();
+}
+
 void ShardState::Store(storage::WriteBatch* effects) {
   const Ownership::Intervals& now = next_->intervals();
   const Ownership::Intervals before =
@@ -193,7 +232,7 @@ bool ShardState::Commit() {
   owned_ = *std::move(next_);
   next_.reset();
   stored_ = true;
-  return !std::exchange(only_closes_, false);
+  return !std::exchange(refused_, false);
 }
 
 }  // namespace wringer::replica

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/base/format.h"
 #include "engine/replica/state/stored_value.h"
 #include "engine/session/result.h"
 #include "engine/shard/ownership.h"
@@ -43,7 +44,7 @@ class ShardState {
   // kUnsupported. It refuses to freeze (stop serving) a range with locked keys:
   // the outcome is kLocked, and the range takes no new transactions. REQUIRES:
   // result->position is the entry's position. May yield.
-  absl::Status Execute(const wire::CommandView& command,
+  absl::Status Execute(const wire::CommandView& command, Format format,
                        const txn::LockTable& locks,
                        storage::StorageEngine* engine, session::Result* result,
                        storage::WriteBatch* effects, StateDigest* delta);
@@ -64,6 +65,13 @@ class ShardState {
   absl::Status Drop(const shard::Change& change, storage::StorageEngine* engine,
                     storage::WriteBatch* effects, StateDigest* delta,
                     bool* more);
+  // Deletes some records of an imported range that differs from the original,
+  // and sets `*more` if others are left. Copying the range again would not be
+  // enough: it may have a key whose tombstone the old owner has purged.
+  absl::Status Discard(const shard::Change& grant,
+                       storage::StorageEngine* engine,
+                       storage::WriteBatch* effects, StateDigest* delta,
+                       bool* more);
   absl::Status Count(const shard::Change& change,
                      storage::StorageEngine* engine);
   // Stores the intervals of `next_` that differ from the stored ones.
@@ -74,8 +82,8 @@ class ShardState {
   shard::Ownership owned_;
   bool stored_ = false;
   std::optional<shard::Ownership> next_;
-  bool only_closes_ = false;  // next_ only refuses new transactions
-  shard::Change changed_{};   // the change that produced next_
+  bool refused_ = false;     // next_ is a side effect of a refused change
+  shard::Change changed_{};  // the change that produced next_
   shard::Contents held_{};
 };
 

@@ -1,6 +1,7 @@
 #include "engine/replica/state/stored_value.h"
 
 #include "engine/base/coding.h"
+#include "engine/base/planted.h"
 
 namespace wringer::replica {
 namespace {
@@ -43,6 +44,19 @@ bool DecodeStored(Slice bytes, StoredValue* stored) {
   }
   stored->value = in.Raw(in.remaining());
   return in.ok();
+}
+
+bool IsTombstone(Slice bytes) {
+  return !bytes.empty() && std::uint8_t(bytes[0]) == kTombstone;
+}
+
+void Viewpoint::Hide(StoredValue* expired) {
+  if (WR_PLANTED(kExpiryWaitsForDeletion)) return;
+  met_expired_ = true;
+  *expired = {.tombstone = true,
+              .tag = wire::ExpiredTag(expired->tag),
+              .position = expired->position,
+              .value = {}};
 }
 
 void EncodeVersioned(const replication::Versioned& v, std::string* out) {

@@ -3,8 +3,8 @@
 // Replication models with a log ("log models"): flags u8 · tag varint · term
 // varint · index varint · value (all remaining bytes). A deletion stores a
 // tombstone with its tag, so that a read that finds nothing can still name the
-// operation that removed the value. Tombstones of log models stay as long as
-// the group owns the key: each costs its key and about ten bytes.
+// operation that removed the value. Tombstones of log models stay until the
+// leader purges them (../purger.h).
 //
 // Leaderless models: flags u8 · time varint · node varint · op varint · dots
 // bytes (engine/replication/dotted.h) · expiry time varint · value. Their flags
@@ -34,6 +34,7 @@
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "engine/replication/replicator.h"
+#include "engine/wire/messages.h"
 
 namespace wringer::replica {
 
@@ -48,6 +49,46 @@ struct StoredValue {
 
 void EncodeStored(const StoredValue& stored, std::string* out);
 bool DecodeStored(Slice bytes, StoredValue* stored);
+// True if the encoded value is a tombstone.
+bool IsTombstone(Slice bytes);
+
+// Turns what is stored into what a command sees. Every command of a client must
+// read through a Viewpoint, because an expired value stays stored for a while.
+class Viewpoint {
+ public:
+  // Shows values as they are stored.
+  Viewpoint() = default;
+  // `now` is in ms since 1970. `purged`: see wire::AbsentTag.
+  Viewpoint(std::int64_t now, LogIndex purged) : now_(now), purged_(purged) {}
+
+  // Decodes `bytes`, where nullopt means that nothing is stored for the key.
+  // A missing key and an expired value become tombstones. Returns false if the
+  // bytes are damaged.
+  bool Decode(std::optional<Slice> bytes, StoredValue* seen) {
+    if (!bytes.has_value()) {
+      *seen = StoredValue();
+      seen->tombstone = true;
+      seen->tag = wire::AbsentTag(purged_);
+      return true;
+    }
+    if (!DecodeStored(*bytes, seen)) return false;
+    if (seen->expires != 0 && seen->expires <= now_) Hide(seen);
+    return true;
+  }
+
+  std::int64_t now() const { return now_; }
+  // True if Decode has hidden an expired value.
+  bool met_expired() const { return met_expired_; }
+
+ private:
+  // Makes `expired` the tombstone that its deletion will store, so that no
+  // client can tell whether the deletion has happened yet.
+  void Hide(StoredValue* expired);
+
+  std::int64_t now_ = 0;
+  LogIndex purged_;
+  bool met_expired_ = false;
+};
 
 void EncodeVersioned(const replication::Versioned& v, std::string* out);
 bool DecodeVersioned(Slice bytes, replication::Versioned* v);

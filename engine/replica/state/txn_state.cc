@@ -57,12 +57,10 @@ Answer Judge(const txn::Batch& part, const shard::Ownership& owned,
 
 }  // namespace
 
-absl::Status TxnState::Execute(const wire::CommandView& command, Format format,
-                               const shard::Ownership& owned,
-                               storage::StorageEngine* engine,
-                               session::Result* result,
-                               storage::WriteBatch* effects,
-                               StateDigest* delta) {
+absl::Status TxnState::Execute(
+    const wire::CommandView& command, Format format, Viewpoint viewpoint,
+    const shard::Ownership& owned, storage::StorageEngine* engine,
+    session::Result* result, storage::WriteBatch* effects, StateDigest* delta) {
   txn::Step step;
   if (!txn::DecodeStep(command.value, &step, format).ok() ||
       !TakeTime(command, &step.part)) {
@@ -77,7 +75,7 @@ absl::Status TxnState::Execute(const wire::CommandView& command, Format format,
     result->outcome = wire::Outcome::kWrongShard;
     return absl::OkStatus();
   }
-  BatchState state(engine, result->position, effects, delta);
+  BatchState state(engine, viewpoint, result->position, effects, delta);
   if (answer == Answer::kMayPrepare) {
     WR_ASSIGN_OR_RETURN(
         done,

@@ -40,7 +40,7 @@ class TxnState {
   // the group does not own. REQUIRES: result->position is the entry's position.
   // May yield.
   absl::Status Execute(const wire::CommandView& command, Format format,
-                       const shard::Ownership& owned,
+                       Viewpoint viewpoint, const shard::Ownership& owned,
                        storage::StorageEngine* engine, session::Result* result,
                        storage::WriteBatch* effects, StateDigest* delta);
   // Call when the effects of the last entry are in the engine.

@@ -94,9 +94,10 @@ void Single::OnStart(const Start& start, Ready& ready) {
 void Single::OnSubmit(const Submit& submit, Ready& ready) {
   const wire::ClientRequest& request = submit.request;
   if (halted_) return Refuse(submit.ticket, Outcome::kUnavailable, ready);
-  // Only the replica itself submits kExpire and kFormat, so they are not among
-  // the operations for clients.
+  // Only the replica itself submits kExpire, kPurge and kFormat, so they are
+  // not among the operations for clients.
   if (request.command.kind != wire::OpKind::kExpire &&
+      request.command.kind != wire::OpKind::kPurge &&
       request.command.kind != wire::OpKind::kFormat &&
       !absl::c_linear_search(capabilities_.operations, request.command.kind)) {
     return Refuse(submit.ticket, Outcome::kUnsupported, ready);

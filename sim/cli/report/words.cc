@@ -61,10 +61,12 @@ constexpr KindWords kKinds[] = {
     {"malformed-scan", "answered a scan with a wrong order, range or limit"},
     {"wrong-count", "counted keys wrongly"},
     {"early-expiry", "deleted a value that had not expired"},
+    {"late-expiry", "returned a value after its time to live"},
     {"revived-value", "returned a value that had already expired"},
     {"changed-sum", "showed accounts whose sum had changed"},
     {"stale-holder", "accepted a write from a former holder of a lock"},
     {"no-expiry", "kept a value long after its time to live"},
+    {"no-purge", "never freed the space of deleted or expired keys"},
 };
 
 const CheckResult* FindCheck(const sim::Verdict& verdict, Slice id) {

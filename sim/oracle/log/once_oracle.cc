@@ -14,7 +14,10 @@ void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
   if (known_[place]) return;
   wire::CommandView command;
   if (!wire::DecodeCommand(applied.payload, &command).ok()) return;
-  if (command.kind == wire::OpKind::kExpire) return;  // no client requested it
+  if (command.kind == wire::OpKind::kExpire ||
+      command.kind == wire::OpKind::kPurge) {
+    return;  // no client requested it
+  }
   log_->Checked(Rule::kOnce);
   std::vector<Effect>& effects = effects_[command.client];
   // Search from the end, because request numbers mostly ascend.

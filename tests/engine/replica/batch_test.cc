@@ -182,7 +182,7 @@ TEST(ReplicaBatch, AMalformedBatchIsRefused) {
   for (const wire::OpKind kind :
        {wire::OpKind::kBatch, wire::OpKind::kRead, wire::OpKind::kTxn,
         wire::OpKind::kShard, wire::OpKind::kFormat, wire::OpKind::kQuery,
-        wire::OpKind::kExpire}) {
+        wire::OpKind::kExpire, wire::OpKind::kPurge}) {
     const OpId op = cluster.Start(kind, "", "\xff garbage");
     cluster.RunUntil([&] { return cluster.done.contains(op); });
     EXPECT_EQ(cluster.done.at(op).fate, Fate::kFailed);

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
@@ -101,7 +102,7 @@ INSTANTIATE_TEST_SUITE_P(LogModels, Expiry,
                          ::testing::Values("single", "primary_backup", "raft"));
 
 TEST(Expiry, AShardThatHasMovedAwayLeavesNothingToDelete) {
-  TestClusterOptions options;
+  TestClusterOptions options{.model = "raft"};
   options.adjust = [](ReplicaOptions* node) {
     node->born_with = {{shard::KeyRange{}}};
   };
@@ -123,26 +124,120 @@ TEST(Expiry, AShardThatHasMovedAwayLeavesNothingToDelete) {
   EXPECT_LT(cluster.recorder().applies.size(), 20u);
 }
 
-TEST(Expiry, AValueEndsBetweenTwoTransactionsThatLockIt) {
-  TestCluster cluster({.model = "raft", .nodes = 3});
+// A transaction that locks "a" keeps the leader from deleting its value.
+void StartLockStep(TestCluster& cluster, txn::Step::Kind kind) {
+  std::string step;
+  txn::EncodeStep({.kind = kind,
+                   .txns = {OpId{7001}},
+                   .groups = {GroupId{2}, GroupId{3}},
+                   .part = {.expects = {}, .ops = {{.key = "a"}}}},
+                  &step);
+  cluster.Start(wire::OpKind::kTxn, "", step);
+}
+
+TEST(Expiry, NoReadSeesAnExpiredValueThatIsStillStored) {
+  TestCluster cluster({.model = "raft"});
   cluster.BootAll();
   cluster.Batch({.expects = {}, .ops = {PutFor(901, "a", 100)}});
-  const auto start = [&](txn::Step::Kind kind, std::uint64_t number) {
-    std::string step;
-    txn::EncodeStep({.kind = kind,
-                     .txns = {OpId{number}},
-                     .groups = {GroupId{2}, GroupId{3}},
-                     .part = {.expects = {}, .ops = {{.key = "a"}}}},
-                    &step);
-    cluster.Start(wire::OpKind::kTxn, "", step);
-  };
-  start(txn::Step::Kind::kPrepare, 7001);
+  StartLockStep(cluster, txn::Step::Kind::kPrepare);
   cluster.Run(300 * kMillisecond);
-  ASSERT_TRUE(Look(cluster, "a").found);  // it is locked
-  start(txn::Step::Kind::kDecide, 7001);
-  start(txn::Step::Kind::kPrepare, 7002);
+  ASSERT_EQ(EndsOn(cluster, NodeId{1}), 1u);
+  EXPECT_FALSE(cluster.Get("a").reply.found);
+  EXPECT_FALSE(cluster.Get("a", wire::ReadLevelKind::kLocal).reply.found);
+  EXPECT_EQ(Look(cluster, "a").tag, wire::ExpiredTag(OpId{901}));
+  EXPECT_TRUE(client::ReadResultOf(cluster.Read({}))->items.empty());
+  StoredValue stored;
+  EXPECT_FALSE(cluster.node(NodeId{1}).ReadNow("a", &stored));
+  StartLockStep(cluster, txn::Step::Kind::kDecide);
   cluster.Run(300 * kMillisecond);
+  EXPECT_EQ(EndsOn(cluster, NodeId{1}), 0u);
+  EXPECT_EQ(Look(cluster, "a").tag, wire::ExpiredTag(OpId{901}));
+}
+
+// Writes "a" to "e", and lets the clock of the leader jump past their time.
+// The leader needs up to a second to notice that it can delete them.
+void ExpireUnnoticed(TestCluster& cluster) {
+  txn::Batch batch;
+  for (const char* key : {"a", "b", "c", "d", "e"}) {
+    batch.ops.push_back(PutFor(901, key, 60'000));
+  }
+  const NodeId leader = cluster.Batch(batch).node;
+  cluster.runtime(leader).StepWall(61 * kSecond);
+}
+
+TEST_P(Expiry, NoWriteSeesAnExpiredValueThatIsStillStored) {
+  TestCluster cluster(Options());
+  cluster.BootAll();
+  ExpireUnnoticed(cluster);
+  const auto done = client::BatchResultOf(cluster.Batch(
+      {.expects = {{txn::Expect::Kind::kAbsent, "a"}},
+       .ops = {{.kind = Op::Kind::kExpire, .op = OpId{902}, .key = "a"},
+               {.kind = Op::Kind::kPut,
+                .op = OpId{903},
+                .key = "b",
+                .value = "new",
+                .when = Op::When::kAbsent},
+               {.kind = Op::Kind::kAdd,
+                .op = OpId{904},
+                .key = "c",
+                .number = 1}}}));
+  ASSERT_EQ(done->results.size(), 3u);
+  EXPECT_EQ(done->results[0].number, 0);
+  EXPECT_FALSE(cluster.Delete("d").reply.found);
+  EXPECT_FALSE(cluster.Cas("e", OpId{901}, "new").reply.cas_applied);
+  EXPECT_EQ(EndsOn(cluster, NodeId{1}), 5u);  // the leader has deleted nothing
+  cluster.Run(3 * kSecond);
   EXPECT_FALSE(Look(cluster, "a").found);
+  EXPECT_EQ(Look(cluster, "b").value, "new");
+  EXPECT_EQ(Look(cluster, "c").value, "1");
+  EXPECT_EQ(EndsOn(cluster, NodeId{1}), 0u);
+  // The clocks of the other nodes have not jumped.
+  EXPECT_EQ(cluster.recorder().states_differ, 0u);
+}
+
+// During an upgrade, all replicas must do what the old program does.
+TEST(Expiry, BeforeFormat6WritesSeeAValueUntilItIsDeleted) {
+  TestClusterOptions options;
+  options.adjust = [](ReplicaOptions* node) {
+    node->born_format = node->newest_format = 5;
+  };
+  TestCluster cluster(options);
+  cluster.BootAll();
+  ExpireUnnoticed(cluster);
+  EXPECT_TRUE(cluster.Delete("d").reply.found);
+}
+
+// The leader proposes the renewal just before the value expires, and executes
+// it just after.
+TEST_P(Expiry, AValueThatIsRenewedInTimeIsNeverMissing) {
+  TestCluster cluster(Options());
+  cluster.BootAll();
+  constexpr Nanos kStep = 50 * kMicrosecond;
+  int renewed = 0;
+  for (std::uint64_t i = 1; i <= 10; ++i) {
+    const auto put =
+        cluster.Batch({.expects = {}, .ops = {PutFor(900 + i, "a", 50)}});
+    const Nanos end = Look(cluster, "a").expires * kMillisecond;
+    cluster.Run(end - cluster.runtime(put.node).Wall() - Nanos(i) * kStep);
+    const OpId renewal{5000 + i};
+    cluster.client().Submit(client::BatchOperation(
+        renewal,
+        {.expects = {},
+         .ops = {{.kind = Op::Kind::kExpire, .op = renewal, .key = "a"}}},
+        put.operation.write_level));
+    std::vector<OpId> reads;
+    while (reads.size() < 20) {
+      reads.push_back(cluster.Start(wire::OpKind::kGet, "a"));
+      cluster.Run(kStep);
+    }
+    cluster.Run(200 * kMillisecond);
+    if (!Look(cluster, "a").found) continue;  // the renewal came too late
+    ++renewed;
+    for (const OpId read : reads)
+      EXPECT_TRUE(cluster.done.at(read).reply.found);
+  }
+  EXPECT_GT(renewed, 0);
+  EXPECT_LT(renewed, 10);
 }
 
 // A replica sends no heartbeats while it executes one entry.

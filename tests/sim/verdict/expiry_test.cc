@@ -57,11 +57,54 @@ TEST_F(Expiry, AValueExpiresEarlyOnlyByTheErrorOfTheClocks) {
 }
 
 TEST_F(Expiry, OnlyStaleReadsSeeAnExpiredValueAgain) {
-  Write(kSecond);
+  Write(kSecond, reports::Outcome::kUnknown);
   Read(2 * kSecond, /*expired=*/true);
-  Read(3 * kSecond, /*expired=*/false);
+  Read(2010 * kMillisecond, /*expired=*/false);
   EXPECT_EQ(Found(), "revived-value");
   EXPECT_EQ(Found(/*linearizable=*/false), "");
+}
+
+TEST_F(Expiry, NoReadSeesAValueAfterItsTime) {
+  Write(kSecond);
+  Read(kSecond, /*expired=*/false);
+  EXPECT_EQ(Found(), "");
+  Read(1010 * kMillisecond, /*expired=*/false);
+  EXPECT_EQ(Found(), "late-expiry");
+  EXPECT_EQ(Found(/*linearizable=*/false), "late-expiry");
+  scenario_.clocks.offset = {0, 10 * kMillisecond};
+  EXPECT_EQ(Found(), "");
+}
+
+TEST_F(Expiry, AWriteWithoutAnAnswerWasExecutedWhenItIsFirstRead) {
+  Write(kSecond, reports::Outcome::kUnknown);
+  Read(5 * kSecond, /*expired=*/false);
+  EXPECT_EQ(Found(), "");
+  Read(7 * kSecond, /*expired=*/false);
+  EXPECT_EQ(Found(), "late-expiry");
+}
+
+TEST_F(Expiry, AStepOfAClockLoosensTheRulesByItsSize) {
+  Write(5 * kSecond);
+  Read(2 * kSecond, /*expired=*/true);
+  LedgerEntry& step = run_.ledger.entries().emplace_back();
+  step.fault.kind = FaultKind::kClockStep;
+  step.fault.by = 2 * kSecond;
+  step.target = "n1";
+  step.fired = true;
+  step.fired_at = kSecond;
+  EXPECT_EQ(Found(), "early-expiry");
+  step.fault.by = 3 * kSecond;
+  const auto check = CheckExpiry(scenario_, run_, /*linearizable=*/true);
+  EXPECT_FALSE(check.promised);
+  EXPECT_FALSE(check.holds());
+  EXPECT_EQ(check.summary, "1 value up to 3 s early: the clock of n1 jumped");
+  step.fired_at = 3 * kSecond;  // too late to explain it
+  EXPECT_EQ(Found(), "early-expiry");
+}
+
+TEST_F(Expiry, TombstonesArePurgedInTheEnd) {
+  run_.purge = {.tombstones = 2, .left = {"x"}};
+  EXPECT_EQ(Found(), "no-purge");
 }
 
 TEST_F(Expiry, AValueHasExpiredAtTheEnd) {
