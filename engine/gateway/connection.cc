@@ -33,6 +33,15 @@ bool IsWebRequest(Slice word) {
          absl::EqualsIgnoreCase(word, "Host:");
 }
 
+// True for commands without keys that change nothing. Inside MULTI they can be
+// answered before EXEC.
+bool OnlyInforms(CommandId id) {
+  return id == CommandId::kPing || id == CommandId::kEcho ||
+         id == CommandId::kTime || id == CommandId::kSelect ||
+         id == CommandId::kInfo || id == CommandId::kCommand ||
+         id == CommandId::kCluster;
+}
+
 }  // namespace
 
 Connection::Connection(Gateway* gateway, ReplySink* sink, std::string address,
@@ -289,10 +298,13 @@ bool Connection::StartAlone(const CommandInfo& command) {
 }
 
 std::string Connection::ReadArguments(const CommandInfo& command,
-                                      Request* request) const {
+                                      Request* request, bool* invalid) const {
   std::string error =
-      ReadRequest(command, parser_, gateway_->options.limits,
-                  gateway_->env->clock->Wall() / kMillisecond, request);
+      CheckSizes(command, parser_, gateway_->options.limits, request);
+  if (!error.empty()) return error;
+  error = ReadRequest(command, parser_,
+                      gateway_->env->clock->Wall() / kMillisecond, request);
+  if (invalid != nullptr) *invalid = !error.empty();
   if (error.empty() && gateway_->options.leaderless) {
     error = WhyNotSingle(*request, gateway_->options.merges);
   }
@@ -347,7 +359,7 @@ void Connection::StartChange(const CommandInfo& command) {
   if (IsRename(command.id)) {
     Run run;
     run.Add(protocol_, std::move(request));
-    return Await(StartRenames(gateway_, AsCaller(), std::move(run)),
+    return Await(StartPlannedRun(gateway_, AsCaller(), std::move(run)),
                  Work::kWrite);
   }
   std::vector<std::string> words;
@@ -451,7 +463,7 @@ void Connection::Exec() {
         "EXECABORT Transaction discarded because of previous errors.");
   }
   if (run.ops > 0 || !run.watched.empty()) {
-    const auto start = run.renames ? StartRenames : StartRun;
+    const auto start = run.reads_first ? StartPlannedRun : StartRun;
     task_bytes_ = run.memory();
     return Await(start(gateway_, AsCaller(), run),
                  run.writes ? Work::kWrite : Work::kRead, run.commands);
@@ -467,26 +479,31 @@ std::string Connection::Enqueue(const CommandInfo& command) {
   // EXEC will refuse a broken transaction, so do not keep its commands.
   if (transaction_->broken) run = Run();
   const std::size_t most = gateway_->options.limits.command_bytes;
-  const bool known = command.id == CommandId::kPing ||
-                     command.id == CommandId::kEcho ||
-                     command.id == CommandId::kTime;
-  if (known) {
+  if (OnlyInforms(command.id)) {
     run.AddReply(Answer(command));
   } else if (command.id == CommandId::kUnwatch) {
     run.AddReply("+OK\r\n");  // EXEC ends the watch anyway
   } else if (command.access == Access::kConnection ||
              (command.access == Access::kKeyspace && !IsUpdate(command.id) &&
-              !IsRename(command.id)) ||
-             command.id == CommandId::kMsetnx) {
+              !IsRename(command.id))) {
     return absl::StrCat("ERR '", command.name, "' is not offered in MULTI");
   } else {
     Request request;
-    const std::string error = ReadArguments(command, &request);
-    if (!error.empty()) return error;
-    if (gateway_->options.leaderless && run.ops + request.ops.size() > 1) {
+    bool invalid = false;
+    const std::string error = ReadArguments(command, &request, &invalid);
+    if (invalid) {
+      // Redis parses arguments in EXEC, so only this command fails.
+      std::string reply;
+      resp::Writer(protocol_, &reply).Error(error);
+      run.AddReply(std::move(reply));
+    } else if (!error.empty()) {
+      return error;
+    } else if (gateway_->options.leaderless &&
+               run.ops + request.ops.size() > 1) {
       return WhyNoTransaction();
+    } else {
+      run.Add(protocol_, std::move(request));
     }
-    run.Add(protocol_, std::move(request));
   }
   if (run.bytes <= most && run.items.size() <= kMostQueued) return {};
   return absl::StrCat("ERR transaction too large: at most ", kMostQueued,

@@ -109,9 +109,10 @@ class Connection final : private TaskOwner {
   // Returns the error if the command cannot be executed at all, else "".
   std::string Refusal(const resp::CommandInfo* command) const;
   // Reads the arguments of a command on keys. Returns the error if the cluster
-  // cannot execute it, else an empty string.
-  std::string ReadArguments(const resp::CommandInfo& command,
-                            Request* request) const;
+  // cannot execute it, else an empty string. Sets `*invalid` if Redis would
+  // return that error too, and not only this server because of its limits.
+  std::string ReadArguments(const resp::CommandInfo& command, Request* request,
+                            bool* invalid = nullptr) const;
   // Answers a GET immediately from the local replica. False if it cannot.
   bool AnswerNow(const resp::CommandInfo& command);
   // Fast path: starts a GET, or a SET without options, if no other command is

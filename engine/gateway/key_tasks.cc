@@ -80,17 +80,18 @@ class KeyTask : public ClusterTask {
 // RENAME or RENAMENX. No log operation can copy a value, and the two keys may
 // even be in different groups. So this task reads the values, translates each
 // RENAME into a delete and a put, and executes the run on the condition that
-// none of these values has changed.
-class Renames final : public KeyTask {
+// none of these values has changed. MSETNX inside MULTI is decided in the same
+// way, because its condition must not stop the other commands.
+class PlannedRun final : public KeyTask {
  public:
-  Renames(Gateway* gateway, const Caller& caller, Run run)
+  PlannedRun(Gateway* gateway, const Caller& caller, Run run)
       : KeyTask(gateway, caller), run_(std::move(run)) {
     StringSet keys;
     for (const Run::Item& item : run_.items) {
       for (const Op& op : item.request.ops) {
         const bool returns = op.returns || op.kind == Op::Kind::kGet ||
                              op.kind == Op::Kind::kAddDecimal;
-        if (returns || Moves(item)) keys.insert(op.key);
+        if (returns || Moves(item) || PutsIfAbsent(item)) keys.insert(op.key);
       }
     }
     keys_.assign(keys.begin(), keys.end());
@@ -107,6 +108,9 @@ class Renames final : public KeyTask {
   static bool Moves(const Run::Item& item) {
     return item.request.command != nullptr &&
            IsRename(item.request.command->id);
+  }
+  static bool PutsIfAbsent(const Run::Item& item) {
+    return item.request.command != nullptr && item.request.needs_absence();
   }
 
   void OnRead(txn::MultiReadResult result) override {
@@ -135,6 +139,7 @@ class Renames final : public KeyTask {
     batch.expects.insert(batch.expects.end(), tags_.begin(), tags_.end());
     for (Run::Item& item : plan_.items) {
       if (Moves(item)) bytes += Move(&item);
+      if (PutsIfAbsent(item)) SkipIfPresent(&item);
       if (bytes > RequestLimits().command_bytes) return Refuse(kTooLarge);
       for (Op& op : item.request.ops) {
         Foresee(op);
@@ -147,6 +152,18 @@ class Renames final : public KeyTask {
     if (returned_ > txn::kMostReturnedBytes) return Refuse(kReturnsTooMuch);
     if (!run_.transaction && batch.ops.empty()) return Done({});
     Write(batch);
+  }
+
+  // Replaces an MSETNX by its reply, if one of its keys has a value.
+  void SkipIfPresent(Run::Item* item) {
+    ApplyPending();
+    const std::vector<Op>& puts = item->request.ops;
+    const bool present = std::any_of(
+        puts.begin(), puts.end(),
+        [&](const Op& op) { return state_[op.key].value.has_value(); });
+    if (!present) return;
+    item->request = {};
+    resp::Writer(item->protocol, &item->reply).Integer(0);
   }
 
   // Replaces a RENAME by a delete and a put. Returns the size of the value.
@@ -401,8 +418,8 @@ class Flush final : public KeyTask {
 
 }  // namespace
 
-Task* StartRenames(Gateway* gateway, const Caller& caller, Run run) {
-  auto* const task = new Renames(gateway, caller, std::move(run));
+Task* StartPlannedRun(Gateway* gateway, const Caller& caller, Run run) {
+  auto* const task = new PlannedRun(gateway, caller, std::move(run));
   task->Look();
   return task;
 }

@@ -11,9 +11,9 @@
 
 namespace wringer::gateway {
 
-// Executes the commands in `run`, which include RENAME or RENAMENX.
-// REQUIRES: run.renames is true.
-Task* StartRenames(Gateway* gateway, const Caller& caller, Run run);
+// Executes the commands in `run`, which include RENAME, RENAMENX, or MSETNX
+// inside MULTI. REQUIRES: run.reads_first is true.
+Task* StartPlannedRun(Gateway* gateway, const Caller& caller, Run run);
 
 // Executes SETRANGE, INCRBYFLOAT or HSETNX. `words` are the command's name and
 // arguments. REQUIRES: they are valid.

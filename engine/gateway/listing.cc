@@ -24,6 +24,8 @@ namespace {
 constexpr std::int64_t kMostInStep = 10'000;
 // Keys per step of KEYS. Small, so that other clients wait only for one step.
 constexpr std::uint32_t kKeysInStep = 250;
+// SCAN answers after this many steps, even if none has found a key.
+constexpr int kMostEmptySteps = 100;
 
 std::string ReadCursor(Slice text, Cursors* cursors, Listing* listing) {
   std::uint64_t cursor = 0;
@@ -35,8 +37,8 @@ std::string ReadCursor(Slice text, Cursors* cursors, Listing* listing) {
   if (cursor == 0) return {};
   const std::string* const next = cursors->Find(cursor);
   if (next == nullptr) {
-    return "ERR unknown cursor: this node knows only the newest 10,000 cursors "
-           "that it has returned itself, for 10 minutes; begin again with 0";
+    return "ERR unknown cursor: it is very old, or from another node or an "
+           "earlier start of this one; begin again with 0";
   }
   listing->from = *next;
   return {};
@@ -66,6 +68,10 @@ class ListingTask final : public ClusterTask {
     const absl::StatusOr<txn::MultiReadResult> result =
         client::ReadResultOf(completion);
     WR_CHECK(result.ok());
+    next_ = result->next;
+    // A step that met only deleted and expired keys tells the client nothing.
+    const bool empty = result->items.empty() && result->more;
+    if (empty && ++empty_steps_ < kMostEmptySteps) return Read();
     std::string keys;
     resp::Writer out(caller_.protocol, &keys);
     Glob glob(listing_.pattern);
@@ -77,9 +83,10 @@ class ListingTask final : public ClusterTask {
     }
     if (!listing_.all) {
       return ReplyToScan(
-          result->more ? gateway_->cursors.Keep(result->next) : 0, keys);
+          result->more ? gateway_->cursors.Keep(caller_.spread, result->next)
+                       : 0,
+          keys);
     }
-    next_ = result->next;
     Keep(std::move(keys));
     const std::size_t most = gateway_->options.limits.listed_bytes;
     if (gateway_->listed_bytes > most) {
@@ -125,6 +132,7 @@ class ListingTask final : public ClusterTask {
   std::string next_;  // the first key of the next step
   std::string end_;
   std::size_t found_ = 0;
+  int empty_steps_ = 0;
   std::deque<std::string> parts_;  // of the reply to KEYS
   std::size_t kept_ = 0;           // our share of Gateway::listed_bytes
 };

@@ -31,29 +31,42 @@ constexpr std::size_t kOpBytes = 24;
 
 constexpr char kNotDecimal[] = "ERR value is not a valid float";
 
-std::string CheckSizes(const CommandInfo& command, const Parser& arguments,
-                       const RequestLimits& limits, std::size_t* bytes) {
-  const std::size_t last = command.last_key < 0 ? arguments.size() - 1
-                                                : std::size_t(command.last_key);
-  const auto first = std::size_t(command.first_key);
-  for (std::size_t i = 1; i < arguments.size(); ++i) {
-    const std::size_t size = arguments[i].size();
-    const bool key = i >= first && i <= last &&
-                     (i - first) % std::size_t(command.key_step) == 0;
-    const std::size_t most = key ? limits.key_bytes : limits.value_bytes;
-    if (size > most) {
-      return absl::StrCat("ERR ", key ? "key" : "value", " of ", size,
-                          " bytes: at most ", most);
-    }
-    *bytes += size + kOpBytes;
+// Returns the comparison for IFEQ, IFNE, IFDEQ or IFDNE; else kAny.
+Op::Match::Kind MatchOf(Slice word) {
+  using Kind = Op::Match::Kind;
+  if (absl::EqualsIgnoreCase(word, "IFEQ")) return Kind::kEqual;
+  if (absl::EqualsIgnoreCase(word, "IFNE")) return Kind::kDifferent;
+  if (absl::EqualsIgnoreCase(word, "IFDEQ")) return Kind::kDigestEqual;
+  if (absl::EqualsIgnoreCase(word, "IFDNE")) return Kind::kDigestDifferent;
+  return Kind::kAny;
+}
+
+std::string ReadMatch(Op::Match::Kind kind, Slice operand, Op* op) {
+  op->match = {.kind = kind, .value = std::string(operand)};
+  if (kind < Op::Match::Kind::kDigestEqual) return {};
+  absl::AsciiStrToLower(&op->match.value);
+  constexpr std::size_t kDigestDigits = 16;
+  if (operand.size() == kDigestDigits) return {};
+  return "ERR must be exactly 16 hexadecimal characters";
+}
+
+// DEL, UNLINK, GETDEL, DELIFEQ key value, and DELEX key [condition operand].
+std::string ReadDelete(const CommandInfo& command, const Parser& arguments,
+                       Op* op) {
+  // Delete only keys that have a value, to avoid useless tombstones.
+  op->kind = Op::Kind::kDelete;
+  op->when = Op::When::kPresent;
+  op->returns = command.id == CommandId::kGetdel;
+  if (command.id == CommandId::kDelifeq) {
+    return ReadMatch(Op::Match::Kind::kEqual, arguments[2], op);
   }
-  // Only writes have a limit on their total size. A large read is split into
-  // steps: see run.cc.
-  const bool writes =
-      command.access == resp::Access::kWrite || IsUpdate(command.id);
-  if (!writes || *bytes <= limits.command_bytes) return {};
-  return absl::StrCat("ERR command of ", *bytes, " bytes: at most ",
-                      limits.command_bytes);
+  if (command.id != CommandId::kDelex || arguments.size() == 2) return {};
+  if (arguments.size() != 4) {
+    return "ERR wrong number of arguments for 'delex' command";
+  }
+  const Op::Match::Kind kind = MatchOf(arguments[2]);
+  if (kind != Op::Match::Kind::kAny) return ReadMatch(kind, arguments[3], op);
+  return "ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE";
 }
 
 // Parses the options of SET, from its fourth argument on.
@@ -61,11 +74,16 @@ std::string ReadSetOptions(const CommandInfo& command, const Parser& arguments,
                            std::int64_t now, Op* op) {
   for (std::size_t i = 3; i < arguments.size(); ++i) {
     const std::string word = absl::AsciiStrToUpper(arguments[i]);
-    const bool free = op->when == Op::When::kAlways;
+    const bool free = op->when == Op::When::kAlways && !op->compares();
+    const Op::Match::Kind match = MatchOf(word);
     if (word == "NX" && free) {
       op->when = Op::When::kAbsent;
     } else if (word == "XX" && free) {
       op->when = Op::When::kPresent;
+    } else if (match != Op::Match::Kind::kAny && free &&
+               i + 1 < arguments.size()) {
+      std::string error = ReadMatch(match, arguments[++i], op);
+      if (!error.empty()) return error;
     } else if (word == "GET") {
       op->returns = true;
     } else if (op->kind == Op::Kind::kPutUntil) {
@@ -165,6 +183,7 @@ std::string ReadOp(const CommandInfo& command, const Parser& arguments,
     case CommandId::kHstrlen:
     case CommandId::kMemory:
     case CommandId::kObject:
+    case CommandId::kDigest:
     case CommandId::kGet:
     case CommandId::kMget:
     case CommandId::kHexists:
@@ -210,11 +229,9 @@ std::string ReadOp(const CommandInfo& command, const Parser& arguments,
     case CommandId::kDel:
     case CommandId::kUnlink:
     case CommandId::kGetdel:
-      // Delete only keys that have a value, to avoid useless tombstones.
-      op->kind = Op::Kind::kDelete;
-      op->when = Op::When::kPresent;
-      op->returns = command.id == CommandId::kGetdel;
-      return {};
+    case CommandId::kDelex:
+    case CommandId::kDelifeq:
+      return ReadDelete(command, arguments, op);
     case CommandId::kAppend:
       op->kind = Op::Kind::kAppend;
       op->value = std::string(arguments[2]);
@@ -247,7 +264,8 @@ bool MeetsWrongType(CommandId id, const OpResult& result) {
   const bool needs_string =
       id == CommandId::kGet || id == CommandId::kGetex ||
       id == CommandId::kStrlen || id == CommandId::kGetrange ||
-      id == CommandId::kSubstr || id == CommandId::kVersions;
+      id == CommandId::kSubstr || id == CommandId::kVersions ||
+      id == CommandId::kDigest;
   return result.found && (result.is_record ? needs_string : ReadsRecord(id));
 }
 
@@ -264,7 +282,10 @@ Slice Refusal(const Request& request, OpResult::Status status) {
     case OpResult::Status::kOverflow:
       return "ERR increment or decrement would overflow";
     case OpResult::Status::kWrongType:
-      return kWrongType;
+      return request.command->id == CommandId::kDelex
+                 ? "ERR Key should be of string type if conditions are "
+                   "specified"
+                 : kWrongType;
     case OpResult::Status::kTooLong:
       if (request.command->id == CommandId::kAppend ||
           request.command->id == CommandId::kSetrange) {
@@ -409,6 +430,7 @@ Slice TypeOf(const OpResult& result) {
 }
 
 bool Changed(const Op& op, const OpResult& result) {
+  if (op.compares()) return result.number == 1;
   return op.when == Op::When::kAlways ||
          result.found == (op.when == Op::When::kPresent);
 }
@@ -418,14 +440,99 @@ std::int64_t CountFound(absl::Span<const OpResult> results) {
                        [](const OpResult& result) { return result.found; });
 }
 
+// The reply to a command that has succeeded, and returns no value or record.
+void WriteResult(const Request& request, absl::Span<const OpResult> results,
+                 const env::Clock& clock, resp::Writer& out) {
+  const CommandId id = request.command->id;
+  const Op& op = request.ops.front();
+  const OpResult& first = results.front();
+  switch (id) {
+    case CommandId::kDigest:
+      first.found ? out.Bulk(txn::DigestOf(first.value)) : out.Null();
+      break;
+    case CommandId::kExpiretime:
+    case CommandId::kPexpiretime:
+    case CommandId::kPttl:
+    case CommandId::kTtl:
+      out.Integer(EndOf(id, clock.Wall() / kMillisecond, first));
+      break;
+    case CommandId::kGetrange:
+    case CommandId::kSubstr:
+      out.Bulk(PartOf(first.value, request.fields));
+      break;
+    case CommandId::kIncrbyfloat:
+      out.Bulk(first.value);
+      break;
+    case CommandId::kMemory:
+    case CommandId::kObject:
+      WriteObject(request, first, out);
+      break;
+    case CommandId::kHmset:
+    case CommandId::kMset:
+    case CommandId::kPsetex:
+    case CommandId::kRename:
+    case CommandId::kSetex:
+      out.Simple("OK");
+      break;
+    case CommandId::kSet:
+      Changed(op, first) ? out.Simple("OK") : out.Null();
+      break;
+    case CommandId::kDelex:
+    case CommandId::kDelifeq:
+    case CommandId::kSetnx:
+      out.Integer(Changed(op, first) ? 1 : 0);
+      break;
+    case CommandId::kRenamenx:
+      out.Integer(1);
+      break;
+    case CommandId::kType:
+      out.Simple(TypeOf(first));
+      break;
+    case CommandId::kVersions:
+      out.Array(first.found ? 1 : 0);
+      if (first.found) out.Bulk(first.value);
+      break;
+    case CommandId::kExists:
+    case CommandId::kDel:
+    case CommandId::kTouch:
+    case CommandId::kUnlink:
+      out.Integer(CountFound(results));
+      break;
+    default:
+      out.Integer(first.number);
+  }
+}
+
 }  // namespace
 
+std::string CheckSizes(const CommandInfo& command, const Parser& arguments,
+                       const RequestLimits& limits, Request* request) {
+  const std::size_t last = command.last_key < 0 ? arguments.size() - 1
+                                                : std::size_t(command.last_key);
+  const auto first = std::size_t(command.first_key);
+  for (std::size_t i = 1; i < arguments.size(); ++i) {
+    const std::size_t size = arguments[i].size();
+    const bool key = i >= first && i <= last &&
+                     (i - first) % std::size_t(command.key_step) == 0;
+    const std::size_t most = key ? limits.key_bytes : limits.value_bytes;
+    if (size > most) {
+      return absl::StrCat("ERR ", key ? "key" : "value", " of ", size,
+                          " bytes: at most ", most);
+    }
+    request->bytes += size + kOpBytes;
+  }
+  // Only writes have a limit on their total size. A large read is split into
+  // steps: see run.cc.
+  const bool writes =
+      command.access == resp::Access::kWrite || IsUpdate(command.id);
+  if (!writes || request->bytes <= limits.command_bytes) return {};
+  return absl::StrCat("ERR command of ", request->bytes, " bytes: at most ",
+                      limits.command_bytes);
+}
+
 std::string ReadRequest(const CommandInfo& command, const Parser& arguments,
-                        const RequestLimits& limits, std::int64_t now,
-                        Request* request) {
-  *request = {.command = &command, .ops = {}, .bytes = 0, .fields = {}};
-  std::string error = CheckSizes(command, arguments, limits, &request->bytes);
-  if (!error.empty()) return error;
+                        std::int64_t now, Request* request) {
+  request->command = &command;
   Op op;
   if (IsRename(command.id)) {
     op.key = std::string(arguments[1]);
@@ -435,9 +542,10 @@ std::string ReadRequest(const CommandInfo& command, const Parser& arguments,
     return {};
   }
   const auto timed = ReadTimed(command, arguments, now, &op);
-  error = timed                  ? *timed
-          : IsUpdate(command.id) ? ReadUpdate(command, arguments, &op)
-                                 : ReadOp(command, arguments, now, &op);
+  std::string error = timed ? *timed
+                      : IsUpdate(command.id)
+                          ? ReadUpdate(command, arguments, &op)
+                          : ReadOp(command, arguments, now, &op);
   if (!error.empty()) return error;
   if (command.first_key == 2) {
     error = ReadAspect(command, arguments, request);
@@ -488,56 +596,7 @@ void WriteReply(const Request& request, absl::Span<const OpResult> results,
   if (op.returns || id == CommandId::kGet || id == CommandId::kGetex) {
     return WriteValue(first, out);
   }
-  switch (id) {
-    case CommandId::kExpiretime:
-    case CommandId::kPexpiretime:
-    case CommandId::kPttl:
-    case CommandId::kTtl:
-      out.Integer(EndOf(id, clock.Wall() / kMillisecond, first));
-      break;
-    case CommandId::kGetrange:
-    case CommandId::kSubstr:
-      out.Bulk(PartOf(first.value, request.fields));
-      break;
-    case CommandId::kIncrbyfloat:
-      out.Bulk(first.value);
-      break;
-    case CommandId::kMemory:
-    case CommandId::kObject:
-      WriteObject(request, first, out);
-      break;
-    case CommandId::kHmset:
-    case CommandId::kMset:
-    case CommandId::kPsetex:
-    case CommandId::kRename:
-    case CommandId::kSetex:
-      out.Simple("OK");
-      break;
-    case CommandId::kSet:
-      Changed(op, first) ? out.Simple("OK") : out.Null();
-      break;
-    case CommandId::kSetnx:
-      out.Integer(Changed(op, first) ? 1 : 0);
-      break;
-    case CommandId::kRenamenx:
-      out.Integer(1);
-      break;
-    case CommandId::kType:
-      out.Simple(TypeOf(first));
-      break;
-    case CommandId::kVersions:
-      out.Array(first.found ? 1 : 0);
-      if (first.found) out.Bulk(first.value);
-      break;
-    case CommandId::kExists:
-    case CommandId::kDel:
-    case CommandId::kTouch:
-    case CommandId::kUnlink:
-      out.Integer(CountFound(results));
-      break;
-    default:
-      out.Integer(first.number);
-  }
+  WriteResult(request, results, clock, out);
 }
 
 }  // namespace wringer::gateway

@@ -2,6 +2,7 @@
 // into a reply. These functions have no side effects.
 //
 //   SET k v NX GET   ->  kPut k v, only if k has no value; returns the value
+//   SET k v IFEQ old ->  kPut k v, only if its value is "old"
 //   DEL a b          ->  kDelete a, kDelete b, each only if it has a value
 //   EXISTS a b       ->  kLength a, kLength b
 //   HSET k f v       ->  kSetFields k {f: v}
@@ -73,13 +74,17 @@ struct Request {
   bool needs_absence() const { return command->id == resp::CommandId::kMsetnx; }
 };
 
-// Translates the command that `arguments` holds. `now` is the time in ms since
-// 1970. Returns the error for the client if the arguments are invalid, else an
-// empty string. REQUIRES: command.AcceptsCount(arguments.size()), and the
-// command reads or writes keys.
+// These two return the error for the client, or an empty string. REQUIRES:
+// command.AcceptsCount(arguments.size()), and the command reads or writes keys.
+//
+// Checks the keys and values against `limits`, and sets `request->bytes`.
+std::string CheckSizes(const resp::CommandInfo& command,
+                       const resp::Parser& arguments,
+                       const RequestLimits& limits, Request* request);
+// Translates the command that `arguments` holds, and sets the other members of
+// `*request`, which must be empty. `now` is the time in ms since 1970.
 std::string ReadRequest(const resp::CommandInfo& command,
-                        const resp::Parser& arguments,
-                        const RequestLimits& limits, std::int64_t now,
+                        const resp::Parser& arguments, std::int64_t now,
                         Request* request);
 
 // Writes one element of the reply to MGET.

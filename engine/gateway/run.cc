@@ -34,7 +34,8 @@ void Run::Add(int protocol, Request request) {
   ops += request.ops.size();
   bytes += request.bytes;
   writes |= request.writes();
-  renames |= IsRename(request.command->id);
+  reads_first |=
+      IsRename(request.command->id) || (transaction && request.needs_absence());
   // A write that returns a value is the last command of this Run (run.h),
   // because that one value may reach the batch's limit for returned bytes.
   // (MULTI ignores `complete`.)
@@ -132,9 +133,8 @@ class RunTask final : public ClusterTask {
     if (run_.ops == 0) return Write();
     const Op& first = FirstOp();
     // A plain put needs no batch around it, so even the longest value fits.
-    const bool plain =
-        run_.ops == 1 && run_.watched.empty() && first.kind == Op::Kind::kPut &&
-        first.when == Op::When::kAlways && !first.returns && !needs_absence();
+    const bool plain = run_.ops == 1 && run_.watched.empty() &&
+                       first.only_puts() && !needs_absence();
     plain ? Put(first) : Write();
   }
 
@@ -179,8 +179,7 @@ class RunTask final : public ClusterTask {
       operation.value += item.encoded;
       for (Op& op : item.request.ops) {
         op.op = gateway_->cluster->TakeNumbers(1);
-        op.blind = op.kind == Op::Kind::kPut && op.when == Op::When::kAlways &&
-                   !op.returns;
+        op.blind = op.only_puts();
         if (txn::NeedsTime(op)) operation.time = 0;
         txn::AppendOp(op, &operation.value);
       }

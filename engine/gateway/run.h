@@ -63,7 +63,7 @@ struct Run {
   std::size_t bytes = 0;
   std::size_t rewrites = 0;  // operations like APPEND that rewrite a value
   bool writes = false;
-  bool renames = false;      // execute it with StartRenames
+  bool reads_first = false;  // execute it with StartPlannedRun
   bool complete = false;     // takes no more commands
   bool transaction = false;  // MULTI: all replies form one array
 

@@ -187,8 +187,10 @@ class SingleRun final : public ClusterTask {
 
 std::string WhyNotSingle(const Request& request, bool merges) {
   const Op& op = request.ops.front();
-  const bool plain = op.when == Op::When::kAlways && !op.returns;
-  const bool deletes = op.kind == Op::Kind::kDelete && !op.returns;
+  const bool plain =
+      op.when == Op::When::kAlways && !op.returns && !op.compares();
+  const bool deletes =
+      op.kind == Op::Kind::kDelete && !op.returns && !op.compares();
   const std::string name = absl::StrCat("'", request.command->name, "'");
   if (op.kind == Op::Kind::kAdd && plain && merges) return {};
   if (op.kind == Op::Kind::kEnd) {
@@ -199,7 +201,9 @@ std::string WhyNotSingle(const Request& request, bool merges) {
   if (!request.writes() || deletes) return {};
   if (!puts || !plain || request.needs_absence()) {
     const bool set = request.command->id == resp::CommandId::kSet;
-    return NotOffered(set ? name + " with NX, XX, GET or KEEPTTL" : name,
+    return NotOffered(op.compares() ? name + " with a comparison"
+                      : set         ? name + " with NX, XX, GET or KEEPTTL"
+                                    : name,
                       "cannot read and write a key in one step", "use ");
   }
   if (request.ops.size() == 1) return {};

@@ -30,7 +30,7 @@ class TaskOwner {
 struct Caller {
   TaskOwner* owner = nullptr;
   int protocol = 2;
-  std::uint64_t spread = 0;  // see Cluster::Submit
+  std::uint64_t spread = 0;  // the id of the connection
   wire::ReadLevel read_level;
   wire::WriteLevel write_level;
 };

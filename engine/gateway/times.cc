@@ -129,7 +129,7 @@ std::int64_t EndOf(CommandId command, std::int64_t now,
                    const OpResult& result) {
   if (!result.found) return -2;
   if (result.number == 0) return -1;
-  // An expired value remains until a log entry deletes it.
+  // The value may have expired since the replica read it.
   const std::int64_t left = std::max<std::int64_t>(result.number - now, 0);
   constexpr std::int64_t kSecondMs = 1000;
   switch (command) {

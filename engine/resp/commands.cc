@@ -40,7 +40,8 @@ constexpr std::array kRefused = {
             "xreadgroup xrevrange xtrim ",
             "there are no streams: wringer keeps strings and hashes"},
     Refused{" eval eval_ro evalsha evalsha_ro fcall fcall_ro function script ",
-            "there are no scripts: use MULTI and WATCH"},
+            "there are no scripts: use SET with NX or IFEQ, DELEX, or MULTI; "
+            "see \"Locks and rate limits\" in engine/daemon/README.md"},
     Refused{" psubscribe publish pubsub punsubscribe spublish ssubscribe "
             "subscribe sunsubscribe unsubscribe ",
             "there are no channels"},

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
+#include "engine/base/hash.h"
 #include "engine/base/planted.h"
 #include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
@@ -55,51 +56,11 @@ class Execution {
     if (result.status != OpResult::Status::kDone || !Holds(op.when, *held)) {
       return result;
     }
-    switch (op.kind) {
-      case Op::Kind::kGet:
-        break;
-      case Op::Kind::kLength:
-        result.number = std::int64_t(held->size());
-        break;
-      case Op::Kind::kPut:
-        Set(held, op, op.value, op.is_record);
-        break;
-      case Op::Kind::kDelete:
-        Set(held, op, std::nullopt);
-        break;
-      case Op::Kind::kAdd:
-        Add(held, op, &result);
-        break;
-      case Op::Kind::kAppend:
-        WriteAt(held->size(), held, op, &result);
-        break;
-      case Op::Kind::kSetFields:
-      case Op::Kind::kSetNewFields:
-        SetFields(held, op, &result);
-        break;
-      case Op::Kind::kDropFields:
-        DropFields(held, op, &result);
-        break;
-      case Op::Kind::kAddField:
-        AddField(held, op, &result);
-        break;
-      case Op::Kind::kEnd:
-        result.number = held->now.expires;
-        break;
-      case Op::Kind::kExpire:
-        if (result.found) Expire(held, op, &result);
-        break;
-      case Op::Kind::kPutUntil:
-        Change(held, op, op.value);
-        if (op.end.time != 0 || op.end.from_now) SetEnd(held, op);
-        break;
-      case Op::Kind::kPutPart:
-        PutPart(held, op, &result);
-        break;
-      case Op::Kind::kAddDecimal:
-        AddDecimal(held, op, &result);
-        break;
+    if (op.compares()) {
+      if (!Matches(op.match, held->now.value)) return result;
+      result.number = 1;
     }
+    Perform(op, held, &result);
     return result;
   }
 
@@ -184,8 +145,68 @@ class Execution {
            held.now.value.has_value() == (when == Op::When::kPresent);
   }
 
+  bool Matches(const Op::Match& match, const std::optional<std::string>& old) {
+    using Kind = Op::Match::Kind;
+    const bool by_digest = match.kind >= Kind::kDigestEqual;
+    if (old && by_digest) work_ += old->size();
+    const bool equal = old && (by_digest ? DigestOf(*old) == match.value
+                                         : *old == match.value);
+    return equal ==
+           (match.kind == Kind::kEqual || match.kind == Kind::kDigestEqual);
+  }
+
+  // Executes an operation whose conditions hold.
+  void Perform(const Op& op, Held* held, OpResult* result) {
+    switch (op.kind) {
+      case Op::Kind::kGet:
+        break;
+      case Op::Kind::kLength:
+        result->number = std::int64_t(held->size());
+        break;
+      case Op::Kind::kPut:
+        Set(held, op, op.value, op.is_record);
+        break;
+      case Op::Kind::kDelete:
+        Set(held, op, std::nullopt);
+        break;
+      case Op::Kind::kAdd:
+        Add(held, op, result);
+        break;
+      case Op::Kind::kAppend:
+        WriteAt(held->size(), held, op, result);
+        break;
+      case Op::Kind::kSetFields:
+      case Op::Kind::kSetNewFields:
+        SetFields(held, op, result);
+        break;
+      case Op::Kind::kDropFields:
+        DropFields(held, op, result);
+        break;
+      case Op::Kind::kAddField:
+        AddField(held, op, result);
+        break;
+      case Op::Kind::kEnd:
+        result->number = held->now.expires;
+        break;
+      case Op::Kind::kExpire:
+        if (result->found) Expire(held, op, result);
+        break;
+      case Op::Kind::kPutUntil:
+        Change(held, op, op.value);
+        if (op.end.time != 0 || op.end.from_now) SetEnd(held, op);
+        break;
+      case Op::Kind::kPutPart:
+        PutPart(held, op, result);
+        break;
+      case Op::Kind::kAddDecimal:
+        AddDecimal(held, op, result);
+        break;
+    }
+  }
+
   // Whether `op` makes sense on a value of this type.
   static bool Fits(const Op& op, bool is_record) {
+    if (op.compares() && is_record) return false;
     switch (op.kind) {
       case Op::Kind::kGet:
       case Op::Kind::kLength:
@@ -453,6 +474,10 @@ bool Writes(const Batch& batch, Slice key) {
 }
 
 }  // namespace
+
+std::string DigestOf(Slice value) {
+  return absl::StrCat(absl::Hex(Hash64(value), absl::kZeroPad16));
+}
 
 absl::StatusOr<BatchResult> Execute(
     const Batch& batch, absl::FunctionRef<absl::StatusOr<Version>(Slice)> read,

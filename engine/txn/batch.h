@@ -53,7 +53,7 @@ inline constexpr std::size_t kMostWork = 1 << 30;
 
 struct Expect {
   enum class Kind : std::uint8_t {
-    kTag = 0,     // the newest version has this tag; 0: it was never written
+    kTag = 0,     // the newest version has this tag
     kAbsent = 1,  // the key has no value
     kPresent = 2,
     // Always holds, and `key` is empty. In a transaction it locks all keys of
@@ -96,8 +96,8 @@ struct Op {
     kAddDecimal = 13,    // adds the decimal number `value` (decimal.h)
     kSetNewFields = 14,  // kSetFields, but only for fields that do not exist
   };
-  // The expiry time of a value. An expired value behaves like any other value
-  // until a log entry deletes it (engine/replica/expirer.h).
+  // The expiry time of a value. The caller of Execute hides expired values
+  // (Viewpoint in engine/replica/state/stored_value.h).
   struct End {
     // In ms since 1970, where 0 sets no time; with `from_now`, in ms since
     // Batch::now. A time that is not after Batch::now deletes the value at
@@ -114,6 +114,20 @@ struct Op {
   // Whether the key must have a value, or must have none. An operation whose
   // condition does not hold changes nothing, and the others are still executed.
   enum class When : std::uint8_t { kAlways = 0, kAbsent = 1, kPresent = 2 };
+  // A condition on the old value, like `when`; since format 6. A missing value
+  // differs from all others. For a record, the result is kWrongType.
+  struct Match {
+    enum class Kind : std::uint8_t {
+      kAny = 0,  // no condition
+      kEqual = 1,
+      kDifferent = 2,
+      kDigestEqual = 3,  // compares DigestOf the old value
+      kDigestDifferent = 4,
+    };
+    Kind kind = Kind::kAny;
+    std::string value{};
+    bool operator==(const Match&) const = default;
+  };
   Kind kind = Kind::kGet;
   OpId op{};  // becomes the tag of the version it writes
   std::string key;
@@ -124,14 +138,25 @@ struct Op {
   // the answer, the batch is not executed, because that value would be lost.
   // Before format 4, only this operation is not executed.
   bool returns = false;
-  // Only for a kPut without `when` and `returns`. The result does not describe
-  // the old value, so a replica need not read it.
+  // Only if only_puts(). The result does not describe the old value, so a
+  // replica need not read it.
   bool blind = false;
   bool is_record = false;       // kPut: `value` is an encoded record
   std::vector<Field> fields{};  // k...Fields; kAddField: one
   End end{};                    // kExpire, kPutUntil
+  Match match{};                // kPut, kPutUntil, kDelete
+
+  bool compares() const { return match.kind != Match::Kind::kAny; }
+  // True for a kPut that need not read the old value.
+  bool only_puts() const {
+    return kind == Kind::kPut && when == When::kAlways && !returns &&
+           !compares();
+  }
   bool operator==(const Op&) const = default;
 };
+
+// XXH3-64 of `value` as 16 lowercase hex digits, like DIGEST in Redis.
+std::string DigestOf(Slice value);
 
 struct Batch {
   std::vector<Expect> expects;
@@ -164,7 +189,8 @@ struct OpResult {
   std::string value{};  // kGet, or Op::returns; kAddDecimal: the sum
   // kAdd, kAddField: the sum; kAppend, kLength, kPutPart: the length;
   // kSetFields, kSetNewFields: how many fields are new; kDropFields: how many
-  // were removed; kExpire: 1 if it took effect; kEnd: the expiry time, or 0.
+  // were removed; kExpire: 1 if it took effect; kEnd: the expiry time, or 0;
+  // an operation that compares(): 1 if it took effect.
   std::int64_t number = 0;
   bool is_record = false;  // the key held a record
   bool operator==(const OpResult&) const = default;
@@ -207,6 +233,8 @@ absl::StatusOr<BatchResult> Execute(
 //            if_later + 16 if_earlier) u8 · time zig-zag varint
 //          - k...Field(s): count, then for each field: name bytes, and for
 //            kSet...Fields also value bytes
+//          If the operation compares(), it is preceded by:
+//          (15 + 16 * kind of match) u8 · value of match bytes
 // result:  (failed + 1) varint (0: none) · count, then for each operation:
 //          status u8 · presence (engine/base/presence.h) · tag varint ·
 //          value bytes · number zig-zag varint

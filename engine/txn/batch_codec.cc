@@ -31,6 +31,8 @@ constexpr std::uint8_t kBlind = 3;
 constexpr std::uint8_t kBlindPut =
     std::uint8_t(std::uint8_t(Op::Kind::kPut) | kBlind << 4);
 constexpr std::uint8_t kIsRecord = 1 << 7;
+// In the place of Op::kind: Op::match comes first, and then the operation.
+constexpr std::uint8_t kMatch = 15;
 
 bool HasFields(Op::Kind kind) {
   return SetsFields(kind) || kind == Op::Kind::kDropFields ||
@@ -45,8 +47,22 @@ std::uint8_t HeadOf(const Op& op) {
                       (op.is_record ? kIsRecord : 0));
 }
 
+// Reads the match, if there is one. Returns the head of the operation.
+std::uint8_t DecodeMatch(Reader& in, Format format, Op::Match* match) {
+  const std::uint8_t first = in.U8();
+  if ((first & 0xf) != kMatch || format < 6) return first;
+  const int kind = first >> 4;
+  if (kind == 0 || kind > int(Op::Match::Kind::kDigestDifferent)) {
+    in.Fail();
+    return first;
+  }
+  match->kind = Op::Match::Kind(kind);
+  match->value = in.String(kMostValueBytes);
+  return in.U8();
+}
+
 void DecodeHead(Reader& in, Format format, Op* op) {
-  const std::uint8_t head = in.U8();
+  const std::uint8_t head = DecodeMatch(in, format, &op->match);
   const std::uint8_t kind = head & 0xf;
   const std::uint8_t when = head >> 4 & 3;
   op->blind = (head & ~kIsRecord) == kBlindPut;
@@ -58,6 +74,10 @@ void DecodeHead(Reader& in, Format format, Op* op) {
   if (op->is_record && op->kind != Op::Kind::kPut) in.Fail();
   if (!op->blind) op->when = Op::When{when};
   op->returns = (head >> 6 & 1) != 0;
+  const bool may_compare = (op->kind == Op::Kind::kPut && !op->blind) ||
+                           op->kind == Op::Kind::kPutUntil ||
+                           op->kind == Op::Kind::kDelete;
+  if (op->compares() && !may_compare) in.Fail();
 }
 
 Expect DecodeExpect(Reader& in) {
@@ -112,6 +132,10 @@ Op DecodeOp(Reader& in, Format format) {
 }
 
 void EncodeOp(const Op& op, Writer& writer) {
+  if (op.compares()) {
+    writer.U8(std::uint8_t(kMatch | std::uint8_t(op.match.kind) << 4));
+    writer.Bytes(op.match.value);
+  }
   writer.U8(HeadOf(op));
   writer.Id(op.op);
   writer.Bytes(op.key);

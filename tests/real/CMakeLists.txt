@@ -2,6 +2,11 @@
 add_test(NAME real.wringerd
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/wringerd_test.py
                  $<TARGET_FILE:wringerd>)
+add_test(NAME real.expiry
+         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/expiry_test.py
+                 $<TARGET_FILE:wringerd>)
+set_tests_properties(
+  real.expiry PROPERTIES LABELS real ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 add_test(NAME real.groups
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/groups_test.py
                  $<TARGET_FILE:wringerd>)

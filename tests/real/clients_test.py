@@ -2,10 +2,11 @@
 
     clients_test.py WRINGERD
 
-Each program in clients/ connects, sets and gets, pipelines, runs a transaction,
-iterates over keys, and expects errors. The clients are Debian packages, but for
-ioredis: npm downloads what clients/package-lock.json names, so only .ci/run,
-which sets WRINGER_REQUIRE_ALL_TOOLS, tests it.
+The program for a client connects, sets and gets, pipelines, runs a transaction,
+iterates over keys, and expects errors. That for a web framework uses its cache
+and its sessions. All are Debian packages, except ioredis and the session store of
+Express: npm downloads what clients/package-lock.json names, so only .ci/run,
+which sets WRINGER_REQUIRE_ALL_TOOLS, tests these.
 """
 import os
 import pathlib
@@ -53,15 +54,22 @@ class ClientsTest(unittest.TestCase):
     def test_node_redis(self):
         self.run_client("/usr/bin/node", CLIENTS / "node_redis.js")
 
+    def test_django(self):
+        self.run_client("/usr/bin/python3", CLIENTS / "django_cache.py")
+
+    def test_rails(self):
+        self.run_client("/usr/bin/ruby", CLIENTS / "rails_cache.rb")
+
     @unittest.skipUnless(os.environ.get("WRINGER_REQUIRE_ALL_TOOLS"),
                          "npm would have to download ioredis: see .ci/run")
-    def test_ioredis(self):
+    def test_ioredis_and_express(self):
         for name in ("package.json", "package-lock.json"):
             shutil.copy(CLIENTS / name, self.folder)
         subprocess.run(["npm", "ci", "--silent"], cwd=self.folder, timeout=1200,
                        check=True)
-        self.run_client("/usr/bin/node", CLIENTS / "ioredis.js",
-                        modules=self.folder + "/node_modules")
+        for program in ("ioredis.js", "express_sessions.js"):
+            self.run_client("/usr/bin/node", CLIENTS / program,
+                            modules=self.folder + "/node_modules")
 
 
 if __name__ == "__main__":

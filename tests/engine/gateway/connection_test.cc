@@ -563,10 +563,6 @@ TEST(Transaction, ChangesPartsOfValues) {
   client.Ask({"HSETNX", "h", "f", "2"});
   EXPECT_EQ(client.Ask({"EXEC"}), "*4\r\n$3\r\n1.5\r\n:3\r\n:1\r\n:0\r\n");
   EXPECT_EQ(client.cluster.executed, Kinds{OpKind::kBatch});
-  client.Ask({"MULTI"});
-  EXPECT_EQ(client.Ask({"INCRBYFLOAT", "n", "x"}),
-            "-ERR value is not a valid float\r\n");
-  EXPECT_TRUE(absl::StartsWith(client.Ask({"EXEC"}), "-EXECABORT"));
 }
 
 TEST(Transaction, RenamesWhatItFindsAtItsPlace) {

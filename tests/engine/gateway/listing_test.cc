@@ -84,16 +84,32 @@ TEST(Scan, KeysRefusesWhatNeedsTooMuchMemory) {
   EXPECT_TRUE(absl::StartsWith(client.Ask({"KEYS", "1*"}), "*1000\r\n"));
 }
 
-TEST(Scan, CursorsAreForgottenAndNeverMistaken) {
+TEST(Scan, CursorsAreNeverMistaken) {
   FakeClient client;
   client.Ask({"MSET", "a", "1", "b", "1"});
   const std::string cursor = CursorOf(client.Ask({"SCAN", "0", "COUNT", "1"}));
   EXPECT_EQ(CursorOf(client.Ask({"SCAN", cursor})), "0");
   EXPECT_EQ(CursorOf(client.Ask({"SCAN", cursor})), "0");
-  client.clock.now += Cursors::kKeptFor;
-  EXPECT_TRUE(
-      absl::StartsWith(client.Ask({"SCAN", cursor}), "-ERR unknown cursor"));
+  EXPECT_TRUE(absl::StartsWith(client.Ask({"SCAN", cursor + "0"}),
+                               "-ERR unknown cursor"));
   EXPECT_EQ(client.Ask({"SCAN", "x"}), "-ERR invalid cursor\r\n");
+}
+
+TEST(Scan, OneClientDoesNotBreakTheScanOfAnother) {
+  Cursors cursors{env::Env()};
+  const std::uint64_t slow = cursors.Keep(1, "a");
+  const std::string key(4000, 'k');
+  const std::uint64_t first = cursors.Keep(2, key);
+  std::uint64_t last = 0;
+  for (std::size_t bytes = 0; bytes < Cursors::kMostBytes;
+       bytes += key.size()) {
+    last = cursors.Keep(2, key);
+  }
+  const std::uint64_t late = cursors.Keep(3, key);
+  EXPECT_EQ(cursors.Find(first), nullptr);
+  for (const std::uint64_t cursor : {slow, last, late}) {
+    EXPECT_NE(cursors.Find(cursor), nullptr);
+  }
 }
 
 TEST(Scan, NodesThatStartTogetherHaveDifferentCursors) {
@@ -104,8 +120,8 @@ TEST(Scan, NodesThatStartTogetherHaveDifferentCursors) {
   Gateway one({}, &env, nullptr, nullptr);
   env.entropy = ~std::uint64_t{0};
   Gateway other({}, &env, nullptr, nullptr);
-  EXPECT_LT(other.cursors.Keep("z"), std::uint64_t{1} << 53);
-  EXPECT_EQ(other.cursors.Find(one.cursors.Keep("a")), nullptr);
+  EXPECT_LT(other.cursors.Keep(1, "z"), std::uint64_t{1} << 53);
+  EXPECT_EQ(other.cursors.Find(one.cursors.Keep(1, "a")), nullptr);
 }
 
 }  // namespace

@@ -490,6 +490,7 @@ TEST(BatchCodec, DecodedGarbageEncodesToTheSameBatch) {
     if (op.kind >= Op::Kind::kSetFields && op.kind <= Op::Kind::kAddField) {
       op.fields = {{"name"}};
     }
+    if (op.kind == Op::Kind::kDelete) op.match = {Op::Match::Kind::kEqual, "v"};
     if (NeedsTime(op))
       op.end = {.time = -3, .from_now = true, .if_later = true};
     batch.ops.push_back(op);
@@ -499,6 +500,7 @@ TEST(BatchCodec, DecodedGarbageEncodesToTheSameBatch) {
   Batch decoded;
   ASSERT_TRUE(DecodeBatch(bytes, &decoded).ok());
   EXPECT_EQ(decoded, batch);
+  EXPECT_FALSE(DecodeBatch(bytes, &decoded, 5).ok());  // it has no matches
   RandomStream random(7);
   for (int round = 0; round < 20000; ++round) {
     std::string bad = bytes;
