@@ -540,7 +540,7 @@ void Process::ProbeDisk() {
     // Only the time matters: a replica halts if its own writes fail.
     world_->disk_pool().Run([&path] {
       const posix::Fd file = posix::OpenFile(path, O_WRONLY | O_CREAT);
-      if (::write(file.get(), "\n", 1) == 1) ::fdatasync(file.get());
+      if (::pwrite(file.get(), "\n", 1, 0) == 1) ::fdatasync(file.get());
     });
     probe_began_ = 0;
   }
