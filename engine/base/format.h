@@ -22,7 +22,8 @@
 //   6   a command does not see a value that had expired at the time in its log
 //       entry. A leader may purge tombstones (engine/replica/purger.h), and a
 //       group discards a copy of a moving range that differs from the original.
-//       An operation may compare the old value (txn::Op::Match)
+//       An operation may compare the old value (txn::Op::Match). The log may
+//       have the users of a real cluster (wire::OpKind::kUsers)
 //
 // To change what a log may contain: add a row above, and raise kNewestFormat.
 #ifndef WR_ENGINE_BASE_FORMAT_H_
@@ -35,6 +36,7 @@ namespace wringer {
 using Format = std::uint32_t;
 
 inline constexpr Format kFirstFormat = 1;
+inline constexpr Format kFormatWithUsers = 6;
 inline constexpr Format kNewestFormat = 6;
 
 }  // namespace wringer

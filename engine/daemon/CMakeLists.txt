@@ -24,12 +24,17 @@ wringer_library(
     metrics_text.cc
     moment.cc
     monitor/gate.cc
+    monitor/key_count.cc
     monitor/monitor.cc
     monitor/report.cc
     process.cc
     process_metrics.cc
     replica_options.cc
     status_server.cc
+    users/accounts.cc
+    users/passwords.cc
+    users/user_list.cc
+    users/user_store.cc
   DEPS
     engine_base
     engine_export_summary

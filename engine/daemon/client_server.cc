@@ -62,13 +62,17 @@ class ClientServer::Link final : private posix::SocketUser,
   }
 
  private:
-  void OnBytes(Slice bytes) override { connection_.Feed(bytes); }
+  void OnBytes(Slice bytes) override {
+    server_->received_ += bytes.size();
+    connection_.Feed(bytes);
+  }
   bool OnEnd() override {
     StopReading();
     connection_.EndInput();
     return true;
   }
   void OnSent() override {
+    server_->sent_ += socket_.sent() - std::exchange(counted_, socket_.sent());
     connection_.OnRead();
     Balance();
   }
@@ -109,8 +113,9 @@ class ClientServer::Link final : private posix::SocketUser,
   bool closing_ = false;
   // When the client was last seen reading; 0: not checked yet.
   Nanos slow_since_ = 0;
-  std::uint64_t sent_ = 0;  // socket_.sent() at the last check
-  std::size_t held_ = 0;    // bytes last reported to OnHeld
+  std::uint64_t sent_ = 0;     // socket_.sent() at the last check
+  std::uint64_t counted_ = 0;  // the part of it that the server has counted
+  std::size_t held_ = 0;       // bytes last reported to OnHeld
   posix::Socket socket_;
   gateway::Connection connection_;
 };

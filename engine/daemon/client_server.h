@@ -61,6 +61,8 @@ class ClientServer final : private env::TimerTarget {
   std::uint64_t closed_slow() const { return closed_slow_; }
   std::uint64_t closed_large() const { return closed_large_; }
   std::size_t held_bytes() const { return held_; }
+  std::uint64_t received_bytes() const { return received_; }
+  std::uint64_t sent_bytes() const { return sent_; }
 
  private:
   class Link;
@@ -84,6 +86,8 @@ class ClientServer final : private env::TimerTarget {
   std::uint64_t closed_slow_ = 0;
   std::uint64_t closed_large_ = 0;
   std::size_t held_ = 0;  // bytes used by all connections
+  std::uint64_t received_ = 0;
+  std::uint64_t sent_ = 0;
   std::uint64_t last_ = 0;
   std::uint64_t examined_ = 0;  // the last link that CloseStranger has seen
   env::TimerId timer_;

@@ -15,6 +15,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
@@ -220,12 +221,17 @@ absl::StatusOr<Identity> ReadIdentity(const std::string& folder) {
 
 absl::StatusOr<std::string> ReadSecret(const std::string& folder) {
   const std::string path = folder + "/secret";
-  WR_ASSIGN_OR_RETURN(const std::string text, posix::ReadFile(path, 256));
+  WR_ASSIGN_OR_RETURN(const std::string text, posix::ReadFile(path));
   const Slice secret = absl::StripAsciiWhitespace(text);
-  if (secret.size() >= kLeastSecret) return std::string(secret);
-  return absl::FailedPreconditionError(
-      absl::StrCat(path, " has fewer than ", kLeastSecret,
-                   " characters: copy it from another node of the cluster"));
+  const std::vector<Slice> lines = absl::StrSplit(secret, '\n');
+  const auto is_long = [](Slice line) {
+    return absl::StripAsciiWhitespace(line).size() >= kLeastSecret;
+  };
+  if (std::all_of(lines.begin(), lines.end(), is_long))
+    return std::string(secret);
+  return absl::FailedPreconditionError(absl::StrCat(
+      path, " has fewer than ", kLeastSecret,
+      " characters in a line: copy it from another node of the cluster"));
 }
 
 bool DataFolder::IsFormatted(const std::string& path) {

@@ -6,7 +6,9 @@
 //   lock        contains the id of the process that uses the folder. That
 //               process locks this file and the folder
 //   node.toml   options, edited by people
-//   secret      proves to other nodes that this one belongs to the cluster
+//   secret      proves to other nodes that this one belongs to the cluster; it
+//               has several lines while it is replaced (posix/network.h)
+//   users, users-declared   see users/user_store.h
 //   committed   a log entry that is known to be committed, see NoteCommitted;
 //               further groups use g3-committed, ...
 //   exported    exists once the node must not run again, see SetExported

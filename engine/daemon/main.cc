@@ -18,9 +18,11 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "engine/daemon/export.h"
 #include "engine/daemon/process.h"
+#include "engine/daemon/users/passwords.h"
 #include "engine/posix/large_pages.h"
 #include "engine/posix/small_files.h"
 #include "engine/settings/names.h"
@@ -42,6 +44,7 @@ struct CommandLine {
   std::string config;
   std::string like;
   bool lost = false;
+  std::string salt;        // of the command `hash`
   char** words = nullptr;  // the argv of this process
 };
 
@@ -455,6 +458,17 @@ int ExportNode(const CommandLine& line) {
   return result;
 }
 
+int PrintHash(const CommandLine& line) {
+  const bool typed = ::isatty(STDIN_FILENO) != 0;
+  const char* const answer = typed ? ::getpass("Password: ") : nullptr;
+  std::string text = answer == nullptr ? "" : answer;
+  for (int c = 0; !typed && (c = std::getchar()) != EOF;) text += char(c);
+  const Slice password = absl::StripSuffix(text, "\n");
+  if (password.empty()) return Complain(kExitMistake, "no password on stdin");
+  std::puts(absl::StrJoin(HashesOf(password, line.salt), ",").c_str());
+  return 0;
+}
+
 // ---- the command line ----
 
 void AddRun(CLI::App* app, CommandLine* line) {
@@ -515,6 +529,12 @@ int Main(int argc, char** argv) {
     command->add_option("--data", line.data, "The folder of the node")
         ->required();
   }
+  CLI::App* const hash = app.add_subcommand(
+      "hash",
+      "Prints the hash of the password on stdin, for node.toml or ACL SETUSER");
+  hash->add_option(
+      "--salt", line.salt,
+      "Derive the salt from this text; without it, the salt is random");
   AddRun(run, &line);
   AddFormat(format, &line);
   AddExport(exports, &line);
@@ -523,6 +543,7 @@ int Main(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : kExitMistake;
   }
+  if (hash->parsed()) return PrintHash(line);
   RaiseDescriptorLimit();
   line.has_metrics = run->count("--metrics") > 0;
   if (format->parsed()) return FormatNode(line);

@@ -76,11 +76,12 @@ const Table& NodeTable() {
            "only for clients in cluster mode"),
        Value<TextCodec, &S::password>(
            "password",
-           "for Redis clients; required if other machines can reach "
-           "listen.clients"),
+           "for Redis clients, or its hash from `wringerd hash`; required if "
+           "other machines can reach listen.clients"),
        Value<TextCodec, &S::users>(
            "users",
-           "more users, each as name:read:password or name:write:password; "
+           "more users, each as name:RIGHT:password, with read, write or "
+           "admin; "
            "write(orders:,stock:) allows only keys with these prefixes"),
        Value<Count32, &S::format>("format",
                                   "the newest format of the log that this "
@@ -208,19 +209,29 @@ void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
 
 // Parses the part after the user name, such as "write(orders:,stock:):secret".
 bool ReadRights(Slice text, gateway::User* user) {
-  user->writes = absl::ConsumePrefix(&text, "write");
-  if (!user->writes && !absl::ConsumePrefix(&text, "read")) return false;
+  gateway::Rights& rights = user->rights;
+  rights.administers = absl::ConsumePrefix(&text, "admin");
+  rights.writes = rights.administers || absl::ConsumePrefix(&text, "write");
+  rights.reads = rights.writes || absl::ConsumePrefix(&text, "read");
+  rights.prefixes = {""};
+  if (!rights.reads) return false;
   if (absl::ConsumePrefix(&text, "(")) {
     const std::size_t end = text.find(')');
     if (end == Slice::npos) return false;
-    user->prefixes =
+    const StringSet prefixes =
         absl::StrSplit(text.substr(0, end), ',', absl::SkipEmpty());
-    if (user->prefixes.empty()) return false;
+    if (prefixes.empty()) return false;
+    rights.prefixes.assign(prefixes.begin(), prefixes.end());
     text.remove_prefix(end + 1);
   }
   if (!absl::ConsumePrefix(&text, ":")) return false;
-  user->password = std::string(text);
+  user->hashes = {std::string(text)};
   return !text.empty();
+}
+
+std::vector<Slice> WordsOf(const std::string& users) {
+  return absl::StrSplit(users, absl::ByAnyChar(" \t\r\n"),
+                        absl::SkipWhitespace());
 }
 
 }  // namespace
@@ -281,31 +292,46 @@ absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file) {
   return absl::InvalidArgumentError(Render(mistakes));
 }
 
-absl::StatusOr<std::vector<gateway::User>> ReadUsers(const std::string& text) {
-  std::vector<gateway::User> users;
-  for (const Slice word : absl::StrSplit(text, absl::ByAnyChar(" \t\r\n"),
-                                         absl::SkipWhitespace())) {
+absl::StatusOr<gateway::Users> ReadUsers(const std::string& text,
+                                         const std::string& password) {
+  gateway::Users users = gateway::OpenUsers();
+  if (!password.empty()) {
+    users[gateway::kDefaultUser].needs_password = true;
+    users[gateway::kDefaultUser].hashes = {password};
+  }
+  for (const Slice word : WordsOf(text)) {
     const std::pair<Slice, Slice> parts =
         absl::StrSplit(word, absl::MaxSplits(':', 1));
-    gateway::User user{.name = std::string(parts.first), .password = {}};
-    const bool valid = !user.name.empty() && user.name != "default" &&
-                       ReadRights(parts.second, &user);
-    if (!valid) {
+    const Slice name = parts.first;
+    gateway::User user{.enabled = true};
+    if (name.empty() || name == gateway::kDefaultUser ||
+        !ReadRights(parts.second, &user)) {
       // The message must not show passwords.
       return absl::InvalidArgumentError(absl::StrCat(
-          "users: word ", users.size() + 1,
-          " is no valid user: write name:read:password or "
-          "name:write:password, with the prefixes of the allowed keys if there "
+          "users: word ", users.size(),
+          " is no valid user: write name:read:password, name:write:password or "
+          "name:admin:password, with the prefixes of the allowed keys if there "
           "are others: name:write(orders:,stock:):password"));
     }
-    for (const gateway::User& other : users) {
-      if (other.name != user.name) continue;
-      return absl::InvalidArgumentError(absl::StrCat(
-          "users: ", user.name, " is named twice: give each user one word"));
-    }
-    users.push_back(std::move(user));
+    if (users.emplace(std::string(name), std::move(user)).second) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "users: ", name, " is named twice: give each user one word"));
   }
   return users;
+}
+
+std::string ReplacePasswords(
+    const std::string& text,
+    absl::FunctionRef<std::string(Slice user, Slice password)> replace) {
+  const gateway::Users users = *ReadUsers(text);
+  std::string replaced;
+  for (const Slice word : WordsOf(text)) {
+    const Slice name = word.substr(0, word.find(':'));
+    const std::string& password = users.find(name)->second.hashes.front();
+    absl::StrAppend(&replaced, replaced.empty() ? "" : " ",
+                    absl::StripSuffix(word, password), replace(name, password));
+  }
+  return replaced;
 }
 
 std::vector<std::string> Differences(const NodeFile& a, const NodeFile& b) {

@@ -12,10 +12,11 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
-#include "engine/gateway/gateway.h"
+#include "engine/gateway/users/user.h"
 #include "engine/settings/design.h"
 
 namespace wringer::daemon {
@@ -70,9 +71,17 @@ std::string NodeFileText(const NodeFile& file);
 // the message lists each with its place in the file `name` and a remedy.
 absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file);
 // Reads "ann:read:secret bob:write(orders:,stock:):secret": bob may use only
-// keys with these prefixes. Returns kInvalidArgument, with the remedy, if it is
+// keys with these prefixes. Adds the default user with `password`. In the
+// result, User::hashes has the password as it is written; see Hashed in
+// users/passwords.h. Returns kInvalidArgument, with the remedy, if `text` is
 // malformed.
-absl::StatusOr<std::vector<gateway::User>> ReadUsers(const std::string& text);
+absl::StatusOr<gateway::Users> ReadUsers(const std::string& text,
+                                         const std::string& password = "");
+// Returns `text` with each password replaced by the result of `replace`.
+// REQUIRES: ReadUsers accepts `text`.
+std::string ReplacePasswords(
+    const std::string& text,
+    absl::FunctionRef<std::string(Slice user, Slice password)> replace);
 // The names of the settings whose values differ, except those of engines and
 // models that neither file selects.
 std::vector<std::string> Differences(const NodeFile& a, const NodeFile& b);

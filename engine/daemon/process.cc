@@ -14,6 +14,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "engine/daemon/backup.h"
+#include "engine/daemon/users/passwords.h"
 #include "engine/gateway/connection.h"
 #include "engine/replica/state/stored_value.h"
 
@@ -110,10 +111,10 @@ absl::Status Process::Start() {
   Monitor::Host* const host = this;
   monitor_.emplace(self_, world_.get(), node_.get(), bus_.get(), &members_,
                    host);
-  WR_ASSIGN_OR_RETURN(std::vector<gateway::User> users,
-                      ReadUsers(options_.users));
+  keys_.emplace(&world_->loop(), node_.get());
+  reloading_.emplace(&world_->loop());
   StartGateway();
-  gateway_->options.users = std::move(users);
+  WR_RETURN_IF_ERROR(StartUsers());
   return Listen();
 }
 
@@ -213,7 +214,6 @@ void Process::StartGateway() {
                      });
   gateway::GatewayOptions gateway;
   gateway.node = NodeName(self_);
-  gateway.password = options_.password;
   gateway.deadline = client.deadline;
   gateway.leaderless = client.leaderless;
   const auto& operations = capabilities.operations;
@@ -237,6 +237,34 @@ void Process::StartGateway() {
   gateway_.emplace(std::move(gateway), &env_, host, &*shortcuts_);
 }
 
+absl::StatusOr<gateway::Users> Process::UsersOf(const NodeFile& file) const {
+  WR_ASSIGN_OR_RETURN(gateway::Users written,
+                      ReadUsers(file.users, file.password));
+  return Hashed(std::move(written), absl::StrCat(folder_->identity().cluster));
+}
+
+absl::Status Process::StartUsers() {
+  users_.emplace(folder_->path(), world_.get(), replica_, &*lanes_,
+                 [this] { OnUsersChanged(); });
+  WR_ASSIGN_OR_RETURN(gateway::Users declared, UsersOf(options_));
+  WR_RETURN_IF_ERROR(users_->Start(std::move(declared)));
+  gateway_->options.users = users_->Valid();
+  accounts_.emplace(
+      world_.get(), &*gateway_, &*users_,
+      Accounts::Peers{.heard = [this] { return monitor_->KnowsUsers(); },
+                      .agree = [this] { return monitor_->UsersAreSpread(); }});
+  gateway_->accounts = &*accounts_;
+  return absl::OkStatus();
+}
+
+void Process::OnUsersChanged() {
+  gateway_->options.users = users_->Valid();
+  for (const auto& [id, connection] : gateway_->connections) {
+    connection->OnUsersChanged();
+  }
+  monitor_->SendReports();
+}
+
 absl::Status Process::Listen() {
   ClientServerOptions clients;
   clients.folder = folder_->path();
@@ -244,6 +272,7 @@ absl::Status Process::Listen() {
   WR_RETURN_IF_ERROR(CheckListening(options_));
   WR_ASSIGN_OR_RETURN(clients.address,
                       posix::ResolveAddress(options_.listen.clients));
+  gateway_->options.is_public = !posix::IsLoopback(clients.address.storage);
   WR_ASSIGN_OR_RETURN(
       clients_, ClientServer::Create(clients, &world_->loop(), &*gateway_));
   if (options_.listen.metrics.empty()) return absl::OkStatus();
@@ -270,8 +299,10 @@ void Process::End(int code) {
 
 void Process::OnSignal(int signal) {
   if (signal == SIGHUP) {
-    const absl::Status done = Reload();
-    if (!done.ok()) world_->log().Say("node.reload", done.message());
+    world_->loop().Spawn("reload", [this] {
+      const absl::Status done = Reload();
+      if (!done.ok()) world_->log().Say("node.reload", done.message());
+    });
     return;
   }
   const char* const name = signal == SIGINT ? "SIGINT" : "SIGTERM";
@@ -312,36 +343,47 @@ void Process::OnTimer(std::uint64_t) {
 
 // ---- changes while the node runs ----
 
+absl::Status Process::LoadKeys() {
+  WR_ASSIGN_OR_RETURN(const auto renewed, LoadTls(options_.tls));
+  if (!members_.at(self_).empty()) {
+    WR_ASSIGN_OR_RETURN(const std::string secret, ReadSecret(folder_->path()));
+    world_->network().SetSecret(secret);
+  }
+  if (renewed != nullptr) tls_->Swap(renewed.get());
+  WatchCertificate();
+  return absl::OkStatus();
+}
+
+std::string Process::ReloadKeys() { return std::string(LoadKeys().message()); }
+
 absl::Status Process::Reload() {
+  const env::MutexLock lock(&*reloading_);
   WR_ASSIGN_OR_RETURN(const NodeFile file, read_again_());
   WR_ASSIGN_OR_RETURN(Members members, MembersOf(file, self_));
-  WR_ASSIGN_OR_RETURN(std::vector<gateway::User> users, ReadUsers(file.users));
   WR_ASSIGN_OR_RETURN(auto announced, ReadMembers("announce", file.announce));
   if (members.at(self_) != members_.at(self_)) {
     return absl::InvalidArgumentError(
         "members gives this node another address: restart it to apply that");
   }
+  NodeFile logins = file;  // only a restart removes the password
+  if (file.password.empty()) logins.password = options_.password;
+  const bool other_users =
+      logins.password != options_.password || logins.users != options_.users;
+  absl::StatusOr<gateway::Users> users = gateway::Users();
+  if (other_users) world_->disk_pool().Run([&] { users = UsersOf(logins); });
+  WR_RETURN_IF_ERROR(users.status());
+  WR_RETURN_IF_ERROR(posix::LogTrace(&world_->loop(), "").SetLevel(file.log));
   // Other names of files need a restart, because they may turn TLS on or off.
-  WR_ASSIGN_OR_RETURN(
-      const auto renewed,
-      LoadTls(file.tls == options_.tls ? file.tls : TlsFiles()));
-  WR_RETURN_IF_ERROR(world_->log().SetLevel(file.log));
-  if (renewed != nullptr) tls_->Swap(renewed.get());
-  WatchCertificate();
+  if (file.tls == options_.tls) WR_RETURN_IF_ERROR(LoadKeys());
+  world_->log().SetLevel(file.log).IgnoreError();  // checked above
   options_.log = file.log;
   announced_ = std::move(announced);
   if (members != members_) TakeMembers(std::move(members));
   options_.members = file.members;
   options_.announce = file.announce;
-  if (!file.password.empty() || options_.password.empty()) {
-    options_.password = file.password;
-    gateway_->options.password = file.password;
-  }
-  gateway_->options.users = std::move(users);
-  for (const auto& [id, connection] : gateway_->connections) {
-    connection->OnUsersChanged();
-  }
-  options_.users = file.users;
+  options_.password = logins.password;
+  options_.users = logins.users;
+  if (other_users) users_->SetDeclared(*std::move(users));
   const std::vector<std::string> left = Differences(options_, file);
   world_->log().Say("node.reload",
                     left.empty() ? "done"
@@ -423,6 +465,7 @@ std::string Process::BackUp(Slice after) {
   }
   backs_up_ = true;
   world_->loop().Spawn("backup", [this, begin] {
+    users_->SaveFiles();  // `deploy backup` copies them
     std::vector<replica::Replica*> groups;
     for (const auto& replica : node_->replicas()) {
       if (replica->group() != kClusterGroup) groups.push_back(replica.get());
@@ -704,25 +747,6 @@ std::string Process::WhyBehind(const replica::Replica& replica) const {
 }
 
 // ---- information for clients and monitoring ----
-
-std::vector<gateway::GatewayHost::Section> Process::Info() {
-  const storage::EngineStats stats = replica_->engine_stats();
-  return {
-      {"Server",
-       {"redis_version:7.0.15", absl::StrCat("wringer_version:", WR_VERSION),
-        absl::StrCat("wringer_model:", options_.model()),
-        options_.redirect ? "redis_mode:cluster" : "redis_mode:standalone",
-        absl::StrCat("process_id:", ::getpid()),
-        absl::StrCat("uptime_in_seconds:", uptime() / kSecond)}},
-      {"Memory", {absl::StrCat("used_memory_dataset:", stats.live_bytes)}},
-      {"Persistence", {"loading:0", "aof_enabled:1"}},
-      // In the leaderless model every node accepts writes, so it is a "master".
-      {"Replication",
-       {Leads() || !HasLeader() ? "role:master" : "role:slave",
-        absl::StrCat("connected_slaves:", Leads() ? members_.size() - 1 : 0)}},
-      {"Cluster",
-       {absl::StrCat("cluster_enabled:", options_.redirect ? 1 : 0)}}};
-}
 
 Page Process::PageOf(Slice path) const {
   if (path == "/metrics") return {.status = 200, .text = Metrics()};

@@ -28,10 +28,13 @@
 #include "engine/daemon/data_folder.h"
 #include "engine/daemon/groups.h"
 #include "engine/daemon/metrics_text.h"
+#include "engine/daemon/monitor/key_count.h"
 #include "engine/daemon/monitor/monitor.h"
 #include "engine/daemon/node_file.h"
 #include "engine/daemon/replica_options.h"
 #include "engine/daemon/status_server.h"
+#include "engine/daemon/users/accounts.h"
+#include "engine/daemon/users/user_store.h"
 #include "engine/gateway/gateway.h"
 #include "engine/gateway/lanes.h"
 #include "engine/gateway/shortcuts/shortcuts.h"
@@ -80,11 +83,17 @@ class Process final : private replica::ReplicaObserver,
   absl::StatusOr<posix::NetworkOptions> NetworkOptionsOf() const;
   absl::Status StartReplica(const replica::ReplicaOptions& options);
   void StartGateway();
+  absl::Status StartUsers();
+  // The users of `file`, with their passwords hashed, which takes time.
+  absl::StatusOr<gateway::Users> UsersOf(const NodeFile& file) const;
+  void OnUsersChanged();
   absl::Status Listen();
   void OnSignal(int signal);
   // Applies the settings that may change at run time, such as log, members and
-  // password.
+  // password. May yield.
   absl::Status Reload();
+  // Reads the secret and the files of [tls] again. Changes nothing on failure.
+  absl::Status LoadKeys();
   void TakeMembers(Members members);
   // Polls while the node shuts down.
   void OnTimer(std::uint64_t cookie) override;
@@ -121,10 +130,16 @@ class Process final : private replica::ReplicaObserver,
                             std::vector<NodeId> learners) override;
   std::string TransferLeadership(NodeId to) override;
   std::string BackUp(Slice after) override;
+  std::string ReloadKeys() override;
   void OnWebRequest(Slice from) override;
 
   // Monitor::Host.
   Problem OwnProblem() const override;
+  std::uint64_t UsersVersion() const override { return users_->list().version; }
+  std::string UsersText() const override {
+    return UserListText(users_->list());
+  }
+  void OnUsers(Slice text) override { users_->Offer(text); }
   void OnNoMember(NodeId by, bool certain) override;
 
   Page PageOf(Slice path) const;
@@ -134,6 +149,8 @@ class Process final : private replica::ReplicaObserver,
   std::string Metrics() const;
   void AddReplica(MetricsText& text) const;
   void AddHealth(MetricsText& text) const;
+  Section ServerInfo() const;
+  Section ReplicationInfo() const;
   bool Leads() const { return replica_->leads(); }
   bool LeadsAny() const;
   // Calls `give`, which sends an admin command, for each replica that leads; if
@@ -171,6 +188,10 @@ class Process final : private replica::ReplicaObserver,
   std::optional<gateway::Lanes> lanes_;
   std::optional<gateway::Shortcuts> shortcuts_;
   std::optional<gateway::Gateway> gateway_;
+  std::optional<UserStore> users_;
+  std::optional<Accounts> accounts_;
+  std::optional<KeyCounter> keys_;
+  std::optional<env::Mutex> reloading_;
   std::unique_ptr<ClientServer> clients_;
   std::unique_ptr<StatusServer> status_;
   std::unique_ptr<posix::Signals> signals_;

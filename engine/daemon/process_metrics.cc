@@ -1,5 +1,11 @@
-// Builds the page /metrics of a node.
+// Builds the page /metrics of a node, and its part of the reply to INFO.
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "engine/daemon/metrics_text.h"
 #include "engine/daemon/process.h"
 #include "engine/resp/commands.h"
@@ -67,7 +73,130 @@ void AddOverload(const node::Node& node, MetricsText& text) {
   }
 }
 
+// "127.0.0.1:6379" -> {"127.0.0.1", "6379"}
+std::pair<Slice, Slice> HostAndPort(Slice address) {
+  const std::size_t colon = address.rfind(':');
+  return {address.substr(0, colon), address.substr(colon + 1)};
+}
+
+// The data is on disk, so `used_memory` is the memory of the process.
+std::vector<std::string> MemoryInfo(const rusage& used, std::uint64_t data) {
+  const std::string statm = posix::ReadFile("/proc/self/statm").value_or("");
+  const std::pair<Slice, Slice> pages = absl::StrSplit(statm, ' ');
+  std::int64_t resident = 0;
+  if (absl::SimpleAtoi(pages.second, &resident)) resident *= ::getpagesize();
+  return {absl::StrCat("used_memory:", resident),
+          absl::StrCat("used_memory_human:", resident >> 20, "M"),
+          absl::StrCat("used_memory_rss:", resident),
+          absl::StrCat("used_memory_peak:",
+                       std::max<std::int64_t>(resident, used.ru_maxrss << 10)),
+          absl::StrCat("used_memory_dataset:", data),
+          "maxmemory:0",
+          "maxmemory_policy:noeviction"};
+}
+
+std::vector<std::string> CpuInfo(const rusage& used) {
+  return {absl::StrFormat("used_cpu_sys:%d.%06d", used.ru_stime.tv_sec,
+                          used.ru_stime.tv_usec),
+          absl::StrFormat("used_cpu_user:%d.%06d", used.ru_utime.tv_sec,
+                          used.ru_utime.tv_usec)};
+}
+
+// Like Redis, has no line for an empty database.
+std::vector<std::string> KeyspaceInfo(const KeyCounter::Count& count) {
+  if (count.keys == 0) return {};
+  const std::uint64_t mean =
+      count.seconds_left / std::max<std::uint64_t>(1, count.expiring);
+  return {absl::StrCat("db0:keys=", count.keys, ",expires=", count.expiring,
+                       ",avg_ttl=", 1000 * mean)};
+}
+
 }  // namespace
+
+// ---- INFO ----
+
+gateway::GatewayHost::Section Process::ServerInfo() const {
+  const std::string address = clients_->listens_on();
+  return {"Server",
+          {"redis_version:7.0.15", absl::StrCat("wringer_version:", WR_VERSION),
+           absl::StrCat("wringer_model:", options_.model()),
+           options_.redirect ? "redis_mode:cluster" : "redis_mode:standalone",
+           "os:Linux", absl::StrCat("process_id:", ::getpid()),
+           absl::StrFormat("run_id:%016x%08x%016x", folder_->identity().cluster,
+                           self_.value(), started_),
+           absl::StrCat("tcp_port:", HostAndPort(address).second),
+           absl::StrCat("uptime_in_seconds:", uptime() / kSecond),
+           absl::StrCat("uptime_in_days:", uptime() / kSecond / 86'400)}};
+}
+
+// Describes the first data group. Offsets are indexes of its log.
+gateway::GatewayHost::Section Process::ReplicationInfo() const {
+  // In the leaderless model every node accepts writes, so it is a "master".
+  if (!HasLeader())
+    return {"Replication", {"role:master", "connected_slaves:0"}};
+  const std::uint64_t applied = replica_->applied().index.value();
+  std::vector<std::string> lines = {Leads() ? "role:master" : "role:slave"};
+  std::size_t followers = 0;
+  for (const auto& [node, peer] : members_) {
+    if (node == self_ || !world_->network().connected(node)) continue;
+    const auto [host, port] =
+        HostAndPort(announced_.contains(node) ? announced_.at(node) : peer);
+    if (node == Leader()) {
+      lines.push_back(absl::StrCat("master_host:", host));
+      lines.push_back(absl::StrCat("master_port:", port));
+    }
+    const Report* const report = monitor_->ReportOf(node);
+    if (!Leads() || report == nullptr ||
+        !report->groups.contains(kFirstDataGroup))
+      continue;
+    lines.push_back(absl::StrCat(
+        "slave", followers++, ":ip=", host, ",port=", port,
+        ",state=online,offset=",
+        report->groups.at(kFirstDataGroup).durable.value(), ",lag=0"));
+  }
+  if (!Leads()) {
+    lines.push_back(
+        absl::StrCat("master_link_status:",
+                     world_->network().connected(Leader()) ? "up" : "down"));
+    lines.push_back(absl::StrCat("slave_repl_offset:", applied));
+  }
+  lines.push_back(absl::StrCat("connected_slaves:", followers));
+  lines.push_back(absl::StrCat("master_repl_offset:", applied));
+  return {"Replication", lines};
+}
+
+std::vector<gateway::GatewayHost::Section> Process::Info() {
+  rusage used{};
+  ::getrusage(RUSAGE_SELF, &used);
+  std::uint64_t data = 0;
+  std::uint64_t expired = 0;
+  for (const auto& replica : node_->replicas()) {
+    data += replica->engine_stats().live_bytes;
+    expired += replica->keys_expired();
+  }
+  return {
+      ServerInfo(),
+      {"Clients", {absl::StrCat("maxclients:", MostConnections())}},
+      {"Memory", MemoryInfo(used, data)},
+      {"Persistence",
+       {"loading:0", "aof_enabled:1", "aof_rewrite_in_progress:0",
+        disk_full_ ? "aof_last_write_status:err" : "aof_last_write_status:ok",
+        absl::StrCat("rdb_bgsave_in_progress:", backs_up_ ? 1 : 0)}},
+      {"Stats",
+       {absl::StrCat("total_net_input_bytes:", clients_->received_bytes()),
+        absl::StrCat("total_net_output_bytes:", clients_->sent_bytes()),
+        absl::StrCat("rejected_connections:", clients_->turned_away()),
+        absl::StrCat("expired_keys:", expired)}},
+      ReplicationInfo(),
+      {"CPU", CpuInfo(used)},
+      {"Cluster",
+       {absl::StrCat("cluster_enabled:", options_.redirect ? 1 : 0)}},
+      // A leaderless node has only some of the keys.
+      {"Keyspace",
+       KeyspaceInfo(HasLeader() ? keys_->Latest() : KeyCounter::Count())}};
+}
+
+// ---- /metrics ----
 
 void Process::AddReplica(MetricsText& text) const {
   // Adds one value for each group that has started.
@@ -206,6 +335,11 @@ std::string Process::Metrics() const {
   text.Gauge("clients_held_bytes", "Commands and replies of clients in memory")
       .Add(clients_->held_bytes());
   AddRequests(gateway_->stats, text);
+  text.Counter("auth_failures_total", "Logins that were refused")
+      .Add(gateway_->denials.logins);
+  text.Gauge("users_version",
+             "Version of the list of users; 0: those of node.toml")
+      .Add(UsersVersion());
   const posix::DiskStats& disk = world_->disk_pool().stats;
   text.Gauge("disk_free_bytes", "Space that is left on the disk")
       .Add(env_.files->FreeBytes());

@@ -27,6 +27,7 @@ wringer_library(
     rescue.cc
     restart.cc
     roster.cc
+    rotate.cc
     ssh.cc
     tasks.cc
     up.cc

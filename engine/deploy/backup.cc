@@ -189,7 +189,7 @@ absl::StatusOr<Manifest> Complete(const std::vector<std::string>& folders) {
 
 // Fetches the backup from the node's folder, which may be on another machine or
 // file system.
-absl::Status Take(const DeployedNode& node, const std::string& to) {
+absl::Status TakeData(const DeployedNode& node, const std::string& to) {
   const std::string from = node.folder + "/backup";
   std::error_code error;
   if (!node.host.empty()) {
@@ -208,6 +208,12 @@ absl::Status Take(const DeployedNode& node, const std::string& to) {
   fs::copy(from, to, fs::copy_options::recursive, error);
   if (!error) return SyncBackup(to);
   return absl::UnavailableError(absl::StrCat(to, ": ", error.message()));
+}
+
+absl::Status Take(const Deployment& deployment, const DeployedNode& node,
+                  const std::string& to) {
+  WR_RETURN_IF_ERROR(TakeData(node, to));
+  return SaveUsers(deployment, {node}, to);
 }
 
 // Reports an error and returns true if a backup is inside the folder of the
@@ -312,7 +318,7 @@ Outcome BackUp(const Order& order) {
                                      error ? error.message() : "it exists now"),
                         "name another folder");
   }
-  done = Take(node, folder);
+  done = Take(order.deployment, node, folder);
   order.deployment.Do(node, "fetched").IgnoreError();  // only frees space
   const absl::StatusOr<Manifest> manifest =
       done.ok() ? Complete(order.backups) : absl::StatusOr<Manifest>(done);

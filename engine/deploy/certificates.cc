@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/deploy/program.h"
+#include "engine/deploy/tasks.h"
 #include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
@@ -55,16 +56,44 @@ std::string NameOf(const DeployedNode& node) {
 
 }  // namespace
 
-absl::StatusOr<std::string> NewCertificate(const std::string& authority,
-                                           const DeployedNode& node) {
+absl::Status AddAuthority(const std::string& authority) {
   std::error_code error;  // ignored: openssl reports a missing folder
   fs::create_directories(authority, error);
-  if (!fs::exists(authority + "/ca.pem", error)) {
-    WR_RETURN_IF_ERROR(OpenSsl(
-        authority, absl::StrCat("req -x509 ", kNewKey, kOfAuthority,
-                                " -days 3650 -subj /CN=wringer -keyout ca.key "
-                                "-out ca.pem")));
-  }
+  // Two authorities in one file need different names.
+  WR_ASSIGN_OR_RETURN(const std::string random,
+                      posix::ReadFile("/dev/urandom", 4));
+  WR_RETURN_IF_ERROR(
+      OpenSsl(authority, absl::StrCat("req -x509 ", kNewKey, kOfAuthority,
+                                      " -days 3650 -subj /CN=wringer-",
+                                      absl::BytesToHexString(random),
+                                      " -keyout next.key -out next.pem")));
+  WR_ASSIGN_OR_RETURN(const std::string key,
+                      posix::ReadFile(authority + "/next.key"));
+  WR_ASSIGN_OR_RETURN(const std::string next,
+                      posix::ReadFile(authority + "/next.pem"));
+  const absl::StatusOr<std::string> old =
+      posix::ReadFile(authority + "/ca.pem");
+  if (!old.ok() && !absl::IsNotFound(old.status())) return old.status();
+  // If the command ends between these two, repeating it repairs the folder.
+  WR_RETURN_IF_ERROR(posix::ReplaceFile(authority + "/ca.key", key));
+  WR_RETURN_IF_ERROR(
+      posix::ReplaceFile(authority + "/ca.pem", next + old.value_or("")));
+  fs::remove(authority + "/next.key", error);
+  fs::remove(authority + "/next.pem", error);
+  return absl::OkStatus();
+}
+
+absl::Status DropOldAuthorities(const std::string& authority) {
+  const std::string file = authority + "/ca.pem";
+  WR_ASSIGN_OR_RETURN(const std::string all, posix::ReadFile(file));
+  return posix::ReplaceFile(file, all.substr(0, all.find("-----BEGIN", 1)));
+}
+
+absl::StatusOr<std::string> NewCertificate(const std::string& authority,
+                                           const DeployedNode& node) {
+  std::error_code error;
+  if (!fs::exists(authority + "/ca.pem", error))
+    WR_RETURN_IF_ERROR(AddAuthority(authority));
   const std::string& name = node.name;
   WR_RETURN_IF_ERROR(OpenSsl(
       authority, absl::StrCat("req ", kNewKey, kOfNode, " -subj /CN=", name,
@@ -82,7 +111,7 @@ absl::StatusOr<std::string> NewCertificate(const std::string& authority,
                                  std::pair(std::string("ca.pem"), "ca.pem")}) {
     WR_ASSIGN_OR_RETURN(const std::string text,
                         posix::ReadFile(authority + "/" + made));
-    absl::StrAppend(&files, as, " ", absl::BytesToHexString(text), "\n");
+    files += FileLine(as, text);
   }
   fs::remove(authority + "/" + name + ".key", error);  // only the node needs it
   return files;

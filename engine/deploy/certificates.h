@@ -17,6 +17,12 @@ namespace wringer::deploy {
 absl::StatusOr<std::string> NewCertificate(const std::string& authority,
                                            const DeployedNode& node);
 
+// Creates a new authority, which signs all later certificates. ca.pem then has
+// its certificate, followed by those of the earlier authorities.
+absl::Status AddAuthority(const std::string& authority);
+// Leaves only the newest authority in ca.pem.
+absl::Status DropOldAuthorities(const std::string& authority);
+
 }  // namespace wringer::deploy
 
 #endif  // WR_ENGINE_DEPLOY_CERTIFICATES_H_

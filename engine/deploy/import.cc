@@ -10,9 +10,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "engine/deploy/notes.h"
+#include "engine/posix/small_files.h"
 #include "engine/resp/parser.h"
 #include "engine/resp/reply.h"
 
@@ -195,6 +197,29 @@ absl::Status ReplaceFolder(const Order& order, const Roster& roster,
 
 }  // namespace
 
+absl::Status SaveUsers(const Deployment& deployment,
+                       const std::vector<DeployedNode>& nodes,
+                       const std::string& folder) {
+  std::string newest;
+  std::uint64_t highest = 0;
+  for (const DeployedNode& node : nodes) {
+    const absl::StatusOr<std::string> text = deployment.Do(node, "users");
+    // Older versions have no list of users, and do not know the task.
+    if (absl::StrContains(text.status().message(), "no such task")) continue;
+    WR_RETURN_IF_ERROR(text.status());
+    // The first line is "version N": see engine/daemon/users/user_list.h.
+    const Slice line = Slice(*text).substr(0, text->find('\n'));
+    std::uint64_t version = 0;
+    if (absl::SimpleAtoi(absl::StripPrefix(line, "version "), &version) &&
+        version > highest) {
+      highest = version;
+      newest = *text;
+    }
+  }
+  return newest.empty() ? absl::OkStatus()
+                        : posix::ReplaceFile(folder + "/users", newest);
+}
+
 Deployment OldAndNewNodes(const Order& order) {
   Deployment all = order.deployment;
   for (const DeployedNode& node :
@@ -219,6 +244,11 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
   }
   Order fresh = order;
   fresh.imports = true;
+  const absl::StatusOr<std::string> users = posix::ReadFile(
+      std::filesystem::path(files.back().file).replace_filename("users"));
+  if (!users.ok() && !absl::IsNotFound(users.status()))
+    return order.Fail(users.status());
+  fresh.users = users.value_or("");
   fresh.roster = NewRoster(order);
   const absl::Status replaced = ReplaceFolder(order, fresh.roster, files, why);
   if (!replaced.ok()) return order.Fail(replaced);

@@ -22,14 +22,20 @@ struct Commands {
 // create.
 Deployment OldAndNewNodes(const Order& order);
 
+// Copies the newest list of users that one of `nodes` has into the backup in
+// `folder`. Writes nothing if they have none.
+absl::Status SaveUsers(const Deployment& deployment,
+                       const std::vector<DeployedNode>& nodes,
+                       const std::string& folder);
+
 // Makes `folder` a backup by writing the backup.toml for its data.resp.
 absl::Status WriteManifest(const std::string& folder, const Commands& commands);
 
 // Renames the folder of the deployment to FOLDER.`why`-N on all machines.
 // Creates a cluster with the initial number of nodes, and imports `files` in
-// order; each is the data of a backup. The cluster gets the indexes of the last
-// file. Changes nothing if the replication model cannot store the data.
-// REQUIRES: no node runs.
+// order; each is the data of a backup. The cluster gets the indexes and users
+// of the last file. Changes nothing if the replication model cannot store the
+// data. REQUIRES: no node runs.
 Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
                   Slice why);
 

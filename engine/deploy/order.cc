@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/deploy/notes.h"
+#include "engine/deploy/program.h"
 
 namespace wringer::deploy {
 
@@ -21,6 +23,26 @@ Outcome Order::Refuse(Slice what, Slice remedy) const {
 Outcome Order::Fail(const absl::Status& status) const {
   Complain(status.message());
   return Outcome::kFailed;
+}
+
+absl::Status HashPasswords(Order* order) {
+  DeploymentSpec& spec = order->spec;
+  const std::string& binary = order->deployment.binary;
+  bool failed = false;
+  const auto hash = [&](Slice user, Slice password) {
+    const Ended ended =
+        RunProgram({.words = {binary, "hash", "--salt",
+                              absl::StrCat(user, " ", spec.folder)},
+                    .input = absl::StrCat(password, "\n")});
+    failed |= !ended.ok() || ended.out.empty();
+    return std::string(absl::StripSuffix(ended.out, "\n"));
+  };
+  if (!spec.password.empty()) spec.password = hash("default", spec.password);
+  spec.users = daemon::ReplacePasswords(spec.users, hash);
+  if (failed)
+    return absl::FailedPreconditionError(binary + " cannot hash passwords");
+  order->deployment.nodes = NodesOf(spec, order->settings, order->roster);
+  return absl::OkStatus();
 }
 
 int WithElections(const Order& order, int seconds) {

@@ -41,6 +41,8 @@ struct Order {
   // For restore: the backup folders, in order. For backup: the new folder,
   // followed by the earlier backup if only the changes since then are wanted.
   std::vector<std::string> backups;
+  std::string users{};    // the file `users` for the nodes that Up creates
+  std::string rotates{};  // for rotate: "secret", "certificates" or "authority"
 
   std::string program;  // "wringer", for the commands in messages
   std::string file;     // the deployment file and the user's --set flags
@@ -54,6 +56,11 @@ struct Order {
   Outcome Refuse(Slice what, Slice remedy) const;
   Outcome Fail(const absl::Status& status) const;
 };
+
+// Replaces the passwords in `order->spec` and in the options of its nodes by
+// their hashes, so that no password reaches a node. The hashes are the same in
+// every call. REQUIRES: CheckSettings has accepted the nodes.
+absl::Status HashPasswords(Order* order);
 
 // The limit for a wait that may include elections: `seconds`, or more if the
 // election timeout is long.
@@ -74,6 +81,7 @@ Outcome Up(const Order& order);
 Outcome Restart(const Order& order);
 Outcome Down(const Order& order);
 Outcome Rescue(const Order& order);
+Outcome Rotate(const Order& order);
 // REQUIRES: order.backups is not empty.
 Outcome BackUp(const Order& order);
 Outcome Restore(const Order& order);

@@ -132,6 +132,8 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   out << daemon::CommittedWrites(latest.groups);
   out.close();
   if (!out) return absl::UnavailableError("cannot write " + file);
+  WR_RETURN_IF_ERROR(
+      SaveUsers(order.deployment, order.deployment.nodes, folder));
   WR_RETURN_IF_ERROR(WriteManifest(folder, commands));
   return commands;
 }

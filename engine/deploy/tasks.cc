@@ -155,6 +155,12 @@ Result Certify(const Task& task) {
   return "";
 }
 
+Result UsersFile(const Task& task) {
+  Result text = posix::ReadFile(task.folder + "/users");
+  if (absl::IsNotFound(text.status())) return "";
+  return text;
+}
+
 Result Write(const Task& task) {
   WR_RETURN_IF_ERROR(
       posix::ReplaceFile(task.folder + "/node.toml", task.input));
@@ -380,12 +386,23 @@ Result ExportNode(const Task& task) {
 }
 
 constexpr std::pair<Slice, Result (*)(const Task&)> kTasks[] = {
-    {"look", Look},           {"why", Why},           {"format", Format},
-    {"pattern", Pattern},     {"certify", Certify},   {"write", Write},
-    {"ports", Ports},         {"start", StartNode},   {"stop", StopNode},
-    {"order", GiveOrders},    {"import", ImportFile}, {"backup", BackUpNode},
-    {"export", ExportNode},   {"move", MoveTo},       {"fetched", RemoveBackup},
-    {"clients", AdmitClients}};
+    {"look", Look},
+    {"why", Why},
+    {"format", Format},
+    {"pattern", Pattern},
+    {"certify", Certify},
+    {"write", Write},
+    {"ports", Ports},
+    {"start", StartNode},
+    {"stop", StopNode},
+    {"order", GiveOrders},
+    {"import", ImportFile},
+    {"backup", BackUpNode},
+    {"export", ExportNode},
+    {"move", MoveTo},
+    {"fetched", RemoveBackup},
+    {"clients", AdmitClients},
+    {"users", UsersFile}};
 
 }  // namespace
 
@@ -400,6 +417,10 @@ absl::StatusOr<std::string> DoTask(const std::vector<std::string>& words,
                 .binary = binary});
   }
   return absl::InvalidArgumentError("no such task: is this an older version?");
+}
+
+std::string FileLine(Slice name, Slice text) {
+  return absl::StrCat(name, " ", absl::BytesToHexString(text), "\n");
 }
 
 std::string EncodeState(const NodeState& state) {

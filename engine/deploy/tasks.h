@@ -11,7 +11,9 @@
 //                             else "new"
 //   pattern FOLDER            returns node.id and secret, for a new node of the
 //                             same cluster
-//   certify FOLDER            stores certificates. Input: lines "NAME HEX"
+//   certify FOLDER            stores small files, such as certificates. Input:
+//                             a FileLine for each
+//   users FOLDER              returns the file `users`, or "" if there is none
 //   write FOLDER              stores node.toml (input); the node reloads it
 //   ports ADDRESS...          returns the first address still in use after 3 s
 //   start FOLDER [systemd]    stores node.toml (input) and starts the node
@@ -54,6 +56,9 @@ absl::StatusOr<std::string> DoTaskOn(const std::string& host,
 // Copies a file from a remote host.
 absl::Status Fetch(const std::string& host, const std::string& from,
                    const std::string& to);
+
+// One line of the input of the task `certify`.
+std::string FileLine(Slice name, Slice text);
 
 std::string EncodeState(const NodeState& state);
 NodeState DecodeState(Slice text);

@@ -8,6 +8,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/deploy/notes.h"
 #include "engine/deploy/order.h"
+#include "engine/deploy/tasks.h"
 
 namespace wringer::deploy {
 namespace {
@@ -50,6 +51,12 @@ absl::Status CreateFolders(const Order& order, const Plan& plan,
     WR_RETURN_IF_ERROR(PrepareFolder(order.deployment, nodes[i], states[i],
                                      like, plan.steps[i] == Step::kRestore));
     if (like == nullptr) like = &nodes[i];
+    if (!order.users.empty() && !states[i].formatted) {
+      WR_RETURN_IF_ERROR(
+          order.deployment
+              .Do(nodes[i], "certify", {}, FileLine("users", order.users))
+              .status());
+    }
     if (states[i].importing == order.imports) continue;
     WR_RETURN_IF_ERROR(
         order.deployment.Do(nodes[i], "clients", {order.imports ? "off" : "on"})

@@ -3,9 +3,11 @@ wringer_library(
   SOURCES
     commands/cluster_command.cc
     commands/group_command.cc
+    commands/info_command.cc
     commands/key_rights.cc
     commands/level_commands.cc
     commands/server_commands.cc
+    commands/user_commands.cc
     connection.cc
     cursors.cc
     glob.cc
@@ -19,12 +21,15 @@ wringer_library(
     shortcuts/shortcuts.cc
     single_run.cc
     times.cc
+    users/user.cc
     watch.cc
   HEADERS
     cluster.h
+    commands/accounts.h
     gateway.h
     slow_log.h
     task.h
+    users/denials.h
   DEPS
     engine_base
     engine_client

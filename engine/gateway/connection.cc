@@ -26,6 +26,12 @@ constexpr resp::ParserLimits kBeforePassword{.line_bytes = 4 << 10,
                                              .command_bytes = 16 << 10,
                                              .skips = false};
 
+// These commands may have to wait for Accounts.
+bool IsAboutUsers(CommandId id) {
+  return id == CommandId::kAuth || id == CommandId::kHello ||
+         id == CommandId::kAcl;
+}
+
 // True for the first words of lines in an HTTP request. A web page can make a
 // browser send such a request to this port, with commands in its body.
 bool IsWebRequest(Slice word) {
@@ -54,13 +60,16 @@ Connection::Connection(Gateway* gateway, ReplySink* sink, std::string address,
       since_(gateway->env->clock->Monotonic()),
       read_level_(gateway->options.read_level),
       write_level_(gateway->options.write_level) {
-  Distrust();
+  LogOut();
   gateway_->connections.emplace(id_, this);
 }
 
-void Connection::Distrust() {
-  trusted_ = IsFree();
+void Connection::LogOut() {
+  user_ = kDefaultUser;
+  gave_password_ = false;
+  trusted_ = is_operator_ || IsOpen(user_);
   if (!trusted_) parser_.set_limits(kBeforePassword);
+  if (trusted_ && !is_operator_) rights_ = FindEnabled(user_)->rights;
 }
 
 Connection::~Connection() {
@@ -99,6 +108,7 @@ void Connection::Pump() {
     if (!has_command_ && !TakeCommand()) break;
     if (!(skipped_ ? RefuseSkipped() : Begin())) break;
     has_command_ = false;
+    login_ = nullptr;
     paused_ = sink_->full();  // short commands can have long replies
   }
   if (task_ == nullptr && !run_.empty()) {
@@ -138,7 +148,10 @@ void Connection::OnTaskDone(const std::string& replies) {
   task_bytes_ = 0;
   const Nanos took = gateway_->env->clock->Monotonic() - began_;
   gateway_->stats.durations[std::size_t(work_)].Add(took, commands_);
-  NoteSlow(took);
+  if (commands_ > 0) {
+    gateway_->stats.time_by_command[std::size_t(timed_)] += took;
+    NoteSlow(took);
+  }
   sink_->output()->append(replies);
   paused_ = sink_->full();
   Pump();
@@ -162,7 +175,7 @@ bool Connection::MustWait(const CommandInfo* command) const {
   if (run_.empty()) return false;
   if (command == nullptr) return !run_.Takes(Access::kConnection, false);
   if (command->id == CommandId::kExec || command->id == CommandId::kWatch ||
-      ChangesLevels(command->id)) {
+      ChangesLevels(command->id) || IsAboutUsers(command->id)) {
     return true;
   }
   if (transaction_ || command->access == Access::kTransaction) {
@@ -187,12 +200,7 @@ std::string Connection::Refusal(const CommandInfo* command) const {
       command->id == CommandId::kAuth || command->id == CommandId::kHello ||
       command->id == CommandId::kQuit || command->id == CommandId::kReset;
   if (!trusted_ && !for_strangers) return "NOAUTH Authentication required.";
-  if (!may_write_ && Changes(*command)) {
-    return absl::StrCat("NOPERM User ", user_,
-                        " has no permissions to run the '", command->name,
-                        "' command");
-  }
-  const std::string forbidden = WhyNoKeys(*command);
+  const std::string forbidden = for_strangers ? "" : WhyNoRight(*command);
   if (!forbidden.empty()) return forbidden;
   if (command->access == Access::kKeyspace && gateway_->options.leaderless) {
     return WhyNoRange(*command);
@@ -214,7 +222,8 @@ bool Connection::Begin() {
     named_ = resp::FindCommand(parser_[0]);
   }
   const CommandInfo* const command = named_;
-  if (MustWait(command)) return false;
+  if (MustWait(command) || (command != nullptr && AwaitsLogin(*command)))
+    return false;
   if (command == nullptr && IsWebRequest(parser_[0])) {
     closing_ = true;
     gateway_->host->OnWebRequest(address_);
@@ -223,6 +232,7 @@ bool Connection::Begin() {
   ++gateway_->stats.commands;
   if (command != nullptr) {
     ++gateway_->stats.by_command[std::size_t(command->id)];
+    if (command->access != Access::kConnection) timed_ = command->id;
   }
   const std::string refusal = Refusal(command);
   if (refusal.empty() && AnswerNow(*command)) return true;
@@ -253,16 +263,21 @@ bool Connection::Begin() {
   } else if (command->access == Access::kKeyspace) {
     StartList();
   } else if (command->access == Access::kConnection) {
-    Reply(Answer(*command));
-    // These commands take no time, so log them only if the threshold is 0.
-    if (gateway_->slow.Wants(0)) {
-      NoteWords();
-      NoteSlow(0);
-    }
+    BeginWithoutKeys(*command);
   } else if (!StartAlone(*command)) {
     AddToRun(*command);
   }
   return true;
+}
+
+void Connection::BeginWithoutKeys(const CommandInfo& command) {
+  if (StartUserChange(command)) return;
+  Reply(Answer(command));
+  // These commands take no time, so log them only if the threshold is 0.
+  if (gateway_->slow.Wants(0)) {
+    NoteWords();
+    NoteSlow(0);
+  }
 }
 
 bool Connection::AnswerNow(const CommandInfo& command) {
@@ -275,6 +290,7 @@ bool Connection::AnswerNow(const CommandInfo& command) {
   if (!gateway_->cluster->ReadNow(parser_[1], &near)) return false;
   resp::Writer out(protocol_, sink_->output());
   WriteGot(near, out);
+  ++(near.found ? gateway_->stats.hits : gateway_->stats.misses);
   gateway_->stats.durations[std::size_t(Work::kRead)].Add(0);
   return true;
 }

@@ -25,6 +25,11 @@
 
 namespace wringer::gateway {
 
+struct Login;
+
+inline constexpr char kWrongPassword[] =
+    "WRONGPASS invalid username-password pair or user is disabled.";
+
 // Takes the replies of a connection.
 class ReplySink {
  public:
@@ -73,8 +78,9 @@ class Connection final : private TaskOwner {
   // Call when the client has read all replies.
   void OnRead();
   // Call when the list of users has changed. The connection gets the new rights
-  // of its user, or ends if that user no longer exists. New rights make its
-  // open transaction fail.
+  // of its user, or ends if that user is deleted or switched off. New rights
+  // make its open transaction fail. If its user has got a first password, it
+  // must log in.
   void OnUsersChanged();
 
   // Ends the connection without further replies.
@@ -101,6 +107,7 @@ class Connection final : private TaskOwner {
   bool TakeCommand();
   // Starts the parsed command. Returns false if it must wait for earlier ones.
   bool Begin();
+  void BeginWithoutKeys(const resp::CommandInfo& command);
   // Like Begin, for a command that the parser skipped because it is too large.
   bool RefuseSkipped();
   // Waits for `task`. `commands` is the number of commands that it executes.
@@ -161,34 +168,44 @@ class Connection final : private TaskOwner {
   void Time(resp::Writer& out) const;
   void KillClients(resp::Writer& out);
   void Hello(resp::Writer& out);
-  void Auth(resp::Writer& out);
   void Client(resp::Writer& out);
   void Command(resp::Writer& out) const;
   void CommandKeys(resp::Writer& out) const;
   void Config(resp::Writer& out);
   void SetConfig(resp::Writer& out);
-  void Info(resp::Writer& out) const;
   void ShowSlow(resp::Writer& out);
   // Saves the current command's words for SLOWLOG. Of a run, only the first
   // command is saved.
   void NoteWords();
   // Adds the saved command to the slow log if it took long enough.
   void NoteSlow(Nanos took);
-  // True if the connection needs no password.
-  bool IsFree() const {
-    return is_operator_ || gateway_->options.password.empty();
-  }
-  // Returns the user with this name and password, or nullopt if there is none.
-  std::optional<User> Login(Slice name, Slice password) const;
-  void Become(const User& user);
-  // Requires a new login, if the node has a password.
-  void Distrust();
+  void SetName(Slice name, resp::Writer& out);
+
+  // commands/info_command.cc.
+  void Info(resp::Writer& out) const;
+
+  // commands/user_commands.cc.
+  const User* FindEnabled(Slice name) const;  // null if there is no such user
+  // True if the user may log in without a password.
+  bool IsOpen(Slice name) const;
+  // Starts to check the password in AUTH or HELLO. True if the command must
+  // wait for the result.
+  bool AwaitsLogin(const resp::CommandInfo& command);
+  // True if the current command has given a valid password of this user.
+  bool MayLogIn(Slice name) const;
+  void Become(Slice name);  // REQUIRES: MayLogIn(name)
+  void Auth(resp::Writer& out);
+  // Returns the error if the user may not execute the command, else "".
+  std::string WhyNoRight(const resp::CommandInfo& command) const;
+  // Starts ACL SETUSER or ACL DELUSER. Returns false for any other command.
+  bool StartUserChange(const resp::CommandInfo& command);
+  void Acl(resp::Writer& out) const;
+  void ShowDenials(resp::Writer& out) const;
+  // Makes this a connection of the default user, who may have to log in.
+  void LogOut();
   // Returns the error if the user may not use the keys of the command, else "".
   // Defined in commands/key_rights.cc.
   std::string WhyNoKeys(const resp::CommandInfo& command) const;
-  // Whether the command changes data or settings.
-  bool Changes(const resp::CommandInfo& command) const;
-  void SetName(Slice name, resp::Writer& out);
 
   Gateway* const gateway_;
   ReplySink* const sink_;
@@ -201,9 +218,10 @@ class Connection final : private TaskOwner {
   std::string library_version_;
   int protocol_ = 2;
   bool trusted_ = false;  // has given the password, or needs none
-  std::string user_ = "default";
-  bool may_write_ = true;
-  std::vector<std::string> prefixes_;  // see User
+  std::string user_ = kDefaultUser;
+  Rights rights_ = Rights::All();
+  bool gave_password_ = false;
+  std::shared_ptr<Login> login_;  // of the command in parser_, if it has one
   wire::ReadLevel read_level_;
   wire::WriteLevel write_level_;
   resp::Parser parser_;
@@ -218,6 +236,7 @@ class Connection final : private TaskOwner {
   Task* task_ = nullptr;     // the task being executed, or null
   Work work_ = Work::kRead;  // of task_
   std::size_t commands_ = 0;
+  resp::CommandId timed_{};     // the last command of task_ or run_
   std::size_t task_bytes_ = 0;  // size of task_'s commands
   Nanos began_ = 0;
   std::vector<std::string> words_;  // task_'s first command, shortened

@@ -23,23 +23,17 @@
 #include "engine/gateway/cursors.h"
 #include "engine/gateway/request.h"
 #include "engine/gateway/slow_log.h"
+#include "engine/gateway/users/denials.h"
+#include "engine/gateway/users/user.h"
 #include "engine/resp/commands.h"
 
 namespace wringer::gateway {
 
-// A user other than "default". The default user has GatewayOptions::password.
-struct User {
-  std::string name;
-  std::string password;
-  bool writes = false;  // may change data and settings
-  // If not empty, the user may use only keys that begin with one of these.
-  std::vector<std::string> prefixes{};
-};
-
 struct GatewayOptions {
-  std::string node;      // "n1"
-  std::string password;  // empty: no password is needed
-  std::vector<User> users{};
+  std::string node;  // "n1"
+  Users users = OpenUsers();
+  // True if other machines can connect. Nobody logs in without a password then.
+  bool is_public = false;
   RequestLimits limits;
   Nanos deadline = 3 * kSecond;  // of an operation; shown in error messages
   // If true, commands on keys are redirected to the leader
@@ -93,6 +87,8 @@ class GatewayHost {
   // Starts writing a backup into the node's folder. If `after` is the log
   // position of an earlier backup, only the changes since then are written.
   virtual std::string BackUp(Slice /*after*/) { return "has no replica"; }
+  // Reads the secret of the cluster and the certificates again.
+  virtual std::string ReloadKeys() { return "has no keys"; }
   // The client at the address `from` has sent an HTTP request. Its connection
   // is closed.
   virtual void OnWebRequest(Slice /*from*/) {}
@@ -106,6 +102,11 @@ struct GatewayStats {
   std::uint64_t commands = 0;
   // Number of calls of each known command, by CommandId.
   std::array<std::uint64_t, resp::kCommandIds> by_command{};
+  // How long clients waited for each command. The time of commands that are
+  // executed together counts for the last of them.
+  std::array<Nanos, resp::kCommandIds> time_by_command{};
+  std::uint64_t hits = 0;    // keys that reading commands have found
+  std::uint64_t misses = 0;  // and those that they have not found
   // The time from the start of a command to its reply, indexed by Work.
   // Commands that are executed together get the same duration.
   std::array<DurationCounts, 3> durations;
@@ -113,6 +114,7 @@ struct GatewayStats {
   std::uint64_t unknown = 0;  // commands with an unknown outcome
 };
 
+class Accounts;
 class Connection;
 
 struct Gateway {
@@ -124,10 +126,13 @@ struct Gateway {
         cluster(gateway_cluster),
         cursors(*gateway_env) {}
 
-  GatewayOptions options;  // only `password`, `users` and `config` change
+  GatewayOptions options;  // only `users` and `config` change
   env::Env* const env;
   GatewayHost* const host;
   Cluster* const cluster;
+  // commands/accounts.h. May stay null if no client sends a password or ACL.
+  Accounts* accounts = nullptr;
+  Denials denials;
   Cursors cursors;
   GatewayStats stats;
   SlowLog slow;

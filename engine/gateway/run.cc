@@ -239,6 +239,7 @@ class RunTask final : public ClusterTask {
 
   void AddRead(bool found, bool is_record, std::string value,
                std::int64_t expires = 0) {
+    if (!run_.writes) ++(found ? gateway_->stats.hits : gateway_->stats.misses);
     OpResult result;
     result.found = found;
     result.is_record = is_record;
@@ -323,6 +324,7 @@ class OneKeyTask final : public ClusterTask {
     if (abandoned()) return Finish({});
     if (done.fate != Fate::kOk) return RefuseFailed(done);
     if (!reads_) return Finish("+OK\r\n");
+    ++(done.reply.found ? gateway_->stats.hits : gateway_->stats.misses);
     std::string reply;
     resp::Writer out(caller_.protocol, &reply);
     WriteGot({done.reply.found, done.reply.is_record, done.reply.value}, out);

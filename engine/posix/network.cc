@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
 #include "engine/posix/peer_link.h"
@@ -63,6 +66,7 @@ absl::StatusOr<std::unique_ptr<Network>> Network::Create(
 Network::Network(const NetworkOptions& options, Loop* loop, DiskPool* pool,
                  env::Trace* trace)
     : options_(options), loop_(loop), pool_(pool), trace_(trace) {
+  SetSecret(options_.secret);
   for (const auto& [node, address] : options_.peers) SetPeer(node, address);
 }
 
@@ -77,6 +81,24 @@ void Network::SetPeer(NodeId node, std::string address) {
   std::unique_ptr<PeerLink>& link = links_[node];
   if (link != nullptr) return link->set_address(std::move(address));
   link = std::make_unique<PeerLink>(this, node, std::move(address));
+}
+
+void Network::SetSecret(Slice lines) {
+  secrets_.clear();
+  for (const Slice line : absl::StrSplit(lines, '\n', absl::SkipWhitespace())) {
+    secrets_.emplace_back(absl::StripAsciiWhitespace(line));
+  }
+  if (secrets_.empty()) secrets_.emplace_back();  // a node without peers
+  for (const auto& [node, link] : links_) {
+    if (!link->connected() || absl::c_linear_search(secrets_, link->secret()))
+      continue;
+    link->Break(absl::UnavailableError("the secret has changed"));
+  }
+  for (const auto& link : incoming_) {
+    if (!link->secret().empty() &&
+        !absl::c_linear_search(secrets_, link->secret()))
+      link->Close();
+  }
 }
 
 std::string Network::listens_on() const {

@@ -24,6 +24,8 @@
 //   then, only from the side that connected: length u32 · from u32 · to u32 ·
 //     bytes
 // C sends its opening; A answers with its opening and proof; C sends its proof.
+// While the secret is replaced, a node has several. A uses its first one, and C
+// answers with the same one.
 #ifndef WR_ENGINE_POSIX_NETWORK_H_
 #define WR_ENGINE_POSIX_NETWORK_H_
 
@@ -58,7 +60,9 @@ inline NodeId HostOf(NodeId party) {
 struct NetworkOptions {
   NodeId self;
   std::uint64_t cluster = 0;
-  std::string secret{};                     // equal on all nodes of the cluster
+  // One secret in each line. Two nodes can connect if each has the first one of
+  // the other.
+  std::string secret{};
   std::shared_ptr<const TlsContext> tls{};  // null: nothing is encrypted
   std::string listen{};  // address for other nodes to connect to; empty: none
   // Addresses of the other nodes. Host names are allowed.
@@ -96,6 +100,9 @@ class Network {
   std::unique_ptr<env::MessageBus> Join(NodeId party);
 
   void SetPeer(NodeId node, std::string address);
+  // Replaces NetworkOptions::secret, and closes the connections that were
+  // opened with a secret that is no longer there.
+  void SetSecret(Slice lines);
   // The address to which other nodes connect; "" if there is none.
   std::string listens_on() const;
   const NetworkStats& stats() const { return stats_; }
@@ -136,6 +143,7 @@ class Network {
   Loop* const loop_;
   DiskPool* const pool_;
   env::Trace* const trace_;
+  std::vector<std::string> secrets_;  // never empty
   NetworkStats stats_;
   Nanos arrived_ = 0;  // of the message that is being delivered
   std::map<NodeId, env::MessageReceiver*> parties_;

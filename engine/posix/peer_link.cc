@@ -142,15 +142,21 @@ void PeerLink::OnBytes(Slice bytes) {
   }
   const Slice proof = Slice(answer_).substr(Opening::kBytes);
   const std::string binding = socket_->ChannelBinding();
-  if (!SameProof(proof, OpeningProof(options.secret, Side::kAccepted, opening_,
-                                     *opening, binding))) {
+  const std::vector<std::string>& secrets = network_->secrets_;
+  const auto secret =
+      std::find_if(secrets.begin(), secrets.end(), [&](Slice one) {
+        return SameProof(proof, OpeningProof(one, Side::kAccepted, opening_,
+                                             *opening, binding));
+      });
+  if (secret == secrets.end()) {
     ++network_->stats_.refused;
     return Break(absl::PermissionDeniedError(absl::StrCat(
         "it does not know the secret of this cluster",
         binding.empty() ? "" : ", or a proxy decrypts the connection")));
   }
-  socket_->output()->append(OpeningProof(options.secret, Side::kConnected,
-                                         opening_, *opening, binding));
+  secret_ = *secret;
+  socket_->output()->append(
+      OpeningProof(secret_, Side::kConnected, opening_, *opening, binding));
   state_ = State::kOpen;
   network_->loop_->CancelTimer(timer_);
   pause_ = 0;
@@ -233,12 +239,12 @@ bool IncomingLink::Open() {
   input_.erase(0, Opening::kBytes);
   const Opening own = NewOpening(options, peer_);
   const std::string binding = socket_.ChannelBinding();
+  secret_ = network_->secrets_.front();
   EncodeOpening(own, socket_.output());
   socket_.output()->append(
-      OpeningProof(options.secret, Side::kAccepted, *opening, own, binding));
+      OpeningProof(secret_, Side::kAccepted, *opening, own, binding));
   socket_.Flush();
-  proof_ =
-      OpeningProof(options.secret, Side::kConnected, *opening, own, binding);
+  proof_ = OpeningProof(secret_, Side::kConnected, *opening, own, binding);
   return true;
 }
 

@@ -53,6 +53,10 @@ class PeerLink final : private SocketUser, private env::TimerTarget {
   void Send(NodeId from, NodeId to, Slice bytes);
   bool connected() const { return state_ == State::kOpen; }
   void set_address(std::string address) { address_ = std::move(address); }
+  // The secret with which the connection was opened.
+  const std::string& secret() const { return secret_; }
+  // Closes the connection. The next message opens a new one, after a pause.
+  void Break(const absl::Status& why);
 
  private:
   enum class State : std::uint8_t {
@@ -65,7 +69,6 @@ class PeerLink final : private SocketUser, private env::TimerTarget {
 
   void Dial();
   void OnResolved(const absl::StatusOr<Address>& address);
-  void Break(const absl::Status& why);
 
   void OnConnected() override;
   void OnBytes(Slice bytes) override;
@@ -76,6 +79,7 @@ class PeerLink final : private SocketUser, private env::TimerTarget {
   Network* const network_;
   const NodeId peer_;
   std::string address_;
+  std::string secret_;
   State state_ = State::kIdle;
   RandomStream jitter_;
   Nanos pause_ = 0;
@@ -101,6 +105,8 @@ class IncomingLink final : private SocketUser {
   bool proven() const { return peer_ != kNoNode && proof_.empty(); }
   Nanos since() const { return since_; }
   void Close() { socket_.Close(); }
+  // The secret with which the connection is opened; at first "".
+  const std::string& secret() const { return secret_; }
 
  private:
   bool Open();
@@ -119,6 +125,7 @@ class IncomingLink final : private SocketUser {
   Socket socket_;
   NodeId peer_;        // 0 until the opening was received
   std::string proof_;  // expected from the peer; empty once received
+  std::string secret_;
   std::string input_;
 };
 

@@ -26,4 +26,22 @@ bool SameProof(Slice a, Slice b) {
          ::CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
+std::string Sha256(Slice text) {
+  std::array<unsigned char, kProofBytes> digest{};
+  const int done = ::EVP_Digest(text.data(), text.size(), digest.data(),
+                                nullptr, ::EVP_sha256(), nullptr);
+  WR_CHECK(done == 1);
+  return std::string(digest.begin(), digest.end());
+}
+
+std::string Pbkdf2(Slice password, Slice salt, std::uint32_t iterations) {
+  std::array<unsigned char, kProofBytes> key{};
+  const int done = ::PKCS5_PBKDF2_HMAC(
+      password.data(), int(password.size()),
+      reinterpret_cast<const unsigned char*>(salt.data()), int(salt.size()),
+      int(iterations), ::EVP_sha256(), int(key.size()), key.data());
+  WR_CHECK(done == 1);
+  return std::string(key.begin(), key.end());
+}
+
 }  // namespace wringer::posix

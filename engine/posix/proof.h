@@ -1,8 +1,10 @@
-// Proves that a process knows the secret of its cluster, without sending it.
+// The cryptography of OpenSSL with which a node proves that it knows the secret
+// of its cluster, and checks passwords.
 #ifndef WR_ENGINE_POSIX_PROOF_H_
 #define WR_ENGINE_POSIX_PROOF_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 #include "engine/base/slice.h"
@@ -16,6 +18,10 @@ std::string ProofOf(Slice secret, Slice text);
 // Compares in constant time, so that an attacker cannot guess a proof byte by
 // byte from the timing.
 bool SameProof(Slice a, Slice b);
+
+// Both return 32 bytes. Pbkdf2 uses HMAC-SHA256 (RFC 8018, section 5.2).
+std::string Sha256(Slice text);
+std::string Pbkdf2(Slice password, Slice salt, std::uint32_t iterations);
 
 }  // namespace wringer::posix
 

@@ -39,11 +39,12 @@ bool OnlyDeletes(const txn::Batch& batch) {
 
 // True for commands that may run on a nearly full disk. Deletions and moves of
 // shards to other groups free space. Transactions must finish to unlock their
-// keys.
+// keys. A user must be deletable at any time.
 bool MayUseReserve(const wire::Command& command) {
   txn::Step step;
   switch (command.kind) {
     case wire::OpKind::kDelete:
+    case wire::OpKind::kUsers:
       return true;
     case wire::OpKind::kBatch:
       return txn::DecodeBatch(command.value, &step.part).ok() &&
@@ -411,6 +412,7 @@ bool Replica::ReadNow(Slice key, StoredValue* found) {
 }
 
 bool Replica::Offers(wire::OpKind kind) const {
+  if (kind == wire::OpKind::kUsers) return format() >= kFormatWithUsers;
   return absl::c_linear_search(capabilities().operations, kind);
 }
 

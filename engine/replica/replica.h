@@ -131,6 +131,10 @@ class Replica {
     return parts_.config_member == nullptr ? nullptr
                                            : &parts_.config_member->view();
   }
+  // See Applier::keys_expired; 0 for leaderless models.
+  std::uint64_t keys_expired() const {
+    return parts_.applier == nullptr ? 0 : parts_.applier->keys_expired();
+  }
   storage::EngineStats engine_stats() const { return parts_.engine->stats(); }
   // Use only to read, on a fiber of this node, for a final check of the data.
   storage::StorageEngine* engine() const { return parts_.engine.get(); }

@@ -13,8 +13,8 @@ namespace wringer::settings {
 void HidePasswords(bool malformed, Slice place,
                    std::vector<Diagnostic>* mistakes) {
   // `requirepass` is the name in Redis. A list of users may have several lines.
-  constexpr std::array<Slice, 5> kSigns = {"passw", "requirepass", "user",
-                                           ":read", ":write"};
+  constexpr std::array<Slice, 6> kSigns = {"passw", "requirepass", "user",
+                                           ":read", ":write",      ":admin"};
   for (Diagnostic& mistake : *mistakes) {
     // Search the help too: it has the right spelling of a misspelled key.
     const std::string text = absl::AsciiStrToLower(

@@ -160,7 +160,7 @@ std::string WithTime(Slice command, bool has_time, std::int64_t time) {
 
 absl::Status DecodeCommand(Slice bytes, CommandView* command) {
   Reader in(bytes);
-  command->kind = in.Enum(OpKind::kPurge);
+  command->kind = in.Enum(OpKind::kUsers);
   command->client = in.As<ClientId>();
   command->seq = in.As<RequestSeq>();
   command->op = in.As<OpId>();
@@ -322,6 +322,8 @@ const char* OpKindName(OpKind kind) {
       return "expire";
     case OpKind::kPurge:
       return "purge";
+    case OpKind::kUsers:
+      return "users";
   }
   return "?";
 }

@@ -301,6 +301,9 @@ void AddDeploy(CommandLine* line) {
       "  add      a new node joins\n"
       "  replace  a new node takes the place of another, as n3\n"
       "  remove   a node leaves\n"
+      "  rotate   replaces keys while the nodes serve, as `rotate FILE "
+      "secret`;\n"
+      "           or certificates, or authority\n"
       "  down     stops the nodes; their data stays\n"
       "  rescue   most disks are lost: a new cluster with the data that is "
       "left\n"
@@ -313,7 +316,7 @@ void AddDeploy(CommandLine* line) {
   app->add_option("verb", options->verb)
       ->required()
       ->option_text(
-          "plan|up|status|restart|add|replace|remove|down|rescue|backup|"
+          "plan|up|status|restart|add|replace|remove|rotate|down|rescue|backup|"
           "restore");
   app->add_option("scenario", options->scenario,
                   "A TOML scenario with a [deployment] table")

@@ -34,6 +34,7 @@ ScriptKind KindOf(const PlannedOp& op) {
     case wire::OpKind::kMeasure:
     case wire::OpKind::kExpire:
     case wire::OpKind::kPurge:
+    case wire::OpKind::kUsers:
       break;
   }
   return ScriptKind::kGet;

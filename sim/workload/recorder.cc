@@ -28,6 +28,7 @@ reports::OpKind KindOf(wire::OpKind kind) {
     case wire::OpKind::kQuery:
     case wire::OpKind::kExpire:
     case wire::OpKind::kPurge:
+    case wire::OpKind::kUsers:
       break;
   }
   return reports::OpKind::kGet;

@@ -1,11 +1,13 @@
-// The first message of a connection between nodes, and the identity of a node's
-// folder, on hostile bytes.
+// The first message of a connection between nodes, their reports, the list of
+// users, and the identity of a node's folder, on hostile bytes.
 #include <cstddef>
 #include <cstdint>
 #include <string>
 
 #include "engine/base/check.h"
 #include "engine/daemon/data_folder.h"
+#include "engine/daemon/monitor/report.h"
+#include "engine/daemon/users/user_list.h"
 #include "engine/posix/peer_link.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,
@@ -16,6 +18,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,
     std::string again;
     posix::EncodeOpening(*opening, &again);
     WR_CHECK(again == bytes.substr(0, posix::Opening::kBytes));
+  }
+  if (const auto report = daemon::DecodeReport(bytes)) {
+    WR_CHECK(daemon::DecodeReport(daemon::EncodeReport(*report)) == report);
+  }
+  if (const auto list = daemon::ReadUserList(bytes)) {
+    WR_CHECK(daemon::ReadUserList(daemon::UserListText(*list)) == list);
   }
   const auto identity = daemon::DecodeIdentity(bytes);
   if (identity.ok()) {

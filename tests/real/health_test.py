@@ -12,7 +12,7 @@ import unittest
 import unittest.mock
 
 from deploy_test import RealTest
-from real_cluster import LEADERLESS, wait_for
+from real_cluster import LEADERLESS, Client, wait_for
 
 # Makes the syncs of a process wait while the file $HANG.PID exists.
 HANG = r"""
@@ -93,6 +93,32 @@ class RaftTest(HealthTest):
         self.await_health(other, 200, f"0 more failures; {frozen} does not answer")
         os.kill(pid, signal.SIGCONT)
         self.await_tolerance(cluster.names, 1)
+
+    def info(self, name):
+        client = Client(self.cluster.port_of(name))
+        self.addCleanup(client.close)
+        return dict(line.split(":", 1) for line in client.ask("INFO", "ALL").split()
+                    if ":" in line)
+
+    def test_info_has_the_fields_that_the_exporter_for_redis_reads(self):
+        self.cluster.deploy("up")
+        self.ask("n1", "SET", "soon", "v", "PX", "1")
+        self.ask("n1", "SET", "later", "v", "EX", "1000")
+        self.ask("n1", "SET", "never", "v")
+        self.ask("n1", "MGET", "never", "later", "absent")
+        wait_for("the count", lambda: self.info("n1").get("db0", "").startswith("keys=2,expires=1,"))
+        wait_for("the expiry", lambda: self.info("n1")["expired_keys"] == "1")
+        info = self.info("n1")
+        self.assertEqual((info["keyspace_hits"], info["keyspace_misses"]), ("2", "1"))
+        self.assertRegex(info["cmdstat_set"], r"^calls=\d+,usec=[1-9]\d*,usec_per_call=")
+        for name in ("used_memory", "used_memory_rss", "maxclients", "connected_clients",
+                     "total_net_input_bytes", "total_net_output_bytes", "tcp_port",
+                     "total_commands_processed", "master_repl_offset"):
+            self.assertGreater(int(info[name]), 0, name)
+        self.assertGreater(float(info["used_cpu_user"]) + float(info["used_cpu_sys"]), 0)
+        wait_for("both followers", lambda: "slave1" in self.info(self.cluster.await_leader()))
+        wait_for("their links", lambda: [self.info(name).get("master_link_status")
+                                         for name in self.cluster.names].count("up") == 2)
 
 
 class LeaderlessTest(HealthTest):

@@ -112,6 +112,26 @@ class RemoteTest(HostsTest):
         authority = pathlib.Path(self.cluster.folder, "authority/ca.pem")
         self.ping_strictly("n1", authority.read_text("utf-8"))
 
+    def test_the_authority_and_the_certificates_are_replaced_while_nodes_run(self):
+        cluster = self.cluster
+        cluster.deploy("up")
+        authority = pathlib.Path(cluster.folder, "authority/ca.pem")
+        old = authority.read_text("utf-8")
+        pids = [node["pid"] for node in cluster.status().values()]
+        cluster.deploy("rotate", "authority")
+        both = authority.read_text("utf-8")
+        for trusted in (old, both):
+            self.ping_strictly("n1", trusted)
+        cluster.deploy("rotate", "certificates")
+        self.ping_strictly("n1", both)
+        self.assertRaises(ssl.SSLError, self.ping_strictly, "n2", old)
+        self.assertNotIn(old, pathlib.Path(cluster.folder, "n3/ca.pem").read_text("utf-8"))
+        cluster.deploy("rotate", "secret")  # all nodes connect again
+        self.assertEqual(self.cli("n3", "SET", "k", "v"), "OK")
+        self.assertEqual([node["pid"] for node in cluster.status().values()], pids)
+        (self.tools / "down-c@127.0.0.1").touch()
+        self.assertEqual(cluster.deploy("rotate", "secret", check=False)[0], 2)
+
     def test_an_import_repeats_only_the_piece_that_has_failed(self):
         cluster = self.cluster
         # The second piece is executed, but the answer says that this is unknown.

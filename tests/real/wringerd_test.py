@@ -189,7 +189,10 @@ class WringerdTest(unittest.TestCase):
                            encoding="utf-8")
         limited.chmod(0o700)
         node = self.start(limited)
-        node.cli(stdin="".join(f"SET k{i * 7 % 300} {'v' * 1000}\n" for i in range(300)))
+        client = Client(int(node.port))
+        self.addCleanup(client.close)
+        for i in range(300):  # on a slow disk, a write may wait too long for the tables
+            wait_for(i, lambda n=i * 7 % 300: client.ask("SET", f"k{n}", "v" * 1000) == "OK")
         self.assertEqual(node.cli("DBSIZE"), "300")
         self.assertIn("open_tables is lowered to 16", node.said())
         self.assertNotIn("Too many open files", node.said())

@@ -15,6 +15,7 @@ constexpr Nanos kSilentAfter = 3 * kSecond;
 // ago.
 constexpr Nanos kBehindAfter = 10 * kSecond;
 constexpr Nanos kUnwantedAfter = 5 * kSecond;  // see Host::OnNoMember
+constexpr Nanos kAloneAfter = 2 * kSecond;     // see KnowsUsers
 constexpr Nanos kWarnEvery = 60 * kSecond;
 
 // Reports use the last client id of each node. Older versions of the program
@@ -69,7 +70,8 @@ void Monitor::Run() {
 
 void Monitor::SendReports() {
   Report report{.address = gate_.listed().at(self_),
-                .problem = host_->OwnProblem()};
+                .problem = host_->OwnProblem(),
+                .users_version = host_->UsersVersion()};
   for (const auto& replica : node_->replicas()) {
     if (replica->status() == nullptr) continue;
     GroupReport& group = report.groups[replica->group()];
@@ -78,7 +80,12 @@ void Monitor::SendReports() {
     if (replica->leads()) group.health = Judge(*replica);
   }
   for (const auto& [peer, address] : gate_.listed()) {
-    if (peer != self_) bus_->Send(PartyOf(peer), EncodeReport(report));
+    if (peer == self_) continue;
+    const Report* const theirs = ReportOf(peer);
+    const bool lacks_users = theirs != nullptr && gate_.IsMember(peer) &&
+                             theirs->users_version < report.users_version;
+    report.users = lacks_users ? host_->UsersText() : "";
+    bus_->Send(PartyOf(peer), EncodeReport(report));
   }
 }
 
@@ -89,7 +96,22 @@ void Monitor::OnMessage(NodeId from, Slice bytes) {
   if (report->no_member_at) return OnRefusal(peer, *report->no_member_at);
   accepted_ = Now();
   if (!gate_.IsMember(peer)) return Refuse(peer, report->address);
+  if (!report->users.empty()) host_->OnUsers(std::exchange(report->users, ""));
+  knows_users_ |= report->users_version <= host_->UsersVersion();
   heard_[peer] = {.report = *std::move(report), .at = Now()};
+}
+
+bool Monitor::KnowsUsers() const {
+  return knows_users_ || gate_.listed().size() == 1 ||
+         Now() - started_ > kAloneAfter;
+}
+
+bool Monitor::UsersAreSpread() const {
+  return absl::c_all_of(gate_.listed(), [this](const auto& listed) {
+    const Report* const report = ReportOf(listed.first);
+    return report == nullptr || !world_->network().connected(listed.first) ||
+           report->users_version >= host_->UsersVersion();
+  });
 }
 
 const Report* Monitor::ReportOf(NodeId peer) const {

@@ -29,6 +29,11 @@ class Monitor final : private env::MessageReceiver {
     virtual ~Host() = default;
     // What this node knows to be wrong with itself.
     virtual Problem OwnProblem() const = 0;
+    // The version of this node's list of users, and its text.
+    virtual std::uint64_t UsersVersion() const = 0;
+    virtual std::string UsersText() const = 0;
+    // A member has sent its list of users.
+    virtual void OnUsers(Slice text) = 0;
     // The node `by` does not count this one as a member. Without `certain`,
     // this node has too little of the log to tell whether it was removed or is
     // not added yet, but no node has accepted it for several seconds.
@@ -47,6 +52,16 @@ class Monitor final : private env::MessageReceiver {
   // What this node, or the leader of one of its groups, finds wrong with it.
   Problem problem() const;
   const Gate& gate() const { return gate_; }
+  // The last report of the member `peer`; null if there is no recent one.
+  const Report* ReportOf(NodeId peer) const;
+
+  // Reports now, and not only when the next report is due.
+  void SendReports();
+  // False just after the start, until a member has reported that it has no
+  // newer users, or none has answered for 2 s.
+  bool KnowsUsers() const;
+  // True if all connected members that report have the users of this node.
+  bool UsersAreSpread() const;
 
  private:
   struct Heard {
@@ -58,9 +73,6 @@ class Monitor final : private env::MessageReceiver {
   void Refuse(NodeId peer, const std::string& address);
   void OnRefusal(NodeId by, LogPosition at);
   void Run();
-  void SendReports();
-  // The last report of `peer`; null if there is no recent one.
-  const Report* ReportOf(NodeId peer) const;
   GroupHealth Judge(const replica::Replica& replica) const;
   Problem ProblemOf(NodeId member, const replica::Replica& replica) const;
   Nanos Now() const { return world_->loop().Monotonic(); }
@@ -73,6 +85,7 @@ class Monitor final : private env::MessageReceiver {
   const std::unique_ptr<env::MessageBus> bus_;  // for reports
   const Nanos started_;
   Nanos accepted_;  // when the last report arrived that was no refusal
+  bool knows_users_ = false;
   std::map<NodeId, Heard> heard_;
   std::map<NodeId, Nanos> next_warning_;
   // The commit index of each group at the last reports, the oldest first.

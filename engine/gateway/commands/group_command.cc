@@ -7,9 +7,11 @@
 //                                          node's folder. With the log position
 //                                          of an earlier backup as `place`, it
 //                                          writes only the later changes
+//   GROUP RELOAD                           reads the secret and the
+//                                          certificates again
 //
-// Only the leader accepts these commands. It replies when the work has started,
-// not when it is finished.
+// Only the leader accepts the first three. It replies when the work has
+// started, not when it is finished.
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -62,13 +64,15 @@ void Connection::Group(resp::Writer& out) const {
   } else if (order == "LEADER" && nodes.size() <= 1) {
     refused =
         gateway_->host->TransferLeadership(nodes.empty() ? kNoNode : nodes[0]);
+  } else if (order == "RELOAD" && parser_.size() == 2) {
+    refused = gateway_->host->ReloadKeys();
   } else if (backup) {
     refused =
         gateway_->host->BackUp(parser_.size() == 3 ? parser_[2] : Slice());
   } else {
     return out.Error(
         "ERR write GROUP MEMBERS n1 n2 ... [LEARNERS n3 ...], GROUP LEADER "
-        "[n1], or GROUP BACKUP [place]");
+        "[n1], GROUP BACKUP [place], or GROUP RELOAD");
   }
   if (refused.empty()) return out.Simple("OK");
   out.Error(absl::StrCat("REFUSED ", gateway_->options.node, " ", refused));

@@ -59,26 +59,27 @@ bool CoversQuery(const Prefixes& prefixes, Slice text) {
 }  // namespace
 
 std::string Connection::WhyNoKeys(const CommandInfo& command) const {
-  if (prefixes_.empty()) return {};
+  const Prefixes& prefixes = rights_.prefixes;
   bool allowed = false;
   Slice remedy;
   if (command.first_key > 0) {
-    allowed = CoversKeys(prefixes_, command, parser_);
+    allowed = CoversKeys(prefixes, command, parser_);
   } else if (command.id == CommandId::kKeys || command.id == CommandId::kScan) {
     Listing listing;
     allowed = !ReadListing(parser_, &gateway_->cursors, &listing).empty() ||
-              Covers(prefixes_, Slice(PrefixOf(listing.pattern)));
+              Covers(prefixes, Slice(PrefixOf(listing.pattern)));
     remedy = "; the pattern must begin with such a prefix";
   } else if (command.id == CommandId::kQuery) {
-    allowed = CoversQuery(prefixes_, parser_[1]);
-  } else if (command.access != resp::Access::kKeyspace) {
-    // Refuse SLOWLOG, because it shows the keys of other users.
-    allowed = command.id != CommandId::kSlowlog && !Changes(command);
+    allowed = CoversQuery(prefixes, parser_[1]);
+  } else {
+    allowed = command.access != resp::Access::kKeyspace;
   }
   if (allowed) return {};
+  if (prefixes.empty())
+    return absl::StrCat("NOPERM User ", user_, " may use no keys");
   return absl::StrCat("NOPERM User ", user_,
                       " may use only keys that begin with ",
-                      absl::StrJoin(prefixes_, " or "), remedy);
+                      absl::StrJoin(prefixes, " or "), remedy);
 }
 
 }  // namespace wringer::gateway

@@ -11,7 +11,6 @@
 #include "engine/gateway/connection.h"
 #include "engine/gateway/glob.h"
 #include "engine/gateway/times.h"
-#include "engine/query/index.h"
 
 namespace wringer::gateway {
 
@@ -59,8 +58,7 @@ void UnknownSubcommand(Slice command, Slice word, Writer& out) {
 }
 
 // True if the arguments may contain a password, which SLOWLOG must not show.
-// ACL SETUSER and CONFIG SET requirepass are refused, but a client may still
-// send them.
+// CONFIG SET requirepass is refused, but a client may still send it.
 bool MayHavePassword(resp::CommandId id) {
   return id == resp::CommandId::kAuth || id == resp::CommandId::kHello ||
          id == resp::CommandId::kAcl || id == resp::CommandId::kConfig;
@@ -86,6 +84,8 @@ std::string Connection::Answer(const CommandInfo& command) {
   Writer out(protocol_, &reply);
   switch (command.id) {
     case CommandId::kAcl:
+      Acl(out);
+      break;
     case CommandId::kAuth:
       Auth(out);
       break;
@@ -127,10 +127,7 @@ std::string Connection::Answer(const CommandInfo& command) {
     case CommandId::kReset:
       protocol_ = 2;
       name_.clear();
-      Distrust();
-      user_ = "default";
-      may_write_ = true;
-      prefixes_.clear();
+      LogOut();
       read_level_ = gateway_->options.read_level;
       write_level_ = gateway_->options.write_level;
       transaction_.reset();
@@ -173,100 +170,7 @@ void Connection::Time(Writer& out) const {
   out.Bulk(absl::StrCat(now % kSecond / kMicrosecond));
 }
 
-// ---- authentication ----
-
-namespace {
-
-// Does not stop at the first difference, so that an attacker cannot learn from
-// the time how many characters are right.
-bool SamePassword(const std::string& right, Slice password) {
-  unsigned differs = right.size() != password.size() ? 1 : 0;
-  for (std::size_t i = 0; i < password.size() && i < right.size(); ++i) {
-    differs |= unsigned(right[i] ^ password[i]);
-  }
-  return differs == 0;
-}
-
-constexpr char kWrongPassword[] =
-    "WRONGPASS invalid username-password pair or user is disabled.";
-
-}  // namespace
-
-std::optional<User> Connection::Login(Slice name, Slice password) const {
-  const GatewayOptions& options = gateway_->options;
-  if (name == "default") {
-    if (!options.password.empty() &&
-        !SamePassword(options.password, password)) {
-      return std::nullopt;
-    }
-    return User{.name = "default", .password = {}, .writes = true};
-  }
-  for (const User& user : options.users) {
-    if (user.name == name && SamePassword(user.password, password)) return user;
-  }
-  return std::nullopt;
-}
-
-void Connection::Become(const User& user) {
-  user_ = user.name;
-  may_write_ = user.writes;
-  prefixes_ = user.prefixes;
-  if (!trusted_) parser_.set_limits({});
-  trusted_ = true;
-}
-
-void Connection::OnUsersChanged() {
-  if (user_ == "default") return;
-  for (const User& user : gateway_->options.users) {
-    if (user.name != user_) continue;
-    // The queued commands were checked against the old rights.
-    const bool same = user.writes == may_write_ && user.prefixes == prefixes_;
-    if (transaction_ && !same) transaction_->broken = true;
-    return Become(user);
-  }
-  Kill();
-}
-
-bool Connection::Changes(const CommandInfo& command) const {
-  const std::string word = parser_.size() > 1 ? Upper(parser_[1]) : "";
-  switch (command.id) {
-    case CommandId::kClient:
-      return word == "KILL";
-    case CommandId::kConfig:
-      return word == "SET";
-    case CommandId::kFlushall:
-    case CommandId::kFlushdb:
-      return true;
-    case CommandId::kQuery:
-      return parser_.size() > 1 && query::IsIndexOrder(parser_[1]);
-    case CommandId::kSlowlog:
-      return word == "RESET";
-    default:
-      return command.access == Access::kWrite ||
-             (command.access == Access::kKeyspace && command.first_key > 0);
-  }
-}
-
-// AUTH, and ACL WHOAMI.
-void Connection::Auth(Writer& out) {
-  if (Upper(parser_[0]) == "ACL") {
-    return Upper(parser_[1]) == "WHOAMI"
-               ? out.Bulk(user_)
-               : UnknownSubcommand("ACL", parser_[1], out);
-  }
-  if (parser_.size() > 3) return out.Error("ERR syntax error");
-  const bool named = parser_.size() == 3;
-  if (gateway_->options.password.empty() && !named) {
-    return out.Error(
-        "ERR AUTH <password> called without any password configured for the "
-        "default user. Are you sure your configuration is correct?");
-  }
-  const std::optional<User> user =
-      Login(named ? parser_[1] : Slice("default"), parser_[parser_.size() - 1]);
-  if (!user) return out.Error(kWrongPassword);
-  Become(*user);
-  out.Simple("OK");
-}
+// ---- the connection ----
 
 void Connection::Hello(Writer& out) {
   std::size_t i = 1;
@@ -279,12 +183,12 @@ void Connection::Hello(Writer& out) {
     i = 2;
   }
   std::optional<Slice> name;
-  std::optional<User> user;
+  std::optional<Slice> user;
   while (i < parser_.size()) {
     const std::string word = Upper(parser_[i]);
     if (word == "AUTH" && i + 2 < parser_.size()) {
-      user = Login(parser_[i + 1], parser_[i + 2]);
-      if (!user) return out.Error(kWrongPassword);
+      user = parser_[i + 1];
+      if (!MayLogIn(*user)) return out.Error(kWrongPassword);
       i += 3;
     } else if (word == "SETNAME" && i + 1 < parser_.size()) {
       name = parser_[i + 1];
@@ -460,6 +364,9 @@ void Connection::SetConfig(Writer& out) {
     const std::string name = absl::AsciiStrToLower(parser_[i]);
     const std::optional<std::int64_t> value = ParseInteger(parser_[i + 1]);
     const bool least = name == "slowlog-log-slower-than";
+    if (name == "requirepass") {
+      return out.Error("ERR use ACL SETUSER default >password");
+    }
     if (!least && name != "slowlog-max-len") {
       return out.Error(
           "ERR the configuration comes from the node file: change it there and "
@@ -560,32 +467,6 @@ void Connection::NoteSlow(Nanos took) {
                       .words = words_,
                       .client = address_,
                       .name = name_});
-}
-
-void Connection::Info(Writer& out) const {
-  std::vector<GatewayHost::Section> sections = gateway_->host->Info();
-  sections.push_back(
-      {"Clients",
-       {absl::StrCat("connected_clients:", gateway_->connections.size())}});
-  sections.push_back(
-      {"Stats",
-       {absl::StrCat("total_connections_received:",
-                     gateway_->stats.connections),
-        absl::StrCat("total_commands_processed:", gateway_->stats.commands)}});
-  std::string text;
-  for (const auto& [name, lines] : sections) {
-    bool wanted = parser_.size() == 1;
-    for (std::size_t i = 1; i < parser_.size(); ++i) {
-      const std::string word = Upper(parser_[i]);
-      wanted |= word == Upper(name) || word == "ALL" || word == "DEFAULT" ||
-                word == "EVERYTHING";
-    }
-    if (!wanted) continue;
-    if (!text.empty()) text += "\r\n";
-    absl::StrAppend(&text, "# ", name, "\r\n");
-    for (const std::string& line : lines) absl::StrAppend(&text, line, "\r\n");
-  }
-  out.Text(text);
 }
 
 }  // namespace wringer::gateway

@@ -32,6 +32,26 @@ bool IsDrop(Slice shard_change) {
          change.kind == shard::Change::Kind::kDrop;
 }
 
+bool WasRefused(const Result& result) {
+  return result.outcome == Outcome::kWrongShard ||
+         result.outcome == Outcome::kLocked;
+}
+
+// Stores the list of users in `value`, which begins with its version, if that
+// is higher than the stored one. Otherwise the result has the stored list.
+absl::Status ReplaceUsers(Slice value, storage::StorageEngine* engine,
+                          Result* result, storage::WriteBatch* effects) {
+  WR_ASSIGN_OR_RETURN(std::optional<std::string> held, engine->Get(kUsersKey));
+  result->cas_applied = !held || Reader(*held).U64() < Reader(value).U64();
+  if (result->cas_applied) {
+    effects->Put(kUsersKey, value);
+  } else {
+    result->found = true;
+    result->value = *std::move(held);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 Applier::Applier(const ReplicaOptions& options, env::Env* env,
@@ -244,7 +264,8 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
   }
   if (command.kind == OpKind::kPurge) return ExecutePurge(command);
   if (command.kind > OpKind::kBatch && command.kind != OpKind::kShard &&
-      command.kind != OpKind::kTxn && command.kind != OpKind::kExpire) {
+      command.kind != OpKind::kTxn && command.kind != OpKind::kExpire &&
+      command.kind != OpKind::kUsers) {
     return absl::UnimplementedError(absl::StrCat(
         "log entry ", entry.index.value(), " is a ",
         wire::OpKindName(command.kind), ", which this version cannot execute"));
@@ -264,9 +285,13 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
     return ExecuteWrite(command, result);
   }
   if (command.kind == OpKind::kExpire) {
-    return DeleteExpired(command, shards_.owned(), locks(), engine_,
-                         result->position, &batch_,
-                         keeps_digest_ ? &delta_ : nullptr);
+    WR_RETURN_IF_ERROR(DeleteExpired(command, shards_.owned(), locks(), engine_,
+                                     result->position, &batch_,
+                                     keeps_digest_ ? &delta_ : nullptr));
+    for (const storage::Write& write : batch_.writes()) {
+      if (IsDataKey(write.key)) ++keys_expired_;
+    }
+    return absl::OkStatus();
   }
   // A step of building an index (engine/replica/index_builder.h). It comes from
   // the leader and not from a client, so it has no session.
@@ -393,12 +418,12 @@ absl::Status Applier::ExecuteOnce(const wire::CommandView& command,
     WR_RETURN_IF_ERROR(ExecuteBatch(command, format_, ViewpointOf(command),
                                     shards_.owned(), locks(), engine_, result,
                                     &batch_, delta));
+  } else if (command.kind == OpKind::kUsers) {
+    WR_RETURN_IF_ERROR(ReplaceUsers(command.value, engine_, result, &batch_));
   } else if (!Refuses(command, result)) {
     WR_RETURN_IF_ERROR(ExecuteWrite(command, result));
   }
-  const bool refused = result->outcome == Outcome::kWrongShard ||
-                       result->outcome == Outcome::kLocked;
-  if (refused) return absl::OkStatus();
+  if (WasRefused(*result)) return absl::OkStatus();
   // The mutant remembers results only on the node that answers the client.
   if (WR_MUTANT(kSessionDedupOnLeaderOnly) &&
       !host_->Awaited(result->position)) {

@@ -107,6 +107,8 @@ class Applier {
   std::uint64_t ends_written() const { return ends_written_; }
   // No tombstone was written after this index.
   LogIndex last_tombstone() const { return last_tombstone_; }
+  // Number of expired values that were deleted since the start.
+  std::uint64_t keys_expired() const { return keys_expired_; }
   // Number of tombstones that were purged since the start.
   std::uint64_t tombstones_purged() const { return tombstones_purged_; }
   // What a command sees at the time `now`, in ms since 1970.
@@ -194,6 +196,7 @@ class Applier {
   std::uint64_t ends_written_ = 0;
   LogIndex last_tombstone_;
   LogIndex purged_;  // the value of kPurgedKey
+  std::uint64_t keys_expired_ = 0;
   std::uint64_t tombstones_purged_ = 0;
 
   std::optional<ArrivedSnapshot> install_;

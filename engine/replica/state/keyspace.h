@@ -19,6 +19,9 @@
 //   \0 u time(8, BE) key    an expiry time of the key, in ms since 1970. If the
 //                           value is replaced, this record may stay until that
 //                           time
+//   \0 w                    the users of a real cluster: a version u64, and
+//   then
+//                           bytes that engine/daemon/users reads
 //   \0 x length(1) name place    an entry of index `name`; `place` is the
 //                                indexed value, then the user key that has it
 //   \1 key                  user data
@@ -44,6 +47,7 @@ inline constexpr Slice kTxnPrefix("\0t", 2);
 inline constexpr Slice kIndexPrefix("\0i", 2);
 inline constexpr Slice kPlacePrefix("\0x", 2);
 inline constexpr Slice kEndPrefix("\0u", 2);
+inline constexpr Slice kUsersKey("\0w", 2);
 inline constexpr char kDataPrefix = '\1';
 
 inline void MakeDataKey(Slice key, std::string* out) {

@@ -44,6 +44,7 @@ constexpr Verb kVerbs[] = {
     {"add", deploy::ChangeNodes},
     {"replace", deploy::ChangeNodes},
     {"remove", deploy::ChangeNodes},
+    {"rotate", deploy::Rotate},
     {"down", deploy::Down},
     {"rescue", deploy::Rescue},
     {"backup", deploy::BackUp},
@@ -241,11 +242,25 @@ bool NeedsWholeData(const Verb& verb) {
          verb.run != deploy::Rescue && verb.run != deploy::Restore;
 }
 
-// Complains and returns false if the command cannot begin.
-bool CanBegin(const Verb& verb, const deploy::Order& order) {
+// Checks the order, and hashes its passwords. Complains and returns false if
+// the command cannot begin.
+bool Prepare(const Verb& verb, deploy::Order& order) {
   if (NeedsWholeData(verb) && ComplainAboutUnfinished(order)) return false;
+  const std::string& binary = order.deployment.binary;
+  if (binary.empty()) {
+    order.Complain("there is no wringerd beside this program",
+                   "build it (ninja wringerd), or name it with --binary");
+    return false;
+  }
+  if (::access(binary.c_str(), X_OK) != 0) {
+    order.Complain(
+        absl::StrCat("cannot run ", binary, ": ", std::strerror(errno)),
+        "--binary names the program wringerd, with its folder");
+    return false;
+  }
   // These commands start no node, so they work with wrong settings too.
-  if (verb.name == "status" || verb.name == "down" || verb.name == "backup")
+  if (verb.name == "status" || verb.name == "down" || verb.name == "backup" ||
+      verb.name == "rotate")
     return true;
   for (const deploy::DeployedNode& node : order.deployment.nodes) {
     if (const auto refusal = deploy::CheckSettings(node)) {
@@ -253,7 +268,10 @@ bool CanBegin(const Verb& verb, const deploy::Order& order) {
       return false;
     }
   }
-  return true;
+  const absl::Status hashed = deploy::HashPasswords(&order);
+  if (!hashed.ok())
+    order.Complain(hashed.message(), "use wringerd of this version");
+  return hashed.ok();
 }
 
 // Prints why, and returns nothing, if the file cannot be deployed.
@@ -289,7 +307,7 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   if (verb == std::end(kVerbs)) {
     return Complain(absl::StrCat("deploy has no \"", options.verb, "\""),
                     "use plan, up, status, restart, add, replace, remove, "
-                    "down, rescue, backup or restore");
+                    "rotate, down, rescue, backup or restore");
   }
   if (common.json && verb->name != "status") {
     return Complain(absl::StrCat("deploy ", verb->name, " has no --json"),
@@ -309,15 +327,10 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   }
   deploy::Order order = OrderOf(*scenario, options, *roster);
   order.plans = verb->name == "plan";
-  if (!CanBegin(*verb, order)) return kUsage;
-  if (order.deployment.binary.empty()) {
-    return Complain("there is no wringerd beside this program",
-                    "build it (ninja wringerd), or name it with --binary");
-  }
-  if (::access(order.deployment.binary.c_str(), X_OK) != 0) {
-    return Complain(absl::StrCat("cannot run ", order.deployment.binary, ": ",
-                                 std::strerror(errno)),
-                    "--binary names the program wringerd, with its folder");
+  if (!Prepare(*verb, order)) return kUsage;
+  if (verb->run == deploy::Rotate) {
+    order.rotates = absl::StrJoin(options.nodes, " ");
+    return ExitCodeOf(verb->run(order));
   }
   const std::vector<std::string> change = ChangeIn(options);
   if (!change.empty()) {

@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/daemon/status_server.h"
+#include "tests/engine/gateway/fake_accounts.h"
 #include "tests/engine/posix/temporary_folder.h"
 
 namespace wringer::daemon {
@@ -60,6 +61,10 @@ class ClientServerTest : public testing::Test, private gateway::GatewayHost {
     server_ =
         ClientServer::Create(options_, loop_.get(), gateway_.get()).value();
   }
+  void DemandPassword() {
+    gateway_->options.users = gateway::UsersWith({{"default", "+@all"}});
+    gateway_->accounts = &accounts_;
+  }
   void TearDown() override {
     server_.reset();
     loop_->Turn(0);  // destroys the connections that were closed
@@ -87,6 +92,7 @@ class ClientServerTest : public testing::Test, private gateway::GatewayHost {
 
   const TemporaryFolder folder_;
   std::unique_ptr<posix::Loop> loop_ = posix::Loop::Create().value();
+  gateway::FakeAccounts accounts_;
   ClientServerOptions options_;
   env::Env env_;
   std::unique_ptr<gateway::Gateway> gateway_;
@@ -126,10 +132,10 @@ TEST_F(ClientServerTest, TooManyClientsAreTurnedAwayWithAnError) {
 TEST_F(ClientServerTest, ANewClientReplacesTheOldestThatHasNotLoggedIn) {
   options_.connections = 3;
   Start();
-  gateway_->options.password = "secret";
+  DemandPassword();
   const auto log_in = [&] {
     auto guest = Connect();
-    guest->socket.output()->append("AUTH secret\r\n");
+    guest->socket.output()->append("AUTH default\r\n");
     guest->socket.Flush();
     RunUntil([&] { return guest->got == "+OK\r\n"; });
     return guest;
@@ -174,7 +180,7 @@ TEST_F(ClientServerTest, ASlowClientHasToWaitAndKeepsItsConnection) {
 TEST_F(ClientServerTest, OnlyAClientThatHasLoggedInMaySendALongPipeline) {
   options_.waiting_bytes = options_.unread_bytes = 1 << 10;
   Start();
-  gateway_->options.password = "secret";
+  DemandPassword();
   const auto stranger = Connect();
   stranger->socket.SetReading(false);
   for (int i = 0; i < 1 << 20; ++i)

@@ -151,6 +151,7 @@ TEST(SlowLog, ShowsNoPassword) {
   client.Ask({"HELLO", "2", "AUTH", "default", "s3cret"});
   client.Ask({"CONFIG", "SET", "requirepass", "s3cret"});
   client.Ask({"ACL", "SETUSER", "ann", ">s3cret"});
+  client.accounts.waiting->Finish("+OK\r\n");
   const std::string shown = client.Ask({"SLOWLOG", "GET"});
   EXPECT_TRUE(absl::StrContains(shown, "AUTH\r\n$10\r\n(redacted)")) << shown;
   EXPECT_FALSE(absl::StrContains(shown, "s3cret")) << shown;
@@ -513,7 +514,7 @@ TEST(Levels, EachConnectionChoosesItsOwn) {
 TEST(Group, TakesOrdersOfOperatorsOnly) {
   GatewayOptions options;
   options.node = "n1";
-  options.password = "secret";
+  options.users = UsersWith({{"default", "+@all"}});
   FakeClient client(options, /*is_operator=*/true);
   EXPECT_EQ(client.Ask({"GROUP", "MEMBERS", "n1", "n12", "LEARNERS", "n4"}),
             "+OK\r\n");
@@ -527,7 +528,7 @@ TEST(Group, TakesOrdersOfOperatorsOnly) {
     EXPECT_TRUE(
         absl::StartsWith(client.Ask({"GROUP", "MEMBERS", bad}), "-ERR"));
   }
-  options.password.clear();
+  options.users = OpenUsers();
   FakeClient stranger(options);
   EXPECT_TRUE(
       absl::StartsWith(stranger.Ask({"GROUP", "LEADER"}), "-NOPERM GROUP"));

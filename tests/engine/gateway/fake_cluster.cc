@@ -135,7 +135,9 @@ env::Env EnvOf(FakeClock* clock) {
 FakeClient::FakeClient(GatewayOptions options, bool is_operator)
     : env_(EnvOf(&clock)),
       gateway_(std::move(options), &env_, this, &cluster),
-      connection(&gateway_, this, "test", is_operator) {}
+      connection(&gateway_, this, "test", is_operator) {
+  gateway_.accounts = &accounts;
+}
 
 std::string FakeClient::ChangeMembers(std::vector<NodeId> voters,
                                       std::vector<NodeId> learners) {

@@ -14,6 +14,7 @@
 #include "engine/gateway/connection.h"
 #include "engine/query/page.h"
 #include "engine/txn/multi_read.h"
+#include "tests/engine/gateway/fake_accounts.h"
 
 namespace wringer::gateway {
 
@@ -64,6 +65,7 @@ class FakeClient final : public ReplySink, private GatewayHost {
 
   FakeClock clock;
   FakeCluster cluster;
+  FakeAccounts accounts;
   std::string replies;
   bool closed = false;
   bool reads = true;        // replies at once; else call connection.OnRead()

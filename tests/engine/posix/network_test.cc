@@ -143,6 +143,29 @@ TEST_F(NetworkTest, BothSidesMustKnowTheSecret) {
   EXPECT_TRUE(ear.heard.empty());
 }
 
+TEST_F(NetworkTest, TheSecretIsReplacedInSteps) {
+  const auto n1 = Make(kN1);
+  const auto n2 = Make(kN2);
+  n1->SetPeer(kN2, n2->listens_on());
+  const auto out = n1->Join(kN1);
+  const auto connect = [&](Slice of_n1, Slice of_n2) {
+    n2->SetSecret("closes the connection");
+    RunUntil([&] { return !n1->connected(kN2); });
+    n1->SetSecret(of_n1);
+    n2->SetSecret(of_n2);
+    const std::uint64_t before = n2->stats().connects;
+    RunUntil([&] {
+      out->Send(kN2, "x");
+      return n2->stats().connects > before;
+    });
+  };
+  connect("old", "old\nnew");
+  connect("old\nnew", "new\nold");
+  connect("new\nold", "old\nnew");
+  connect("new", "new\nold");
+  EXPECT_EQ(n1->stats().refused + n2->stats().refused, 0u);
+}
+
 // Connections that never say who they are.
 TEST_F(NetworkTest, StrangersDoNotKeepOthersOut) {
   const auto n1 = Make(kN1);
