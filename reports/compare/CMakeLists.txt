@@ -10,6 +10,7 @@ wringer_library(
     measure_history.cc
     measures.cc
     page.cc
+    risk_ranks.cc
     statistics.cc
     text.cc
     yearly.cc

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
@@ -170,7 +171,7 @@ std::string RisksOf(const Comparison& comparison,
 
 // Returns the answer for the case that no design is clearly the best. A few
 // designs may still be better than the rest.
-std::string AlikeText(const Comparison& comparison) {
+Advice AlikeAdvice(const Comparison& comparison) {
   constexpr std::size_t kNamed = 3;
   const std::vector<std::size_t> front = Front(comparison);
   const std::size_t all = SafestCells(comparison).size();
@@ -182,24 +183,24 @@ std::string AlikeText(const Comparison& comparison) {
     const bool hidden = absl::c_any_of(choices, [&](const Choice& choice) {
       return ClientDecides(comparison, choice);
     });
-    return absl::StrCat(
+    return {absl::StrCat(
         "No clear difference between the best designs",
         hidden ? ", but a time limit of the clients may hide one: see below."
                : ".",
-        risks);
+        risks)};
   }
-  return absl::StrCat("Take ", absl::StrJoin(names, ", or "),
-                      front.size() == 1 ? "." : ": they are equally good.",
-                      risks);
+  return {
+      absl::StrCat("Take ", absl::StrJoin(names, ", or "),
+                   front.size() == 1 ? "." : ": they are equally good.", risks),
+      front.size() == 1 ? names[0] : ""};
 }
 
 // The answer if only one design may be recommended.
 std::string OnlyText(const Comparison& comparison, const ComparedCell& only,
                      std::size_t eligible) {
   return absl::StrCat("Take ", only.name,
-                      eligible == 1
-                          ? ": only this design meets what you need."
-                          : ": the others may lose more acknowledged writes.",
+                      eligible == 1 ? ": only this design meets what you need."
+                                    : ": the others are riskier.",
                       RisksOf(comparison, {only.name}));
 }
 
@@ -217,6 +218,12 @@ void AddWin(const std::string& cell, Measure measure, Wins* wins) {
 }
 
 Wins WinsOf(const Comparison& comparison) {
+  if (comparison.costs_break_ties) {
+    Comparison without = comparison;
+    without.costs_break_ties = false;
+    std::erase_if(without.best, IsCost);
+    if (Wins wins = WinsOf(without); !wins.empty()) return wins;
+  }
   Wins wins;
   std::vector<ComparedCell> winners;
   for (const Choice& choice : Choose(comparison)) {
@@ -331,6 +338,43 @@ std::vector<Answer> AnswersByLoad(const Comparison& comparison) {
   return answers;
 }
 
+// Names the first measures in which an eligible design is clearly better than
+// `taken`, each with the best such design.
+std::string PriceOf(const Comparison& comparison, const ComparedCell& taken) {
+  constexpr std::size_t kNamed = 2;
+  std::vector<std::string> prices;
+  for (const Measure measure : comparison.best) {
+    const MeasureInfo& info = Info(measure);
+    const ComparedCell* best = &taken;
+    for (const std::size_t i : EligibleCells(comparison)) {
+      const Difference d = DifferenceOf(comparison.cells[i], *best, measure);
+      if (d.clear() && (d.median > 0) == info.more_is_better) {
+        best = &comparison.cells[i];
+      }
+    }
+    if (best == &taken || prices.size() == kNamed) continue;
+    prices.push_back(absl::StrCat(
+        info.title, " ", ValueText(info.unit, SpreadOf(taken, measure).figure),
+        " instead of ", ValueText(info.unit, SpreadOf(*best, measure).figure),
+        " with ", best->name));
+  }
+  if (prices.empty()) return "";
+  return absl::StrCat(" The price: ", absl::StrJoin(prices, "; "), ".");
+}
+
+std::string DowntimesOf(const Comparison& comparison) {
+  std::vector<std::string> times;
+  for (const std::size_t i : EligibleCells(comparison)) {
+    const ComparedCell& cell = comparison.cells[i];
+    if (!cell.year) continue;
+    times.push_back(
+        absl::StrCat(DowntimeText(*cell.year), " with ", cell.name));
+  }
+  if (times.empty()) return "";
+  return absl::StrCat(
+      " Time without writes in a year: ", absl::StrJoin(times, "; "), ".");
+}
+
 }  // namespace
 
 std::vector<Answer> AnswersOf(const Comparison& comparison) {
@@ -359,31 +403,45 @@ std::vector<Answer> AnswersOf(const Comparison& comparison) {
 
 std::string Headline(const Comparison& comparison) {
   if (!comparison.loads.empty()) return LoadHeadline(comparison);
+  auto [text, only] = Recommendation(comparison);
+  for (const ComparedCell& cell : comparison.cells) {
+    if (cell.name == only) text += PriceOf(comparison, cell);
+  }
+  text += DowntimesOf(comparison);
+  if (absl::StartsWith(text, "Take ") && !comparison.not_tried.empty()) {
+    absl::StrAppend(&text, " Not tried: ", comparison.not_tried, ".");
+  }
+  return text;
+}
+
+Advice Recommendation(const Comparison& comparison) {
   const std::vector<Answer> answers = AnswersOf(comparison);
   const std::vector<std::size_t> eligible = EligibleCells(comparison);
-  if (eligible.empty()) return "No design meets what you need.";
+  if (eligible.empty()) return {"No design meets what you need."};
   if (answers.empty()) {
-    return "No run has a value for the measures of --best: choose others.";
+    return {"No run has a value for the measures of --best: choose others."};
   }
   if (comparison.cells.size() == 1) {
-    return comparison.left_out.empty()
-               ? "Only one design was given, so there is nothing to compare."
-               : absl::StrCat("Nothing to compare: only ",
-                              comparison.cells[0].name,
-                              " can run this scenario.");
+    return {comparison.left_out.empty()
+                ? "Only one design was given, so there is nothing to compare."
+                : absl::StrCat("Nothing to compare: only ",
+                               comparison.cells[0].name,
+                               " can run this scenario.")};
   }
   const std::vector<std::size_t> safest = SafestCells(comparison);
   if (safest.size() == 1) {
-    return OnlyText(comparison, comparison.cells[safest[0]], eligible.size());
+    const ComparedCell& only = comparison.cells[safest[0]];
+    return {OnlyText(comparison, only, eligible.size()), only.name};
   }
   if (!IntervalOfMedian(comparison.cells[0].runs.size())) {
-    return "Too few seeds to recommend a design: use --seeds 6 or more.";
+    return {"Too few seeds to recommend a design: use --seeds 6 or more."};
   }
   const Wins wins = WinsOf(comparison);
-  if (wins.empty()) return AlikeText(comparison);
+  if (wins.empty()) return AlikeAdvice(comparison);
   if (wins.size() == 1) {
-    return absl::StrCat("Take ", wins[0].first, ".",
-                        RisksOf(comparison, {wins[0].first}));
+    return {absl::StrCat("Take ", wins[0].first, ".",
+                         RisksOf(comparison, {wins[0].first})),
+            wins[0].first};
   }
   std::vector<std::string> parts;
   std::vector<std::string> names;
@@ -392,8 +450,8 @@ std::string Headline(const Comparison& comparison) {
     parts.push_back(
         absl::StrCat(cell, " for ", absl::StrJoin(measures, " and ")));
   }
-  return absl::StrCat("Take ", absl::StrJoin(parts, "; "), ".",
-                      RisksOf(comparison, names));
+  return {absl::StrCat("Take ", absl::StrJoin(parts, "; "), ".",
+                       RisksOf(comparison, names))};
 }
 
 std::string TradeOffs(const Comparison& comparison) {

@@ -24,7 +24,13 @@ struct Answer {
 };
 std::vector<Answer> AnswersOf(const Comparison& comparison);
 
-// Returns the recommendation, for example "Take lsm.", followed by its risks.
+struct Advice {
+  std::string text;    // for example "Take lsm.", followed by its risks
+  std::string only{};  // the name of the design, if it recommends only one
+};
+// REQUIRES: no axis is a load.
+Advice Recommendation(const Comparison& comparison);
+// The recommendation, what it costs, and the faults that were not tried.
 std::string Headline(const Comparison& comparison);
 
 // Returns "Best trade-offs: a; b. ...", with the designs of Front(). Returns an

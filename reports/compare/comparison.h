@@ -12,10 +12,12 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "reports/compare/measures.h"
+#include "reports/compare/yearly.h"
 
 namespace wringer::reports {
 
@@ -67,13 +69,17 @@ struct ComparedCell {
   // One bit for each cause (mostly a class of faults) for which the design may
   // lose acknowledged writes.
   std::uint32_t loses = 0;
-  // For each weakness that makes a loss more likely or larger, such as late
-  // syncs: the number of designs that are better in this respect.
+  // An operator's command may make it lose writes. This is no bit of `loses`,
+  // because downtime can outweigh it (risk_ranks.h).
+  bool operator_may_lose = false;
+  // For each weakness, such as late syncs or downtime: the number of designs
+  // that are better in this respect.
   std::vector<std::uint32_t> risk_ranks{};
   // Parts of `name`, if some axis is a load: "lsm" and "count 1000".
   std::string design{};
   std::string load{};
   std::vector<ComparedRun> runs;  // by seed
+  std::optional<Year> year{};     // if rates were given, and the runs allow it
 };
 
 // A condition that a design must meet in every run: "lost_acks==0",
@@ -102,12 +108,15 @@ struct Comparison {
   std::vector<std::string> years;
   // Workload, hardware, clocks and faults of all runs, as sentences.
   std::vector<std::string> tested;
+  std::string not_tried;  // common faults that no run had: "a crash, ..."
   std::vector<ComparedCell> cells;
   // Combinations that the scenario format refuses, with the reason.
   std::vector<std::string> left_out;
   std::size_t baseline = 0;
   std::vector<Need> needs;
   std::vector<Measure> best;  // measures to choose by, the most important first
+  // If true, the costs in `best` (IsCost) count only if nothing else decides.
+  bool costs_break_ties = false;
 };
 
 // Parses `text` into `*need`. Returns an empty string, or what is wrong with

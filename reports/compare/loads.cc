@@ -18,7 +18,7 @@ struct SameAnswer {
 std::vector<SameAnswer> HeadsByLoad(const std::vector<Comparison>& loads) {
   std::vector<SameAnswer> answers;
   for (const Comparison& load : loads) {
-    const std::string head = Headline(load);
+    const std::string head = Recommendation(load).text;
     const auto same = absl::c_find_if(
         answers, [&](const SameAnswer& one) { return one.head == head; });
     if (same == answers.end()) {
@@ -42,6 +42,7 @@ std::vector<Comparison> UnderEachLoad(const Comparison& comparison) {
       next.title = cell.load;
       next.needs = comparison.needs;
       next.best = comparison.best;
+      next.costs_break_ties = comparison.costs_break_ties;
       next.left_out = comparison.left_out;
       load = loads.insert(loads.end(), std::move(next));
     }

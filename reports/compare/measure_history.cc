@@ -17,15 +17,38 @@ constexpr std::int64_t kAll = 1'000'000;
 // The answers to one kind of operation: reads, writes or scans.
 struct Stream {
   Latency latency;
-  std::int64_t answers = 0;  // answers before the load ended
+  std::int64_t answers = 0;
 
   // `op` is an operation, a scan or a transaction.
   template <typename Op>
-  void Add(const Op& op, std::int64_t to_ns) {
-    latency.Add({op.call_ns, op.return_ns, op.outcome}, to_ns);
-    answers += op.outcome == Outcome::kOk && op.return_ns < to_ns;
+  void Add(const Op& op, const Interval& steady) {
+    if (op.call_ns >= steady.from_ns) {
+      latency.Add({op.call_ns, op.return_ns, op.outcome}, steady.to_ns);
+    }
+    answers += op.outcome == Outcome::kOk && op.return_ns >= steady.from_ns &&
+               op.return_ns < steady.to_ns;
   }
 };
+
+// Clients begin after the first election, and then open their sessions. So the
+// steady state begins with the first answer. If that takes more than a tenth of
+// the load, it is an outage, and counts.
+Interval SteadyState(const History& history, const Interval& load) {
+  std::int64_t call = load.to_ns;
+  std::int64_t answer = load.to_ns;
+  const auto note = [&](const auto& calls) {
+    for (const auto& op : calls) {
+      if (op.call_ns < load.from_ns) continue;
+      call = std::min(call, op.call_ns);
+      if (op.outcome == Outcome::kOk) answer = std::min(answer, op.return_ns);
+    }
+  };
+  note(history.ops());
+  note(history.transactions());
+  note(history.scans());
+  const bool soon = answer - call <= (load.to_ns - call) / 10;
+  return {soon ? answer : call, load.to_ns};
+}
 
 // Sets `measure` to a quantile of `latency`, or to kNoValue if it is empty.
 // Returns the new value.
@@ -96,19 +119,21 @@ void FillRegions(const History& history, std::int64_t from_ns,
 void MeasureHistory(const History& history, std::int64_t from_ns,
                     std::int64_t to_ns, std::size_t regions,
                     MeasuredValues* values) {
+  const Interval steady = SteadyState(history, {from_ns, to_ns});
   Stream reads;
   Stream writes;
   for (const Operation& op : history.ops()) {
     if (op.call_ns < from_ns || op.call_ns >= to_ns) continue;
-    (IsRead(op) ? reads : writes).Add(op, to_ns);
+    (IsRead(op) ? reads : writes).Add(op, steady);
   }
   for (const Transaction& txn : history.transactions()) {
     if (txn.call_ns < from_ns || txn.call_ns >= to_ns) continue;
-    (txn.ReadsOnly() ? reads : writes).Add(txn, to_ns);
+    (txn.ReadsOnly() ? reads : writes).Add(txn, steady);
   }
   Stream scans;
   for (const Scan& scan : history.scans()) {
-    if (scan.call_ns >= from_ns && scan.call_ns < to_ns) scans.Add(scan, to_ns);
+    if (scan.call_ns >= from_ns && scan.call_ns < to_ns)
+      scans.Add(scan, steady);
   }
   Fill(Measure::kWriteP50, writes.latency, 500'000, values);
   Fill(Measure::kWriteP99, writes.latency, 990'000, values);
@@ -118,7 +143,7 @@ void MeasureHistory(const History& history, std::int64_t from_ns,
   Fill(Measure::kReadP999, reads.latency, 999'000, values);
   Fill(Measure::kScanP50, scans.latency, 500'000, values);
   Fill(Measure::kScanP99, scans.latency, 990'000, values);
-  const std::int64_t length = std::max<std::int64_t>(1, to_ns - from_ns);
+  const std::int64_t length = std::max<std::int64_t>(1, steady.length());
   (*values)[std::size_t(Measure::kThroughput)] =
       (reads.answers + writes.answers + scans.answers) * kSecondNs / length;
   FillRegions(history, from_ns, to_ns, regions, values);

@@ -15,6 +15,9 @@ namespace wringer::reports {
 // measures are kNoValue if no read (or write) was answered. Without any write,
 // staleness is left unchanged. REQUIRES: the history is sealed.
 //
+// Throughput and latency leave out the start: the time before the first call,
+// and usually the time until the first answer.
+//
 // Client n is in region (n - 1) % regions. `regions` is 0 if there are none.
 // Regions are measured only if there are at most three.
 void MeasureHistory(const History& history, std::int64_t from_ns,

@@ -54,6 +54,9 @@ enum class Measure : std::uint8_t {
 inline constexpr std::size_t kMeasureCount =
     std::size_t(Measure::kDiskUsed) + 1;
 
+// True for the resources that a design uses; clients do not notice them.
+inline bool IsCost(Measure measure) { return measure >= Measure::kMessages; }
+
 enum class Unit : std::uint8_t {
   kTime,   // ns
   kShare,  // per million

@@ -65,7 +65,12 @@ class TextPage {
 
   void AddAnswer() {
     const std::vector<Answer> answers = AnswersOf(c_);
-    Head(Headline(c_));
+    // The first sentence is the advice; the others qualify it.
+    const std::string headline = Headline(c_);
+    const std::size_t end =
+        c_.loads.empty() ? headline.find(". ") : headline.npos;
+    Head(headline.substr(0, end == headline.npos ? end : end + 1));
+    if (end != headline.npos) Paragraph(headline.substr(end + 2));
     std::size_t cell_columns = 0;
     std::size_t value_columns = 0;
     for (const Answer& a : answers) {

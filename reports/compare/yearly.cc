@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "reports/report/figures.h"
 
 namespace wringer::reports {
 namespace {
@@ -39,6 +40,21 @@ double ShareDown(const FailureRates& rates, std::uint32_t nodes,
         Combinations(nodes, k) * Power(down, k) * Power(1 - down, nodes - k);
   }
   return share;
+}
+
+// Data is lost if one of these disks fails, and all the others fail before the
+// first one is rebuilt.
+double LossesOfOneSet(const FailureRates& rates, std::uint32_t disks) {
+  return disks * rates.disks *
+         Power(rates.disks * rates.rebuild_hours / kHours, disks - 1);
+}
+
+// Two significant digits: "64", "68,000".
+std::string YearsText(double years) {
+  if (years < 10 || years > 1e15) return absl::StrFormat("%.2g", years);
+  std::uint64_t unit = 1;
+  for (; years >= 100; years /= 10) unit *= 10;
+  return CountText(std::uint64_t(years + 0.5) * unit);
 }
 
 std::string TimeOf(double seconds) {
@@ -108,15 +124,24 @@ Year YearOf(const FailureRates& rates, const OneFailure& one) {
                one.groups * ShareDown(rates, size, one.can_lose));
   year.outage_seconds = year.failover_seconds + kSeconds * down;
   year.lost_writes = failures * one.lost_writes;
-  const double sets_of_disks =
-      std::min(Combinations(one.nodes, one.copies),
-               one.groups * Combinations(size, one.copies));
-  // Data is lost if one disk fails, and the disks with all other copies fail
-  // before the first one is rebuilt.
-  year.disk_losses =
-      one.copies * sets_of_disks * rates.disks *
-      Power(rates.disks * rates.rebuild_hours / kHours, one.copies - 1);
+  const auto losses = [&](std::uint32_t copies) {
+    const std::uint32_t empty = one.witness ? 1 : 0;
+    return LossesOfOneSet(rates, copies) *
+           std::min(
+               Combinations(one.nodes - (one.groups > 1 ? 0 : empty), copies),
+               one.groups * Combinations(size - empty, copies));
+  };
+  year.disk_losses = losses(one.copies + (one.witness ? 1 : 0));
+  if (one.witness && one.can_lose > 0) {
+    year.disk_losses += one.groups *
+                        ShareDown(rates, size - 1, one.can_lose - 1) *
+                        LossesOfOneSet(rates, one.copies);
+  }
   return year;
+}
+
+std::string DowntimeText(const Year& year) {
+  return TimeOf(year.outage_seconds);
 }
 
 std::string YearText(const Year& year) {
@@ -127,7 +152,8 @@ std::string YearText(const Year& year) {
       " acknowledged writes lost in failovers; all disks with some write lost ",
       year.disk_losses <= 0
           ? "never"
-          : absl::StrFormat("once in %.2g years", 1 / year.disk_losses));
+          : absl::StrCat("once in ", YearsText(1 / year.disk_losses),
+                         " years"));
 }
 
 }  // namespace wringer::reports

@@ -8,6 +8,9 @@
 //   loss   = the rate at which the disks of all copies of a write fail
 //            within the time that one rebuild takes
 //
+// With a witness, a write has one copy less only while so many nodes are down
+// that the majority needs the witness. The loss is weighted by that time.
+//
 // P is binomial: each node is down for a share p = f r / (1 + f r) of the time,
 // if it fails f times a year and is repaired after r years (Trivedi,
 // Probability and Statistics with Reliability, Queuing and Computer Science
@@ -51,8 +54,9 @@ struct OneFailure {
   std::uint32_t group_size = 1;  // nodes of a group, if there are several
   std::uint32_t can_lose = 0;    // nodes that may fail without an outage
   std::uint32_t copies = 1;      // copies of a write when it is acknowledged
-  double outage_seconds = 0;     // mean over the runs
-  double lost_writes = 0;        // mean over the runs
+  bool witness = false;  // one of the nodes has no data; `copies` is the least
+  double outage_seconds = 0;  // mean over the runs
+  double lost_writes = 0;     // mean over the runs
 };
 
 struct Year {
@@ -63,6 +67,8 @@ struct Year {
 };
 Year YearOf(const FailureRates& rates, const OneFailure& one);
 
+// "3 min"
+std::string DowntimeText(const Year& year);
 // "99.99943 % (3 min a year without writes, 12.0 s of it failovers); ..."
 std::string YearText(const Year& year);
 

@@ -70,7 +70,7 @@ void AddIsolation(const WorkloadSpec& workload, Risk* risk) {
   // These transactions read keys that they do not write. So two of them may
   // both commit, although each missed the write of the other (write skew).
   if (isolation == txn::Isolation::kSnapshot && mix.multi + mix.pair > 0) {
-    risk->stale |= Risk::kWriteSkew;
+    risk->loses |= Risk::kWriteSkew;
   }
   if (mix.lock > 0 && !workload.fencing) risk->loses |= Risk::kNoFencing;
 }
@@ -164,6 +164,7 @@ std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
       WeakIf(design.facts().votes && design.CopiesOfAKey(s) == 2 &&
                  design.WitnessOf(s) == kNoNode,
              "may stay down for good if one node loses its disk"),
+      WeakIf(risk.one_stops, ""),  // RiskText has the text
   };
 }
 
@@ -257,7 +258,7 @@ std::string RiskText(const Risk& risk) {
     parts.push_back(
         "may return to older data if a disk drops a write without an error");
   }
-  if ((risk.stale & Risk::kWriteSkew) != 0) {
+  if ((risk.loses & Risk::kWriteSkew) != 0) {
     parts.push_back(
         "may commit two transactions that each missed the other's write (write "
         "skew)");

@@ -25,7 +25,7 @@ struct Risk {
   // Set in `loses` if the storage engine cannot detect that the disk dropped a
   // write and left the old page.
   static constexpr std::uint32_t kLostWrite = 1u << 17;
-  // Set in `stale` if the isolation level allows write skew in this workload:
+  // Set in `loses` if the isolation level allows write skew in this workload:
   // two transactions commit, although each missed the write of the other.
   static constexpr std::uint32_t kWriteSkew = 1u << 18;
   // Set in `loses` if the clients use locks without fencing tokens, so that a

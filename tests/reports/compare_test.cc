@@ -211,8 +211,9 @@ TEST(Advice, ADesignThatMayLoseWritesElsewhereIsNeverTheFirstAnswer) {
   c.cells[0].loses = 0b010;
   c.cells[0].risk = "may lose acknowledged writes after a lost disk";
   EXPECT_EQ(Headline(c),
-            "Take btree: the others may lose more acknowledged writes. It may "
-            "lose acknowledged writes after a lost disk.");
+            "Take btree: the others are riskier. It may lose acknowledged "
+            "writes after a lost disk. The price: write, p99 13 ms instead of "
+            "8.0 ms with lsm.");
   ASSERT_EQ(RiskierCells(c).size(), 1u);
   EXPECT_EQ(RiskierCells(c)[0],
             "lsm may lose acknowledged writes after a power loss. In return: "

@@ -17,6 +17,7 @@
 #include "engine/base/status_macros.h"
 #include "reports/compare/formats.h"
 #include "reports/compare/page.h"
+#include "reports/compare/risk_ranks.h"
 #include "reports/compare/text.h"
 #include "reports/compare/yearly.h"
 #include "sim/cli/campaign/build_id.h"
@@ -158,6 +159,8 @@ class Compare {
     DropUntestedNeeds();
     c_.tested = WhatWasTested(matrix_.cells, KindsFired(c_));
     if (!options_.rates.empty()) AddYears();
+    c_.not_tried = NotTried(KindsFired(c_));
+    reports::AddRiskRanks(&c_);
     if (text) {
       Out(reports::ComparisonText(c_, StyleFor(common_, 1)));
     } else {
@@ -226,6 +229,8 @@ class Compare {
       designs.push_back(cell.scenario);
     }
     const std::vector<sim::Risk> risks = sim::RisksOf(designs);
+    constexpr std::uint32_t kByOperator =
+        1u << static_cast<int>(sim::FaultClass::kConfig);
     for (const DesignCell& cell : matrix_.cells) {
       const sim::Risk& risk = risks[c_.cells.size()];
       c_.cells.push_back(
@@ -236,7 +241,8 @@ class Compare {
                                    ShellQuoted(options_.scenario),
                                    SetFlags(cell.settings)),
            .risk = sim::RiskText(risk),
-           .loses = risk.loses,
+           .loses = risk.loses & ~kByOperator,
+           .operator_may_lose = (risk.loses & kByOperator) != 0,
            .risk_ranks = risk.ranks,
            .design = NameOfPart(cell, /*loads=*/false),
            .load = NameOfPart(cell, /*loads=*/true),
@@ -283,6 +289,7 @@ class Compare {
     }
     if (c_.best.empty()) {
       c_.best.assign(std::begin(kUsualBest), std::end(kUsualBest));
+      c_.costs_break_ties = true;
     }
     return kHeld;
   }
@@ -303,11 +310,13 @@ class Compare {
           .group_size = scenario.cluster.copies,
           .can_lose = sim::NodesItCanLose(scenario),
           .copies = sim::DesignOf(scenario).CopiesWhenAcknowledged(scenario),
+          .witness = sim::DesignOf(scenario).WitnessOf(scenario) != kNoNode,
           .outage_seconds = MeanOf(c_.cells[i], Measure::kWriteOutage) / 1e9,
           .lost_writes = MeanOf(c_.cells[i], Measure::kLostAcks)};
+      const reports::Year year = reports::YearOf(rates_, one);
+      c_.cells[i].year = year;
       c_.years.push_back(
-          absl::StrCat(c_.cells[i].name, ": ",
-                       reports::YearText(reports::YearOf(rates_, one)), "."));
+          absl::StrCat(c_.cells[i].name, ": ", reports::YearText(year), "."));
     }
   }
 

@@ -76,9 +76,14 @@ std::string FaultsText(const Kinds& kinds, bool random) {
   return parts.empty() ? "none" : absl::StrJoin(parts, ", ");
 }
 
-// Names the common accidents that the scenario does not try: crash, power loss,
-// partition, wrong clock and lost disk. Only the kinds listed below count as a
-// try; for example, a slow disk does not count as "a wrong clock".
+// True if `expect` has entries that a comparison ignores.
+bool IsPartlyIgnored(const sim::ExpectSpec& expect) {
+  return expect.violation || !expect.marks.empty() || !expect.survives ||
+         expect.lost_acks > 0u;
+}
+
+}  // namespace
+
 std::string NotTried(std::uint64_t kinds_fired) {
   using enum sim::FaultKind;
   std::vector<std::string> missing;
@@ -95,14 +100,6 @@ std::string NotTried(std::uint64_t kinds_fired) {
   }
   return absl::StrJoin(missing, ", ");
 }
-
-// True if `expect` has entries that a comparison ignores.
-bool IsPartlyIgnored(const sim::ExpectSpec& expect) {
-  return expect.violation || !expect.marks.empty() || !expect.survives ||
-         expect.lost_acks > 0u;
-}
-
-}  // namespace
 
 bool IsLoad(Slice key) {
   // These keys belong to the design. workload.through is not among them: it

@@ -24,6 +24,11 @@ inline std::uint64_t BitOf(sim::FaultKind kind) {
   return std::uint64_t{1} << static_cast<int>(kind);
 }
 
+// Names the common accidents that the scenario does not try: crash, power loss,
+// partition, wrong clock and lost disk. Only the kinds listed below count as a
+// try; for example, a slow disk does not count as "a wrong clock".
+std::string NotTried(std::uint64_t kinds_fired);
+
 // Returns one sentence each for workload, hardware, clocks and faults, and one
 // for the classes of faults that were not tried. Values that differ between the
 // designs are called "varied", but faults and regions are taken from the first

@@ -151,7 +151,7 @@ class Command(house.InScratch):
         path = "scenarios/questions/lease-clocks.toml"
         _, data = compare(path, "--seeds", "1")
         self.assertIn("linearizable", data["needs"])
-        self.assertEqual(data["head"], "Take strong: only this design meets what you need.")
+        self.assertRegex(data["head"], "^Take strong: only this design meets what you need.")
         self.assertEqual(data["best"][0], "read_p50")
         _, data = compare(path, "--seeds", "1", "--where", "lost_acks==0")
         self.assertEqual(data["needs"], ["lost_acks==0"])
@@ -194,13 +194,13 @@ class Advice(unittest.TestCase):
 
     def test_what_a_power_loss_takes_is_not_recommended_without_a_power_loss(self):
         data = self.answer("group-commit", "--seeds", "6")
-        self.assertRegex(data["head"], "^Take group. It may lose .* after the loss of a disk.$")
+        self.assertRegex(data["head"], "^Take group. It may lose .* after the loss of a disk. (The price.*)?Not tried: a crash")
         self.assertRegex(data["riskier"][0], "^interval may lose .* after a power loss")
         self.assertIn("a power loss", data["tested"][-1])
 
     def test_clusters_that_stay_dead_are_out(self):
         data = self.answer("three-or-five", "--seeds", "6")
-        self.assertEqual(data["head"], "Take nodes 5: only this design meets what you need.")
+        self.assertRegex(data["head"], "^Take nodes 5: only this design meets what you need.")
         self.assertIn("did not serve again in 6 of 6 runs", data["refused"][0])
 
     def test_quorums_without_overlap_are_out(self):
@@ -471,7 +471,7 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
         # Clients that ask again soon show the election.
         _, data = compare(path, "--set", "workload.timeout=50ms",
                           "--set", "workload.retries=30")
-        self.assertEqual(data["head"], "Take election 150ms..300ms.")
+        self.assertRegex(data["head"], r"^Take election 150ms..300ms\. Not tried")
 
     def test_clients_are_fastest_in_the_region_of_the_leader(self):
         _, data = compare("scenarios/questions/leader-region.toml", "--seeds", "1",
@@ -493,7 +493,38 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
         self.assertIn("\"repair\" is missing", done.stderr)
 
 
+class EngineersAdvice(unittest.TestCase):
+    """Anomalies and downtime decide before speed, and the figures are steady."""
+
+    def test_an_anomaly_outweighs_latency(self):
+        _, data = compare("scenarios/questions/isolation.toml", "--seeds", "1",
+                          "--set", "workload.mix.multi=1", "--set", "run.length=1s")
+        self.assertRegex(data["head"], "^Take serializable")
+        self.assertRegex(data["riskier"][0], "^snapshot .*write skew")
+
+    def test_downtime_outweighs_a_risk_that_needs_an_operator(self):
+        _, data = compare("scenarios/questions/second-region.toml", "--seeds", "1", "--a-year", RATES)
+        self.assertRegex(data["head"], "^Take semi-sync.*an order of an operator.* h with sync")
+
+    def test_a_witness_leaves_one_copy_only_while_a_node_is_down(self):
+        _, data = compare("scenarios/questions/nines-a-year.toml", "--seeds", "1", "--a-year", RATES,
+                          "--set", "cluster.nodes=3", "--set", "faults.timeline.crash.node=leader",
+                          "--axis", "replication.raft.witness=true")
+        self.assertIn("once in 68,000 years", data["years"][0])
+
+    def test_the_time_before_the_first_election_is_no_load(self):
+        cells = question("latency-and-load", "--seeds", "1", "--axis", "workload.pace=open 32000/s")
+        self.assertAlmostEqual(median(*cells.values(), "throughput"), 32000, delta=2000)
+
+
 class Questions(unittest.TestCase):
+    def test_overload_protection_keeps_writes_near_the_capacity(self):
+        # The leader can do about 540 writes a second.
+        cells = question("overload", "--seeds", "1", "--set", "run.length=3s",
+                         "--set", "workload.changes=[]", "--set", "workload.pace=open 1000/s")
+        self.assertGreater(median(cells["protection"], "throughput"), 400)
+        self.assertLess(median(cells["no protection"], "throughput"), 250)
+
     def test_an_lsm_writes_less_than_a_btree(self):
         cells = question("btree-or-lsm", "--seeds", "1")
         for cost in "disk_written", "write_amplification":
