@@ -90,7 +90,7 @@ inline bool IsRead(OpKind kind) {
 // token returns nothing older.
 struct SessionToken {
   LogIndex index;             // for models with a log
-  std::uint64_t version = 0;  // for leaderless models: the highest version seen
+  std::uint64_t version = 0;  // its term; leaderless: the highest version seen
   bool operator==(const SessionToken&) const = default;
 };
 
