@@ -128,7 +128,7 @@ class NotTested(InScratch):
         code, doc = self.sweep_json(path, self.tiny, "--seeds", "1..2")
         self.assertEqual((code, doc["passed"]), (4, False))
         self.assertEqual(doc["untested_scenarios"], [path])
-        self.assertGreater(doc["checks"]["linearizable"]["tested"], 0)
+        self.assertGreater(doc["checks"]["safety/linearizable"]["tested"], 0)
 
     def test_a_planted_bug_that_was_never_executed_is_no_pass(self):
         done = self.sweep(self.tiny, "--seeds", "1..2", "--set",
