@@ -40,6 +40,12 @@ if(WR_NEWER_CPU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   endif()
 endif()
 
+# Another compiler has other warnings, which must not stop a user's first build.
+if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES
+   "^(GNU 12|Clang 19)[.]")
+  set(WR_WERROR OFF)
+endif()
+
 add_library(wringer_options INTERFACE)
 target_compile_features(wringer_options INTERFACE cxx_std_20)
 target_compile_options(
