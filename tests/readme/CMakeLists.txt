@@ -16,4 +16,4 @@ add_test(
     -DPROJECT=${CMAKE_CURRENT_SOURCE_DIR}/outside.cmake
     -DWORK=${CMAKE_CURRENT_BINARY_DIR}/install -P
     ${CMAKE_CURRENT_SOURCE_DIR}/install_test.cmake)
-set_tests_properties(readme_install_test PROPERTIES LABELS unit)
+set_tests_properties(readme_install_test PROPERTIES LABELS unit RESOURCE_LOCK build_tree)

@@ -20,3 +20,11 @@ add_test(NAME sim_tutorial_test
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tutorial_test.py
                  ${CMAKE_CURRENT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
 set_tests_properties(sim_tutorial_test PROPERTIES LABELS sim)
+
+add_test(
+  NAME sim_outside_test
+  COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -DSOURCE=${PROJECT_SOURCE_DIR}
+          -DWORK=${CMAKE_CURRENT_BINARY_DIR}/outside -P
+          ${CMAKE_CURRENT_SOURCE_DIR}/outside_test.cmake)
+# Both tests of installing write install_manifest.txt.
+set_tests_properties(sim_outside_test PROPERTIES LABELS sim RESOURCE_LOCK build_tree)
