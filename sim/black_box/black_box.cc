@@ -49,9 +49,11 @@ BlackBox::BlackBox(const Scenario* scenario, const RunOptions* options)
 absl::StatusOr<RunResult> BlackBox::Run() {
   WR_RETURN_IF_ERROR(SetUp());
   for (const NodeId node : servers_) Restart(node);
-  loop_.RunFor(scenario_.run.settle, [this] { return Ready(); });
+  AwaitReady();
   if (!loop_.over()) Load();
   if (!loop_.over()) AwaitService();
+  result_.liveness.clients_stopped = world_.scenario_now();
+  if (!loop_.over()) ReadEverything();
   StopClients();
   if (!loop_.over()) AwaitEnd();
   Collect();
@@ -69,7 +71,7 @@ absl::Status BlackBox::SetUp() {
   DiskEventHook on_disk_event;
   if (WantsDiskEvents(plan)) {
     on_disk_event = [this](FaultEvent event, NodeId node) {
-      if (driver_ != nullptr) driver_->OnEvent(event, node);
+      Trigger(event, node);
     };
   }
   for (const std::vector<NodeId>* nodes :
@@ -97,7 +99,11 @@ absl::Status BlackBox::SetUp() {
   calls_.set_on_write_acked([this](NodeId client) {
     driver_->OnEvent(FaultEvent::kWriteAcked, client);
   });
-  return absl::OkStatus();
+  return Prepare();
+}
+
+void BlackBox::Trigger(FaultEvent event, NodeId node) {
+  if (driver_ != nullptr) driver_->OnEvent(event, node);
 }
 
 void BlackBox::Load() {
@@ -106,7 +112,7 @@ void BlackBox::Load() {
   result_.history.CountTimesFrom(result_.load_began);
   driver_->Start();
   loop_.StartLoad();
-  for (const NodeId client : clients_) Boot(client);
+  for (const NodeId client : clients_) StartNode(&machine(client));
   loop_.RunTo(result_.load_began + scenario_.run.length);
   result_.load_ended = world_.scenario_now();
 }
@@ -137,10 +143,8 @@ void BlackBox::AwaitService() {
 }
 
 void BlackBox::StopClients() {
-  result_.liveness.clients_stopped = world_.scenario_now();
   for (const NodeId client : clients_) {
-    if (!Up(client)) continue;
-    machine(client).Kill(Death::kProcess, {}, [&] { DestroyProcess(client); });
+    if (machine(client).up()) StopNode(&machine(client), Death::kProcess, {});
   }
 }
 
@@ -155,11 +159,10 @@ void BlackBox::Collect() {
   CollectWorld(world_, &result_);
   result_.metrics.operations = calls_.Counts();
   result_.metrics.network = network_.stats();
+  Report(&result_);
   driver_.reset();
   for (const auto& [id, one] : machines_) {
-    const NodeId node = id;
-    if (one->up())
-      one->Kill(Death::kProcess, {}, [&] { DestroyProcess(node); });
+    if (Up(id)) StopNode(one.get(), Death::kProcess, {});
     const std::vector<std::string>& defects = one->runtime().defects();
     result_.defects.insert(result_.defects.end(), defects.begin(),
                            defects.end());

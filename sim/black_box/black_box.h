@@ -2,7 +2,7 @@
 // world, the machines, the faults and the phases. A subclass supplies the
 // processes, which tell it their states, invariants and operations.
 //
-//   boot      every server starts, until Ready()
+//   boot      every server starts
 //   load      the clients start; faults strike for run.length
 //   liveness  all faults end. Within run.settle, each kind of operation that
 //   the
@@ -68,17 +68,28 @@ class BlackBox : public FaultTarget {
                                GroupId) override;
 
  protected:
-  // Creates the process of the server or client `env->self`. `env` is valid
-  // until DestroyProcess, which is called after its fibers were unwound.
-  virtual void StartProcess(env::Env* env) = 0;
-  virtual void DestroyProcess(NodeId node) = 0;
-  // True when the load may begin. The run waits for at most run.settle.
-  virtual bool Ready() { return true; }
+  // Called once, when the machines exist. An error ends the run.
+  virtual absl::Status Prepare() { return absl::OkStatus(); }
+  // Starts the process of a server or client.
+  virtual void StartNode(Machine* host) = 0;
+  // Ends it, and hits its disk. A server may be down already.
+  virtual DeathReport StopNode(Machine* host, Death death,
+                               const PowerLossChoice& choice) = 0;
+  virtual void SetPaused(Machine* host, bool paused);
+  // Runs loop() until the load may begin.
+  virtual void AwaitReady() {}
   // True if no client will call anything any more.
   virtual bool ClientsFinished() const = 0;
+  // May run loop() for final reads, before the clients are stopped.
+  virtual void ReadEverything() {}
   // Evaluates the invariants of Rule::kInTheEnd; with `record`, by Check.
   virtual bool EndHolds(bool /*record*/) { return true; }
+  // Adds to the result what only the subclass knows.
+  virtual void Report(RunResult*) {}
 
+  // Fires the faults that wait for this event.
+  void Trigger(FaultEvent event, NodeId node);
+  RunLoop& loop() { return loop_; }
   const Scenario& scenario() const { return scenario_; }
   Machine& machine(NodeId node) const { return *machines_.at(node); }
 
@@ -89,7 +100,6 @@ class BlackBox : public FaultTarget {
   void StopClients();
   void AwaitEnd();
   void Collect();
-  void Boot(NodeId node);
   void Note(NodeId node, reports::NodeEventKind kind, Slice note = {});
   void Trace(NodeId node, Slice word, Slice detail);
 

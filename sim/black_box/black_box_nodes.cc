@@ -61,15 +61,15 @@ NodeDisk* BlackBox::Disk(NodeId node) {
   return &machine(node).node_disk();
 }
 
-void BlackBox::Boot(NodeId node) {
-  machine(node).Boot([this](env::Env* env) { StartProcess(env); });
+void BlackBox::SetPaused(Machine* host, bool paused) {
+  paused ? host->runtime().Pause() : host->runtime().Resume();
 }
 
 void BlackBox::Restart(NodeId node) {
   const bool again = machine(node).runtime().incarnation() != Incarnation{};
   Note(node, NodeEventKind::kUp);
   Note(node, NodeEventKind::kPeer, "up");
-  Boot(node);
+  StartNode(&machine(node));
   for (RunWitness* witness : options_.witnesses) {
     witness->OnBoot(node, machine(node).runtime().incarnation());
   }
@@ -79,16 +79,12 @@ void BlackBox::Restart(NodeId node) {
 DeathReport BlackBox::Kill(NodeId node, Death death,
                            const PowerLossChoice& choice) {
   Machine& victim = machine(node);
-  // The disk of a node that is down is hit in an incarnation without a process.
-  const bool was_up = victim.up();
-  if (!was_up) victim.Boot([](env::Env*) {});
+  const bool was_up = Up(node);
   // A file system that has become read-only must be mounted again.
   if (death == Death::kProcess && victim.disk().read_only()) {
     death = Death::kOsCrash;
   }
-  const DeathReport report = victim.Kill(death, choice, [&] {
-    if (was_up) DestroyProcess(node);
-  });
+  const DeathReport report = StopNode(&victim, death, choice);
   victim.node_disk().TellLosses();
   for (RunWitness* witness : options_.witnesses) {
     witness->OnDeath({.node = node,
@@ -105,13 +101,13 @@ DeathReport BlackBox::Kill(NodeId node, Death death,
 
 void BlackBox::Pause(NodeId node) {
   Note(node, NodeEventKind::kPaused);
-  machine(node).runtime().Pause();
+  SetPaused(&machine(node), true);
 }
 
 std::uint64_t BlackBox::Resume(NodeId node) {
   Note(node, NodeEventKind::kResumed);
   const std::uint64_t waited = network_.WaitingFor(node);
-  machine(node).runtime().Resume();
+  SetPaused(&machine(node), false);
   return waited;
 }
 

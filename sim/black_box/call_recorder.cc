@@ -75,6 +75,14 @@ void CallRecorder::End(OpIndex op, NodeId server, Outcome outcome) {
   history_->Complete(op, outcome, Now());
 }
 
+std::vector<std::string> CallRecorder::Keys() const {
+  std::vector<std::string> keys;
+  for (reports::KeyId key = 0; key < history_->key_count(); ++key) {
+    keys.emplace_back(history_->key_name(key));
+  }
+  return keys;
+}
+
 WorkloadCounts CallRecorder::Counts() const {
   WorkloadCounts counts;
   for (const reports::Operation& op : history_->ops()) {

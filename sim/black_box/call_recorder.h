@@ -7,6 +7,7 @@
 #include <functional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "reports/history/history.h"
 #include "sim/core/world.h"
@@ -39,6 +40,8 @@ class CallRecorder {
     on_write_acked_ = std::move(tell);
   }
   WorkloadCounts Counts() const;
+  // The keys that operations have used so far.
+  std::vector<std::string> Keys() const;
 
  private:
   void End(reports::OpIndex op, NodeId server, reports::Outcome outcome);

@@ -153,7 +153,7 @@ wringer_library(
   PRIVATE_DEPS $<BUILD_INTERFACE:CLI11::CLI11>)
 
 add_executable(wringer wringer.cc)
-target_link_libraries(wringer PRIVATE wringer_options sim_cli_main)
+target_link_libraries(wringer PRIVATE wringer_options sim_cli_main sim_programs)
 # The linker keeps the first copy of each template function, such as those of
 # std::string. Without this list it would keep the slow copies of this folder.
 foreach(library engine_replica engine_client engine_storage_lsm sim_disk sim_oracle)

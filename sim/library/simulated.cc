@@ -20,14 +20,22 @@ class LibraryRun final : public BlackBox, private NodeHost {
 
  private:
   // ---- BlackBox ----
-  void StartProcess(env::Env* env) override {
+  void StartNode(Machine* host) override {
+    host->Boot([this](env::Env* env) { StartProcess(env); });
+  }
+  void StartProcess(env::Env* env) {
     auto& node = nodes_[env->self];
     node = std::make_unique<Node>(env, static_cast<NodeHost*>(this));
     const Simulation::Body& body =
         IsClient(env->self) ? parts_.client : parts_.server;
     node->Spawn([&body, self = node.get()] { body(*self); });
   }
-  void DestroyProcess(NodeId node) override { nodes_.erase(node); }
+  DeathReport StopNode(Machine* host, Death death,
+                       const PowerLossChoice& choice) override {
+    // The disk of a node that is down is hit in an incarnation without process.
+    if (!host->up()) host->Boot([](env::Env*) {});
+    return host->Kill(death, choice, [&] { nodes_.erase(host->id()); });
+  }
   bool ClientsFinished() const override {
     return absl::c_all_of(Clients(), [this](NodeId client) {
       return nodes_.at(client)->finished();

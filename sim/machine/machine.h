@@ -45,6 +45,10 @@ class Machine {
   DeathReport Kill(Death death, const PowerLossChoice& choice,
                    absl::FunctionRef<void()> destroy);
 
+  // The part of Kill that concerns the disk, for an owner that boots and fences
+  // the runtime itself.
+  void HitDisk(Death death, const PowerLossChoice& choice, DeathReport* report);
+
   NodeId id() const { return runtime_.id(); }
   bool up() const { return runtime_.alive(); }
   NodeRuntime& runtime() { return runtime_; }
@@ -55,7 +59,6 @@ class Machine {
   const NodeDisk& node_disk() const { return node_disk_; }
 
  private:
-  void HitDisk(Death death, const PowerLossChoice& choice, DeathReport* report);
   CrashReport LosePower(const PowerLossChoice& choice, DeathReport* report);
   void TraceCrash(Slice event, const CrashReport& crash) const;
 

@@ -28,6 +28,7 @@ wringer_library(
     expect_spec.h
     fault_kind.h
     fault_spec.h
+    guest_spec.h
     random_kinds.h
     target_spec.h
     values.h

@@ -19,6 +19,7 @@
 #include "sim/scenario/design_spec.h"
 #include "sim/scenario/expect_spec.h"
 #include "sim/scenario/fault_spec.h"
+#include "sim/scenario/guest_spec.h"
 #include "sim/scenario/workload_spec.h"
 #include "sim/scenario/world_spec.h"
 
@@ -83,6 +84,8 @@ struct Scenario {
   ClockSpec clocks;
   CpuSpec cpu;
   WorkloadSpec workload;
+  std::vector<GuestSpec> guests;
+  GuestClientSpec guest_client;
   FaultsSpec faults;
   ExpectSpec expect;
   std::optional<DeploymentSpec> deployment;

@@ -28,7 +28,7 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const std::int64_t began = sim::HostNanos();
   const auto result = RunWithProgress(common, scenario, *run);
   if (!result.ok()) {
-    return Complain(result.status().message(), "change the scenario's design");
+    return Complain(result.status().message(), "change the scenario");
   }
   const sim::Verdict verdict = Judge(scenario, *result);
   const std::int64_t real_ns = sim::HostNanos() - began;

@@ -10,6 +10,7 @@
 #include "reports/history/describe.h"
 #include "sim/explore/shrink/edits.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -207,6 +208,7 @@ void Shrinker::ShrinkLength() {
 }
 
 void Shrinker::ShrinkNodes() {
+  if (!SystemOf(best_).HasKey("cluster.nodes")) return;
   TakeWhile([this] {
     std::vector<Scenario> proposals;
     for (std::uint32_t n = best_.cluster.nodes; n > 0; --n) {

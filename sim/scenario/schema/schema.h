@@ -17,6 +17,8 @@ namespace wringer::sim {
 const Table& ScenarioTable();
 // The part of it that applies to a system into which we cannot look.
 const Table& BlackBoxTable();
+// A table with only these of its keys.
+Table Only(Table table, std::initializer_list<Slice> keys);
 
 // Defined in schema_*.cc.
 const Table& RunTable();

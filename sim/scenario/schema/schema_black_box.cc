@@ -6,13 +6,6 @@
 namespace wringer::sim {
 namespace {
 
-Table Only(Table table, std::initializer_list<Slice> keys) {
-  std::erase_if(table.fields, [keys](const Field& field) {
-    return !absl::c_linear_search(keys, field.key);
-  });
-  return table;
-}
-
 const Table& PlainRunTable() {
   static const Table kTable = Only(RunTable(), {"length", "settle", "limits"});
   return kTable;
@@ -37,6 +30,13 @@ const Table& PlainExpectTable() {
 }
 
 }  // namespace
+
+Table Only(Table table, std::initializer_list<Slice> keys) {
+  std::erase_if(table.fields, [keys](const Field& field) {
+    return !absl::c_linear_search(keys, field.key);
+  });
+  return table;
+}
 
 const Table& BlackBoxTable() {
   static const Table kTable = [] {

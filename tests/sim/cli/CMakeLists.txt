@@ -47,6 +47,7 @@ foreach(
   crashcheck
   program
   program_verdict
+  programs
   query
   mutants
   easy_rows
