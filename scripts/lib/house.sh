@@ -26,8 +26,13 @@ show_log() { tail -n "${2:-25}" "$1" | sed 's/^/  | /' >&2; }
 
 # Prints the packages of the named groups, in the order of packages.txt.
 packages_of() {
+  release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release 2>/dev/null) || :
   for group; do
     while read -r package_group package _; do
+      case $package in
+        *",$release="*) package=${package##*=} ;;
+        *) package=${package%%,*} ;;
+      esac
       if [ "$package_group" = "$group" ]; then printf '%s ' "$package"; fi
     done < "$root/scripts/lib/packages.txt"
   done

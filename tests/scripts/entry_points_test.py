@@ -17,8 +17,11 @@ import unittest
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 REAL_TOOLS = ("sh bash env dirname readlink mkdir tail sed flock touch getconf "
               "grep rm cat sleep").split()
+BOOST = ("libboost-context1.81-dev"
+         if "=bookworm" in pathlib.Path("/etc/os-release").read_text()
+         else "libboost-context-dev")
 BUILD = ("g++ cmake ninja-build pkgconf ccache libabsl-dev libcli11-dev "
-         "libtomlplusplus-dev libboost-context-dev libxxhash-dev "
+         f"libtomlplusplus-dev {BOOST} libxxhash-dev "
          "libisal-dev libmimalloc-dev libzstd-dev libsqlite3-dev libssl-dev "
          "libdw-dev libprotozero-dev zlib1g-dev libgtest-dev").split()
 
