@@ -212,8 +212,11 @@ void WriteCounter(const Versioned& next, Dots* dots) {
 
 void WriteSet(const Versioned& next, Dots* dots) {
   std::set<std::string> added = ElementsOf(next.value);
+  // An element keeps the parts of all its insertions: a concurrent removal may
+  // have seen only some of them.
   std::erase_if(dots->parts,
-                [&](const Part& part) { return added.erase(part.value) == 0; });
+                [&](const Part& part) { return !added.contains(part.value); });
+  for (const Part& part : dots->parts) added.erase(part.value);
   std::uint64_t place = 0;
   for (const std::string& element : added) {
     dots->parts.push_back({next.version, place++, Kind::kSet, false, element});

@@ -131,6 +131,18 @@ TEST(Dotted, ConcurrentValuesAreKeptUntilAWriteReplacesThem) {
   EXPECT_EQ(OtherValues(regions.At(1)), Strings{});
 }
 
+TEST(Dotted, ARemovalTakesOnlyTheInsertionsThatItHasSeen) {
+  Regions regions(3);
+  regions.Write(0, "{x}");
+  regions.Send(0, 2);
+  regions.Write(1, "{x}");
+  regions.Send(0, 1);
+  regions.Write(1, "{x,y}");
+  regions.Write(2, "{z}");  // it has not seen the insertion of region 1
+  regions.MeetAll();
+  EXPECT_EQ(regions.Read(0), "{x,y,z}");
+}
+
 TEST(Dotted, AHiddenCounterOrSetIsListed) {
   for (const char* hidden : {"7", "{x}"}) {
     Regions regions(2);
