@@ -193,9 +193,10 @@ void Liveness::FindOutages() {
         std::max(facts_->longest_required, period.time.length() - extra);
   }
   if (all.length() < facts_->recovery_time) return;
+  // A few answers at its end make an outage seem to end a little earlier.
   const auto lasted = [this](const Interval& time) {
-    return absl::c_any_of(gave_up_, [&time](Nanos at) {
-      return at > time.from_ns && at <= time.to_ns + kSample;
+    return absl::c_any_of(gave_up_, [&](Nanos at) {
+      return at > time.from_ns && at <= time.to_ns + facts_->recovery_time / 4;
     });
   };
   for (const auto& [stream, calls] : Calls().Since(0)) {
