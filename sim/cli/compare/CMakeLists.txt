@@ -7,6 +7,6 @@ wringer_library(
     compared_run.cc
     tested.cc
   DEPS
-    CLI11::CLI11
+    $<BUILD_INTERFACE:CLI11::CLI11>
     reports_compare
     sim_cli)
