@@ -103,7 +103,7 @@ if(NOT WR_SANITIZE)
     get_target_property(type ${library} TYPE)
     if(type STREQUAL "STATIC_LIBRARY" AND library MATCHES "^(engine|sim)_"
        AND NOT library MATCHES
-               "^(sim_(cli|explore|guest(_host|_kernel)?$|kv|library|program_check|programs|system|tracer)|engine_deploy$)")
+               "^(sim_(cli|explore|guest(_host|_kernel)?$|kv|library|program_check|program_verdict|programs|system|tracer)|engine_deploy$)")
       list(APPEND simulated $<TARGET_FILE:${library}>)
     endif()
   endforeach()

@@ -172,7 +172,10 @@ class ExitCodes(unittest.TestCase):
     def test_a_transaction_can_be_a_lost_write(self):
         done = wringer("run", ASYNC, "--no-keep", "--set", "run.length=4s",
                        "--set", "workload.mix.put=0",
-                       "--set", "workload.mix.multi=500")
+                       "--set", "workload.mix.multi=500",
+                       # So that no later transaction replaces the lost values.
+                       "--set", "workload.keys.count=2000",
+                       "--set", "workload.accounts=500")
         self.assertRegex(done.stdout, r"write lost +[1-9]\d* of \d+ ack")
 
     def test_short_lags_do_not_add_up_in_a_long_run(self):
@@ -313,13 +316,12 @@ survives = false
         self.assertIn("wipe of n1 at 0.500 s", dead.stdout)
         self.assertEqual(run.returncode, 0, run.stdout)
         self.assertIn("no; not required", run.stdout)
-        said = re.search(r"excused: (n\d.* lost stored data.*)",
-                         run.stdout)
-        self.assertIsNotNone(said, run.stdout)
+        self.assertRegex(document["excused"], r"n\d.* lost stored data")
+        for done in run, plain:
+            self.assertIn("not required: " + document["excused"],
+                          " ".join(done.stdout.split()))
         self.assertTrue(plain.stdout.isascii(), plain.stdout)
-        self.assertIn("- excused: n", plain.stdout)
         self.assertEqual(code, 0)
-        self.assertEqual(document["excused"], said[1])
 
     def test_who_needs_no_excuse_has_none(self):
         document = json_of("run", "scenarios/smoke/three_nodes.toml",

@@ -450,7 +450,7 @@ class Cases(house.InScratch):
             self.write("for-good.toml", for_good), "--seeds", "1", "--set",
             'faults.timeline.x={at="8s",do="pause",node="all",for="100ms"}',
             "--axis", "cluster.nodes=2,3")
-        self.assertIn("succeeded in the last", " ".join(data["refused"]))
+        self.assertIn("did not serve again", " ".join(data["refused"]))
 
     def test_a_power_loss_shows_what_the_design_already_said(self):
         text = pathlib.Path(house.SOURCE, "scenarios/questions/group-commit.toml").read_text()

@@ -57,7 +57,8 @@ class Score(unittest.TestCase):
         return json.loads(done.stdout)
 
     def test_runs_that_tested_nothing_are_no_pass(self):
-        reads = [word for kind in ("put", "delete", "cas", "scan")
+        reads = [word for kind in ("put", "delete", "cas", "scan", "merge",
+                                  "transfer", "multi", "pair", "lock")
                  for word in ("--set", f"workload.mix.{kind}=0")]
         done, doc = score("--mutant", RARE, "--may-miss", RARE, "--runs", "2",
                           "--set", "workload.mix.get=1", "--set",

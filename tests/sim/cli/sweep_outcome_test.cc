@@ -107,8 +107,8 @@ TEST_F(SweepOutcomeTest, RunsThatTestedNothingDoNotPass) {
 
 TEST_F(SweepOutcomeTest, ACheckThatNeverHadAnythingToCheckIsNamed) {
   AddRun("", &tally_);
-  EXPECT_TRUE(Says("1 of 2 had something to check   in no run: converges"))
-      << Text();
+  EXPECT_TRUE(Says("1 of 2 tested")) << Text();
+  EXPECT_TRUE(Says("in no run: converges")) << Text();
   EXPECT_NE(SweepJson(outcome_).find("\"converges\":{\"runs\":1,\"tested\":0}"),
             std::string::npos);
   EXPECT_NE(SweepPage(outcome_, ".").find("anything to check: converges."),
@@ -250,7 +250,7 @@ TEST_F(SweepOutcomeTest, AWholeCampaignThatRanTwiceAsFastSaysSo) {
   tally_.simulated_ns = 100'000'000'000;
   EXPECT_TRUE(Says("10 runs/s")) << Text();
   EXPECT_TRUE(Says("100x real time on 2 workers")) << Text();
-  EXPECT_TRUE(Says("here 0.8 at 10")) << Text();
+  EXPECT_TRUE(Says("10 operations a simulated s")) << Text();
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "sim/cluster/translate.h"
 #include "sim/explore/swarm/swarm.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
@@ -81,6 +82,11 @@ TEST(StreamStability, WithoutAFamilyARunIsTheSameUntilThatWouldHaveActed) {
     Silence(seed % 4, &*rest.faults.random);
     const auto differs = FirstDifference(all, rest, seed);
     if (!differs || *differs == 0) continue;
+    // Clients are told at the start whether a link may ever duplicate.
+    if (LinksMayDuplicate(all, PlanFaults(all, seed)) !=
+        LinksMayDuplicate(rest, PlanFaults(rest, seed))) {
+      continue;
+    }
     ++compared;
     const RunResult a = RunUntil(all, seed, *differs - 1);
     const RunResult b = RunUntil(rest, seed, *differs - 1);
