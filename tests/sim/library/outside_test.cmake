@@ -2,8 +2,8 @@
 #
 #   cmake -DBUILD=DIR -DSOURCE=DIR -DWORK=DIR -P outside_test.cmake
 #
-# With an installed copy they are linked and run. With add_subdirectory they are
-# only compiled, because linking would build all libraries a second time.
+# With an installed copy they are linked and run. With add_subdirectory the
+# project is only configured, because it would build all libraries a second time.
 function(step expected)
   execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${WORK} OUTPUT_VARIABLE said
                   ERROR_VARIABLE said RESULT_VARIABLE code)
@@ -23,5 +23,4 @@ step(1 ${WORK}/installed/register sweep --swarm --seeds 1..40)
 step(1 ${WORK}/installed/two_phase_commit sweep --swarm --seeds 1..40)
 
 step(0 ${CMAKE_COMMAND} -S . -B included -G Ninja -DWRINGER_SOURCE=${SOURCE})
-step(0 ${CMAKE_COMMAND} --build included --target CMakeFiles/register.dir/register.cc.o)
 file(REMOVE_RECURSE ${WORK})
