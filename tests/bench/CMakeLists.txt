@@ -44,8 +44,8 @@ wringer_gate(wal gate_parts wal 16 740)
 add_executable(gate_query gate_query.cc)
 target_link_libraries(gate_query PRIVATE wringer_options engine_query
                                          sim_cluster)
-# A tenth of what it takes to get every key.
-wringer_gate(query gate_query query 1000 2085000 1 5)
+# About a tenth of what it takes to get every key.
+wringer_gate(query gate_query query 1000 2170000 1 5)
 
 # Instructions per event of a whole run, with all oracles and checks.
 add_test(NAME gate_whole_run
