@@ -26,6 +26,10 @@ if(NOT CMAKE_SYSTEM_NAME STREQUAL Linux OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x
   return()
 endif()
 
+# Nothing links it here. It is compiled, so that it keeps fitting its header.
+add_library(sim_guest_elsewhere OBJECT other_machines.cc)
+target_link_libraries(sim_guest_elsewhere PRIVATE wringer_options ${front_deps})
+
 wringer_library(
   sim_guest_host
   SOURCES
