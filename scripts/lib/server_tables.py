@@ -124,7 +124,7 @@ def print_beside_redis(ours, redis, goal_at):
 
 
 def one_node(wringer, folder, port):
-    wringerd = (wringer.parent.parent.parent / "engine/daemon/wringerd"
+    wringerd = (wringer.parent.parent.parent / "engine/server/daemon/wringerd"
                 if wringer.parent.name == "cli" else wringer.parent / "wringerd")
     return Daemon([str(wringerd), "run", "--data", str(folder / "one"),
                    "--create", "--clients", f"127.0.0.1:{port}", "--metrics", ""])

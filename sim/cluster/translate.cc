@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
-#include "engine/gateway/request.h"
+#include "engine/server/gateway/request.h"
 #include "engine/replication/factory.h"
 #include "engine/replication/quorum/ring.h"
 #include "sim/design/common.h"

@@ -15,7 +15,7 @@
 
 #include "engine/base/run_context.h"
 #include "engine/base/types.h"
-#include "engine/deploy/deployment_spec.h"
+#include "engine/server/deploy/deployment_spec.h"
 #include "sim/scenario/design_spec.h"
 #include "sim/scenario/expect_spec.h"
 #include "sim/scenario/fault_spec.h"

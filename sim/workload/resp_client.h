@@ -29,9 +29,9 @@
 #include "engine/base/random.h"
 #include "engine/client/spread_client.h"
 #include "engine/env/env.h"
-#include "engine/gateway/connection.h"
-#include "engine/gateway/gateway.h"
-#include "engine/resp/reply.h"
+#include "engine/server/gateway/connection.h"
+#include "engine/server/gateway/gateway.h"
+#include "engine/server/resp/reply.h"
 
 namespace wringer::sim {
 

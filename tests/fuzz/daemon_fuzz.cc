@@ -5,9 +5,9 @@
 #include <string>
 
 #include "engine/base/check.h"
-#include "engine/daemon/data_folder.h"
-#include "engine/daemon/monitor/report.h"
-#include "engine/daemon/users/user_list.h"
+#include "engine/server/daemon/data_folder.h"
+#include "engine/server/daemon/monitor/report.h"
+#include "engine/server/daemon/users/user_list.h"
 #include "engine/posix/peer_link.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "engine/base/check.h"
-#include "engine/resp/parser.h"
+#include "engine/server/resp/parser.h"
 
 namespace {
 

@@ -21,7 +21,7 @@
 //                           time
 //   \0 w                    the users of a real cluster: a version u64, and
 //   then
-//                           bytes that engine/daemon/users reads
+//                           bytes that engine/server/daemon/users reads
 //   \0 x length(1) name place    an entry of index `name`; `place` is the
 //                                indexed value, then the user key that has it
 //   \1 key                  user data

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/deploy/program.h"
+#include "engine/server/deploy/program.h"
 
 namespace wringer::cli {
 

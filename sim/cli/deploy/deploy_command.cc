@@ -14,8 +14,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/check.h"
-#include "engine/deploy/notes.h"
-#include "engine/deploy/tasks.h"
+#include "engine/server/deploy/notes.h"
+#include "engine/server/deploy/tasks.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
 #include "sim/cli/commands.h"
@@ -105,13 +105,13 @@ daemon::NodeFile SettingsOf(const sim::Scenario& scenario,
 }
 
 // Looks for wringerd beside this program (in an installation), then in
-// engine/daemon of the build tree.
+// engine/server/daemon of the build tree.
 std::string FindBinary() {
   namespace fs = std::filesystem;
   std::error_code error;
   const fs::path here = OwnPath().parent_path();
   const fs::path places[] = {here / "wringerd",
-                             here / "../../engine/daemon/wringerd"};
+                             here / "../../engine/server/daemon/wringerd"};
   for (const fs::path& place : places) {
     if (::access(place.c_str(), X_OK) == 0) return fs::canonical(place, error);
   }

@@ -2,7 +2,7 @@
 #ifndef WR_SIM_CLI_DEPLOY_SHOW_H_
 #define WR_SIM_CLI_DEPLOY_SHOW_H_
 
-#include "engine/deploy/order.h"
+#include "engine/server/deploy/order.h"
 
 namespace wringer::cli {
 

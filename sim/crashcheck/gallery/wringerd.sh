@@ -3,7 +3,7 @@
 # package: redis-tools
 # result: safe
 # portable: safe
-server=${WRINGERD:-$WRINGER_FROM/build/release/engine/daemon/wringerd}
+server=${WRINGERD:-$WRINGER_FROM/build/release/engine/server/daemon/wringerd}
 start() {
   # Without namespaces, this is the network of the machine.
   if redis-cli ping > /dev/null 2>&1; then

@@ -181,7 +181,7 @@ class Documents(unittest.TestCase):
     def test_commands_to_paste_name_scenarios_and_settings_that_exist(self):
         text = ""
         for folder in ("", "reports", "sim/explore", "sim/crashcheck",
-                       "scenarios/questions", "engine/query", "engine/daemon"):
+                       "scenarios/questions", "engine/query", "engine/server/daemon"):
             with open(os.path.join(house.SOURCE, folder, "README.md"),
                       encoding="utf-8") as file:
                 text += file.read().replace("\\\n", " ")

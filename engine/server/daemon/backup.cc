@@ -1,0 +1,197 @@
+#include "engine/server/daemon/backup.h"
+
+#include <fcntl.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "engine/base/quantities.h"
+#include "engine/base/status_macros.h"
+#include "engine/server/daemon/data_writer.h"
+#include "engine/posix/errors.h"
+#include "engine/posix/small_files.h"
+
+namespace wringer::daemon {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::uint64_t FreeBytes(int fd) {
+  struct statvfs disk{};
+  return ::fstatvfs(fd, &disk) == 0 ? disk.f_bavail * disk.f_frsize : 0;
+}
+
+absl::Status OnDisk(posix::World* world,
+                    absl::FunctionRef<absl::Status()> work) {
+  absl::Status done;
+  world->disk_pool().Run([&] { done = work(); });
+  return done;
+}
+
+// Replaces `folder` by an empty one.
+absl::Status Empty(const std::string& folder) {
+  std::error_code error;
+  fs::remove_all(folder, error);
+  if (!error) fs::create_directory(folder, error);
+  return error ? posix::ErrorOf(error.value(), folder) : absl::OkStatus();
+}
+
+// A new file of the backup. Its methods may yield.
+class File {
+ public:
+  File(posix::World* world, std::string path)
+      : world_(world), path_(std::move(path)) {}
+
+  absl::Status Create() {
+    return OnDisk(world_, [this] {
+      fd_.emplace(posix::OpenFile(path_, O_WRONLY | O_CREAT | O_EXCL));
+      return fd_->ok() ? absl::OkStatus() : posix::ErrorOf(errno, path_);
+    });
+  }
+  // Fails if less than `keep` bytes of the disk are free.
+  absl::Status Put(Slice bytes, std::uint64_t keep) const {
+    return OnDisk(world_, [&] {
+      if (free_bytes() >= keep) {
+        return posix::WriteAll(fd_->get(), bytes, "write the backup");
+      }
+      return absl::ResourceExhaustedError(
+          "its disk has no space for a copy of its data");
+    });
+  }
+  absl::Status Sync() const {
+    return OnDisk(world_, [this] { return posix::SyncPath(path_); });
+  }
+  std::uint64_t free_bytes() const { return FreeBytes(fd_->get()); }
+
+  WrittenData written;
+
+ private:
+  posix::World* const world_;
+  const std::string path_;
+  std::optional<posix::Fd> fd_;
+};
+
+std::string ManifestOf(const WrittenData& data, const WrittenData& keys,
+                       const BackupPlace& place, const BackupPlace& after) {
+  const bool whole = after.entries.empty();
+  return absl::StrCat(
+      "format = ", whole ? 1 : 2, "\nkeys = ", data.keys,
+      "\nbytes = ", data.bytes, "\ncrc32c = ", data.crc,
+      "\nkeys_bytes = ", keys.bytes, "\nkeys_crc32c = ", keys.crc,
+      "\nplace = ", PlaceText(place), "\n",
+      whole ? "" : absl::StrCat("after = ", PlaceText(after), "\n"),
+      IndexLines(data.indexes));
+}
+
+absl::Status WriteFiles(
+    posix::World* world,
+    absl::FunctionRef<absl::StatusOr<std::vector<GroupView>>()> views,
+    const BackupPlace& after, const std::string& folder) {
+  WR_RETURN_IF_ERROR(OnDisk(world, [&] { return Empty(folder); }));
+  File data(world, folder + "/data.resp");
+  File keys(world, folder + "/keys");
+  WR_RETURN_IF_ERROR(data.Create());
+  WR_RETURN_IF_ERROR(keys.Create());
+  // By default, the node refuses writes if less than 256 MiB of the disk are
+  // free. To avoid this, the backup leaves `keep` bytes free.
+  const std::uint64_t free = data.free_bytes();
+  const std::uint64_t floor = free > 256 * kMiB ? 256 * kMiB : 0;
+  const std::uint64_t keep = std::min(320 * kMiB, (free + floor) / 2);
+  WR_ASSIGN_OR_RETURN(std::vector<GroupView> groups, views());
+  // In this order, the keys of all groups ascend.
+  std::sort(groups.begin(), groups.end(),
+            [](const auto& a, const auto& b) { return a.group < b.group; });
+  BackupPlace place{.cluster = after.cluster,
+                    .unix_ms = world->loop().Wall() / kMillisecond};
+  const auto pause = [world] { world->loop().Sleep(0); };
+  for (GroupView& group : groups) {
+    place.entries[group.group] = group.at.index;
+    const auto since = after.entries.find(group.group);
+    if (since != after.entries.end() && since->second > group.at.index) {
+      return absl::FailedPreconditionError(
+          "its data is older than that backup: write a whole backup");
+    }
+    WR_RETURN_IF_ERROR(WriteData(
+        group.engine, group.view.get(),
+        since == after.entries.end() ? LogIndex{0} : since->second,
+        [&](Slice bytes) { return data.Put(bytes, keep); }, pause,
+        &data.written));
+    WR_RETURN_IF_ERROR(WriteKeys(
+        group.engine, group.view.get(),
+        [&](Slice bytes) { return keys.Put(bytes, keep); }, pause,
+        &keys.written));
+    group.view.reset();
+  }
+  WR_RETURN_IF_ERROR(data.Sync());
+  WR_RETURN_IF_ERROR(keys.Sync());
+  return OnDisk(world, [&] {
+    return posix::ReplaceFile(
+        folder + "/backup.toml",
+        ManifestOf(data.written, keys.written, place, after),
+        posix::Owner::kThisUser);
+  });
+}
+
+}  // namespace
+
+std::string PlaceText(const BackupPlace& place) {
+  std::string text = absl::StrCat(absl::Hex(place.cluster), ":");
+  for (const auto& [group, entry] : place.entries) {
+    absl::StrAppend(&text, text.back() == ':' ? "" : ",", group.value(), "=",
+                    entry.value());
+  }
+  if (place.unix_ms != 0) absl::StrAppend(&text, "@", place.unix_ms);
+  return text;
+}
+
+std::optional<BackupPlace> ReadPlace(Slice text) {
+  BackupPlace place;
+  const std::pair<Slice, Slice> timed =
+      absl::StrSplit(text, absl::MaxSplits('@', 1));
+  if (!timed.second.empty() &&
+      !absl::SimpleAtoi(timed.second, &place.unix_ms)) {
+    return {};
+  }
+  const std::pair<Slice, Slice> parts =
+      absl::StrSplit(timed.first, absl::MaxSplits(':', 1));
+  if (!absl::SimpleHexAtoi(parts.first, &place.cluster)) return {};
+  for (const Slice word : absl::StrSplit(parts.second, ',')) {
+    const std::pair<Slice, Slice> entry =
+        absl::StrSplit(word, absl::MaxSplits('=', 1));
+    std::uint32_t group = 0;
+    std::uint64_t index = 0;
+    if (!absl::SimpleAtoi(entry.first, &group) ||
+        !absl::SimpleAtoi(entry.second, &index)) {
+      return {};
+    }
+    place.entries[GroupId{group}] = LogIndex{index};
+  }
+  return place;
+}
+
+absl::Status WriteBackup(
+    posix::World* world,
+    absl::FunctionRef<absl::StatusOr<std::vector<GroupView>>()> views,
+    const BackupPlace& after, const std::string& folder) {
+  const absl::Status done = WriteFiles(world, views, after, folder);
+  if (done.ok()) return done;
+  ::unlink((folder + "/data.resp").c_str());
+  ::unlink((folder + "/keys").c_str());
+  // The program that requested the backup waits until either backup.toml or the
+  // file "failed" exists.
+  posix::ReplaceFile(folder + "/failed", done.message(),
+                     posix::Owner::kThisUser)
+      .IgnoreError();
+  return done;
+}
+
+}  // namespace wringer::daemon

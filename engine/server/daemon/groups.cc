@@ -1,0 +1,139 @@
+#include "engine/server/daemon/groups.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "engine/base/random.h"
+#include "engine/server/daemon/data_folder.h"
+#include "engine/replication/factory.h"
+
+namespace wringer::daemon {
+
+// Creates a marker file once a replica may have promised something. If the file
+// exists, an empty log means that the data is lost.
+class Groups::Watch final : public replica::ReplicaObserver {
+ public:
+  Watch(GroupId group, const std::string& folder, const HaltHandler* on_halted)
+      : folder_(folder),
+        mark_(absl::StrCat("g", group.value(), "-served")),
+        served_(HasMark(folder, mark_) || HasMark(folder, "lost")),
+        on_halted_(on_halted) {}
+
+  bool served() const { return served_; }
+
+ private:
+  void OnPromise(const replica::PromisingMessageSent& sent) override {
+    SetServed(sent.node, sent.incarnation);
+  }
+  void OnApplied(const replica::EntryApplied& applied) override {
+    SetServed(applied.node, applied.incarnation);
+  }
+  void OnHalted(const replica::ReplicaHalted& halted) override {
+    (*on_halted_)(halted);
+  }
+
+  void SetServed(NodeId node, Incarnation incarnation) {
+    if (served_) return;
+    const absl::Status done = CreateMark(folder_, mark_);
+    served_ = done.ok();
+    if (!done.ok()) {
+      (*on_halted_)({.node = node, .incarnation = incarnation, .why = done});
+    }
+  }
+
+  const std::string& folder_;
+  const std::string mark_;
+  bool served_;
+  const HaltHandler* const on_halted_;
+};
+
+absl::StatusOr<shard::Table> TableOf(Slice split_at) {
+  const std::vector<std::string> keys =
+      absl::StrSplit(split_at, ' ', absl::SkipEmpty());
+  const bool ascend = std::adjacent_find(keys.begin(), keys.end(),
+                                         std::greater_equal<>()) == keys.end();
+  if (ascend) return shard::Table(keys);
+  return absl::InvalidArgumentError(
+      absl::StrCat("split_at = \"", split_at,
+                   "\": write each key once, in ascending order"));
+}
+
+Groups::Groups(shard::Table born, std::string folder, HaltHandler on_halted)
+    : born_(std::move(born)),
+      folder_(std::move(folder)),
+      on_halted_(std::move(on_halted)) {}
+
+Groups::~Groups() = default;
+
+client::ShardedOptions Groups::ClientOf(
+    const client::ClientOptions& client) const {
+  client::ShardedOptions options;
+  options.client = client;
+  if (!several()) return options;
+  for (const shard::Row& row : born_.rows()) {
+    options.groups.push_back({row.group, client.nodes});
+  }
+  options.directory = client.nodes;
+  options.born = born_;
+  return options;
+}
+
+node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
+                                 Incarnation incarnation, OpId first_op) {
+  node::NodeOptions options;
+  options.replicas = {first};
+  const auto remember = [this](replica::ReplicaOptions* one) {
+    // Without syncs, a majority of the disks may lose a committed entry. So the
+    // commit position that NoteCommitted has stored cannot be trusted.
+    if (one->log.wal.sync == wal::SyncPolicy::kNone) return;
+    const CommitNote note = ReadCommitted(folder_, one->group);
+    one->committed = note.committed;
+    one->once_durable = note.once_durable;
+  };
+  remember(&options.replicas.front());
+  if (!several()) return options;
+  options.replicas.front().born_with = {born_.rows().front().keys};
+  const auto add = [&](GroupId group) -> replica::ReplicaOptions& {
+    const auto& watch = watches_
+                            .emplace(group, std::make_unique<Watch>(
+                                                group, folder_, &on_halted_))
+                            .first->second;
+    replica::ReplicaOptions& one = options.replicas.emplace_back(first);
+    one.group = group;
+    remember(&one);
+    one.replication.bootstrap = !watch->served();
+    one.replication.random_key = RandomKey(first.replication.random_key,
+                                           Purpose("group"), group.value());
+    const std::string own = absl::StrCat("/g", group.value());
+    one.log.directory = own + "/log";
+    one.engine.directory = own + "/data";
+    return one;
+  };
+  for (const shard::Row& row : born_.rows()) {
+    if (row.group != first.group) add(row.group).born_with = {row.keys};
+  }
+  add(kClusterGroup);
+  client::ClientOptions resolver;
+  resolver.cluster = first.cluster;
+  resolver.nodes = first.replication.members;
+  resolver.register_level =
+      replication::ModelCapabilities(first.replication)->default_write;
+  resolver.incarnation = incarnation;
+  resolver.overload_protection = first.overload_protection;
+  // The TxnResolver, which ends abandoned transactions, must keep trying while
+  // a group is down. So its limits are high.
+  resolver.deadline = 600 * kSecond;
+  resolver.max_attempts = 10'000;
+  options.transactions = {.client = ClientOf(resolver), .first_op = first_op};
+  return options;
+}
+
+replica::ReplicaObserver* Groups::ObserverOf(GroupId group) const {
+  const auto watch = watches_.find(group);
+  return watch == watches_.end() ? nullptr : watch->second.get();
+}
+
+}  // namespace wringer::daemon

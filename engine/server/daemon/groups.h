@@ -1,0 +1,61 @@
+// The groups of a real node. Usually there is one, which has all keys. With
+//
+//   split_at = "m t"
+//
+// in node.toml there are three, each with its own log: one for the keys before
+// "m", one for the keys from "m" up to "t", and one for the rest. The setting
+// must be equal on all nodes and must never change. Group 1 then holds the
+// directory of shards.
+#ifndef WR_ENGINE_SERVER_DAEMON_GROUPS_H_
+#define WR_ENGINE_SERVER_DAEMON_GROUPS_H_
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/slice.h"
+#include "engine/client/sharded_client.h"
+#include "engine/node/options.h"
+#include "engine/replica/contract/introspection.h"
+#include "engine/replica/contract/options.h"
+#include "engine/shard/table.h"
+
+namespace wringer::daemon {
+
+// Returns kInvalidArgument, with the remedy, if the keys do not ascend.
+absl::StatusOr<shard::Table> TableOf(Slice split_at);
+
+class Groups {
+ public:
+  using HaltHandler = std::function<void(const replica::ReplicaHalted&)>;
+
+  // `folder` is the node's data folder. `on_halted` is called when a replica
+  // halts, except for the replica of the first data group.
+  Groups(shard::Table born, std::string folder, HaltHandler on_halted);
+  ~Groups();
+
+  bool several() const { return born_.rows().size() > 1; }
+  client::ShardedOptions ClientOf(const client::ClientOptions& client) const;
+  // `first`: the options of the replica of the first data group. `first_op`:
+  // see node::TxnResolverOptions.
+  node::NodeOptions NodeOf(const replica::ReplicaOptions& first,
+                           Incarnation incarnation, OpId first_op);
+  // Returns null for the first data group.
+  replica::ReplicaObserver* ObserverOf(GroupId group) const;
+
+ private:
+  class Watch;
+
+  const shard::Table born_;
+  const std::string folder_;
+  const HaltHandler on_halted_;
+  std::map<GroupId, std::unique_ptr<Watch>> watches_;
+};
+
+}  // namespace wringer::daemon
+
+#endif  // WR_ENGINE_SERVER_DAEMON_GROUPS_H_

@@ -1,0 +1,97 @@
+// Exchanges reports (report.h) with the other nodes. From them, the leader of
+// each group computes how many more failures the group survives, and tells the
+// followers. A node that is no member gets only the answer that it is none.
+#ifndef WR_ENGINE_SERVER_DAEMON_MONITOR_MONITOR_H_
+#define WR_ENGINE_SERVER_DAEMON_MONITOR_MONITOR_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/server/daemon/monitor/gate.h"
+#include "engine/server/daemon/monitor/report.h"
+#include "engine/posix/world.h"
+
+namespace wringer::daemon {
+
+// How many more of `voters` may fail while a majority has no problem.
+std::uint32_t ToleranceOf(const std::vector<NodeId>& voters,
+                          const std::map<NodeId, Problem>& problems);
+
+class Monitor final : private env::MessageReceiver {
+ public:
+  // None of these functions may yield.
+  class Host {
+   public:
+    virtual ~Host() = default;
+    // What this node knows to be wrong with itself.
+    virtual Problem OwnProblem() const = 0;
+    // The version of this node's list of users, and its text.
+    virtual std::uint64_t UsersVersion() const = 0;
+    virtual std::string UsersText() const = 0;
+    // A member has sent its list of users.
+    virtual void OnUsers(Slice text) = 0;
+    // The node `by` does not count this one as a member. Without `certain`,
+    // this node has too little of the log to tell whether it was removed or is
+    // not added yet, but no node has accepted it for several seconds.
+    virtual void OnNoMember(NodeId by, bool certain) = 0;
+  };
+
+  // Puts the gate in front of `node`, which receives from `bus` and has booted.
+  // All pointers must outlive the monitor. See Gate for `listed`.
+  Monitor(NodeId self, posix::World* world, node::Node* node,
+          env::MessageBus* bus, const Gate::Addresses* listed, Host* host);
+
+  // The health of the replica's group as its leader has last reported it. If
+  // there is no recent report, as this node sees it. REQUIRES: the replica has
+  // started.
+  GroupHealth HealthOf(const replica::Replica& replica) const;
+  // What this node, or the leader of one of its groups, finds wrong with it.
+  Problem problem() const;
+  const Gate& gate() const { return gate_; }
+  // The last report of the member `peer`; null if there is no recent one.
+  const Report* ReportOf(NodeId peer) const;
+
+  // Reports now, and not only when the next report is due.
+  void SendReports();
+  // False just after the start, until a member has reported that it has no
+  // newer users, or none has answered for 2 s.
+  bool KnowsUsers() const;
+  // True if all connected members that report have the users of this node.
+  bool UsersAreSpread() const;
+
+ private:
+  struct Heard {
+    Report report;
+    Nanos at = 0;
+  };
+
+  void OnMessage(NodeId from, Slice bytes) override;
+  void Refuse(NodeId peer, const std::string& address);
+  void OnRefusal(NodeId by, LogPosition at);
+  void Run();
+  GroupHealth Judge(const replica::Replica& replica) const;
+  Problem ProblemOf(NodeId member, const replica::Replica& replica) const;
+  Nanos Now() const { return world_->loop().Monotonic(); }
+
+  const NodeId self_;
+  posix::World* const world_;
+  node::Node* const node_;
+  Host* const host_;
+  Gate gate_;
+  const std::unique_ptr<env::MessageBus> bus_;  // for reports
+  const Nanos started_;
+  Nanos accepted_;  // when the last report arrived that was no refusal
+  bool knows_users_ = false;
+  std::map<NodeId, Heard> heard_;
+  std::map<NodeId, Nanos> next_warning_;
+  // The commit index of each group at the last reports, the oldest first.
+  std::map<GroupId, std::deque<LogIndex>> commits_;
+};
+
+}  // namespace wringer::daemon
+
+#endif  // WR_ENGINE_SERVER_DAEMON_MONITOR_MONITOR_H_

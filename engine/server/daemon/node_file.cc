@@ -1,0 +1,343 @@
+#include "engine/server/daemon/node_file.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "engine/settings/binder.h"
+#include "engine/settings/check_design.h"
+#include "engine/settings/codecs.h"
+#include "engine/settings/parse_toml.h"
+#include "engine/settings/passwords.h"
+
+namespace wringer::daemon {
+namespace {
+
+using settings::Count32;
+using settings::DiagnosticLog;
+using settings::DiagnosticsByPath;
+using settings::DocValue;
+using settings::Field;
+using settings::FlagCodec;
+using settings::SubTable;
+using settings::Table;
+using settings::TextCodec;
+using settings::Value;
+
+const Table& ListenTable() {
+  using S = Listening;
+  static const Table kTable = settings::Section<S>(
+      "Addresses of this node.",
+      {Value<TextCodec, &S::clients>("clients", "for Redis clients"),
+       Value<TextCodec, &S::metrics>(
+           "metrics", "HTTP, for /metrics and /health; \"\" turns it off")});
+  return kTable;
+}
+
+const Table& TlsTable() {
+  using S = TlsFiles;
+  static const Table kTable = settings::Section<S>(
+      "Encrypted connections of clients and between nodes.",
+      {Value<TextCodec, &S::certificate>("certificate",
+                                         "PEM file with the certificate of "
+                                         "this node; \"\" turns TLS off"),
+       Value<TextCodec, &S::key>("key", "PEM file with its private key"),
+       Value<TextCodec, &S::authority>(
+           "authority",
+           "PEM file with the certificate that has signed those of all "
+           "nodes; needed between nodes")});
+  return kTable;
+}
+
+const Table& NodeTable() {
+  using S = NodeFile;
+  static const Table kTable = settings::Section<S>(
+      "A real node.",
+      {Value<TextCodec, &S::log>("log",
+                                 "info, or components to log in detail, "
+                                 "such as replication,disk"),
+       Value<TextCodec, &S::members>(
+           "members",
+           "all nodes with their addresses for each other, such as "
+           "n1=127.0.0.1:7379 n2=127.0.0.1:7380; \"\" for a single node"),
+       Value<TextCodec, &S::split_at>(
+           "split_at",
+           "divides the keys among several groups, each with its own log: "
+           "\"m t\" makes three; equal on all nodes, and never changed"),
+       Value<TextCodec, &S::announce>(
+           "announce",
+           "the addresses of all nodes for clients, which CLUSTER SLOTS "
+           "shows, such as n1=127.0.0.1:6379 n2=127.0.0.1:6380"),
+       Value<FlagCodec, &S::redirect>(
+           "redirect",
+           "sends clients to the leader by -MOVED, as Redis Cluster does; "
+           "only for clients in cluster mode"),
+       Value<TextCodec, &S::password>(
+           "password",
+           "for Redis clients, or its hash from `wringerd hash`; required if "
+           "other machines can reach listen.clients"),
+       Value<TextCodec, &S::users>(
+           "users",
+           "more users, each as name:RIGHT:password, with read, write or "
+           "admin; "
+           "write(orders:,stock:) allows only keys with these prefixes"),
+       Value<Count32, &S::format>("format",
+                                  "the newest format of the log that this "
+                                  "node may use; 0: all that "
+                                  "it knows. Write the present one before "
+                                  "an upgrade, to be able to "
+                                  "return to the former version"),
+       SubTable<&S::listen>("listen", ListenTable),
+       SubTable<&S::tls>("tls", TlsTable),
+       SubTable<&S::storage>("storage", settings::StorageTable),
+       SubTable<&S::wal>("wal", settings::WalTable),
+       SubTable<&S::replication>("replication", settings::ReplicationTable),
+       SubTable<&S::overload>("overload", settings::OverloadTable)});
+  return kTable;
+}
+
+// True for options of an engine or a model that is not chosen, which have no
+// effect.
+bool IsIdle(const NodeFile& file, Slice table, Slice part) {
+  // Nodes use storage.memory.checkpoint_every with every engine.
+  if (table == "storage")
+    return part != file.storage.engine && part != "memory";
+  if (table != "replication") return false;
+  return part == "detector" ? file.model() != "quorum" : part != file.model();
+}
+
+void Explain(const NodeFile& file, const Table& table, const void* object,
+             const std::string& path, std::string* out) {
+  if (!path.empty()) absl::StrAppend(out, "\n[", path, "]\n");
+  for (const Field& field : table.fields) {
+    if (field.form != Field::Form::kValue) continue;
+    if (const auto text = field.write(object)) {
+      absl::StrAppend(out, "\n# ", field.about, "\n", field.key, " = ", *text,
+                      "\n");
+    }
+  }
+  for (const Field& field : table.fields) {
+    if (field.form != Field::Form::kTable || IsIdle(file, path, field.key)) {
+      continue;
+    }
+    Explain(file, field.table(), field.find(object),
+            path.empty() ? std::string(field.key)
+                         : absl::StrCat(path, ".", field.key),
+            out);
+  }
+}
+
+// `a` and `b` are parts of the files `one` and `other`.
+void CollectDifferences(const NodeFile& one, const NodeFile& other,
+                        const Table& table, const void* a, const void* b,
+                        const std::string& path,
+                        std::vector<std::string>* names) {
+  for (const Field& field : table.fields) {
+    const std::string name =
+        absl::StrCat(path, path.empty() ? "" : ".", field.key);
+    if (field.form != Field::Form::kTable) {
+      if (field.write(a) != field.write(b)) names->push_back(name);
+    } else if (!IsIdle(one, path, field.key) ||
+               !IsIdle(other, path, field.key)) {
+      CollectDifferences(one, other, field.table(), field.find(a),
+                         field.find(b), name, names);
+    }
+  }
+}
+
+// A real node accepts messages of up to 16 MiB (posix::NetworkOptions). A batch
+// may exceed `max_batch` by one entry.
+void CheckMessageSizes(const replication::RaftOptions& raft,
+                       DiagnosticsByPath* diagnostics) {
+  for (const auto& [key, bytes] :
+       {std::pair("max_batch", raft.max_batch),
+        std::pair("snapshot_chunk", raft.snapshot_chunk)}) {
+    if (bytes <= 8 * kMiB) continue;
+    diagnostics->Error(
+        absl::StrCat("replication.raft.", key),
+        absl::StrCat(key, " is too large for a message between real nodes"),
+        "use 8MiB or less");
+  }
+}
+
+// Validates the settings, and rejects options that only the simulator supports.
+void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
+  const settings::ReplicationSpec& replication = file.replication;
+  const std::string model = file.model();
+  if (model == "raft") {
+    CheckRaft(replication.raft, diagnostics);
+    CheckMessageSizes(replication.raft, diagnostics);
+  } else if (model == "quorum") {
+    const replication::QuorumOptions& quorum = replication.quorum;
+    CheckQuorum(quorum, quorum.n, diagnostics);  // SetQuorum checks n
+    if (quorum.scope == replication::QuorumScope::kRegion) {
+      diagnostics->Error("replication.quorum.scope",
+                         "scope \"region\" runs in the simulator only: real "
+                         "nodes have no regions",
+                         "use \"all\"; with w = 1 and r = 1, an operation "
+                         "waits for one node only");
+    }
+  } else {
+    diagnostics->Error(
+        "replication.model",
+        absl::StrCat("model \"", model, "\" runs in the simulator only"),
+        "use \"raft\" or \"quorum\"");
+  }
+  if (!file.users.empty() && file.password.empty()) {
+    diagnostics->Error("password",
+                       "`users` needs a password: without one, every client "
+                       "may do everything",
+                       "set `password`, which is that of the user default");
+  }
+  if (!file.tls.certificate.empty() && file.tls.key.empty()) {
+    diagnostics->Error("tls.key", "a certificate needs its private key",
+                       "name the PEM file");
+  }
+  if (file.wal.sync == wal::SyncPolicy::kInterval) {
+    diagnostics->Error("wal.sync", "real nodes do not sync by the clock",
+                       "use \"group\", \"every\" or \"none\"");
+  }
+  // Without a failure detector, a node cannot know which nodes are reachable.
+  if (replication.detector.kind == failure_detector::DetectorKind::kNone) {
+    diagnostics->Error("replication.detector.kind",
+                       "real nodes need a failure detector",
+                       "use \"timeout\", \"phi\" or \"swim\"");
+  }
+}
+
+// Parses the part after the user name, such as "write(orders:,stock:):secret".
+bool ReadRights(Slice text, gateway::User* user) {
+  gateway::Rights& rights = user->rights;
+  rights.administers = absl::ConsumePrefix(&text, "admin");
+  rights.writes = rights.administers || absl::ConsumePrefix(&text, "write");
+  rights.reads = rights.writes || absl::ConsumePrefix(&text, "read");
+  rights.prefixes = {""};
+  if (!rights.reads) return false;
+  if (absl::ConsumePrefix(&text, "(")) {
+    const std::size_t end = text.find(')');
+    if (end == Slice::npos) return false;
+    const StringSet prefixes =
+        absl::StrSplit(text.substr(0, end), ',', absl::SkipEmpty());
+    if (prefixes.empty()) return false;
+    rights.prefixes.assign(prefixes.begin(), prefixes.end());
+    text.remove_prefix(end + 1);
+  }
+  if (!absl::ConsumePrefix(&text, ":")) return false;
+  user->hashes = {std::string(text)};
+  return !text.empty();
+}
+
+std::vector<Slice> WordsOf(const std::string& users) {
+  return absl::StrSplit(users, absl::ByAnyChar(" \t\r\n"),
+                        absl::SkipWhitespace());
+}
+
+}  // namespace
+
+NodeFile::NodeFile() {
+  constexpr std::uint64_t kCache = 64 * kMiB;
+  storage.engine = "lsm";
+  storage.scrub = 2 * kMiB;
+  storage.memory.checkpoint_every = 64 * kMiB;
+  storage.lsm.cache_bytes = kCache;
+  storage.lsm.memtable_bytes = 16 * kMiB;
+  storage.btree.cache_bytes = kCache;
+  storage.sqlite.cache_bytes = kCache;
+  wal.segment = 16 * kMiB;
+  wal.gather = true;
+  wal.prefill = 256 * kKiB;
+  replication.model = settings::ReplicationModel::kRaft;
+  // A follower needs the entries that were written while it got a snapshot.
+  // Without them, it needs the next snapshot, and never catches up.
+  replication.keep_log = 128 * kMiB;
+  replication.raft.thrifty = 2 * kMillisecond;
+  replication.quorum.versions = replication::VersionScheme::kAbd;
+  // Never remove tombstones, because real nodes may be down for days.
+  replication.quorum.gc_grace = 0;
+  replication.detector.kind = failure_detector::DetectorKind::kSwim;
+  replication.detector.interval = 100 * kMillisecond;
+  replication.detector.timeout = 1 * kSecond;
+}
+
+std::string NodeFile::model() const {
+  return std::string(settings::NameOf(replication.model));
+}
+
+std::string NodeFileText(const NodeFile& file) {
+  std::string text =
+      "# Settings of this node, read when it starts. After SIGHUP it also "
+      "takes\n"
+      "# over changes of log, members, announce, password and\n"
+      "# users.\n";
+  Explain(file, NodeTable(), &file, "", &text);
+  return text;
+}
+
+absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file) {
+  DiagnosticLog log;
+  DocValue document;
+  if (auto error = settings::ParseToml(text, 0, &document)) {
+    log.Error(error->span, std::move(error->message), std::move(error->help));
+  } else {
+    settings::Bind(NodeTable(), document, file, &log);
+  }
+  const bool malformed = log.has_errors();
+  DiagnosticsByPath diagnostics(&document, &log);
+  if (!malformed) Check(*file, &diagnostics);
+  if (!log.has_errors()) return absl::OkStatus();
+  std::vector<settings::Diagnostic> mistakes = DiagnosticsOf(log, text, name);
+  settings::HidePasswords(malformed, "before the first table", &mistakes);
+  return absl::InvalidArgumentError(Render(mistakes));
+}
+
+absl::StatusOr<gateway::Users> ReadUsers(const std::string& text,
+                                         const std::string& password) {
+  gateway::Users users = gateway::OpenUsers();
+  if (!password.empty()) {
+    users[gateway::kDefaultUser].needs_password = true;
+    users[gateway::kDefaultUser].hashes = {password};
+  }
+  for (const Slice word : WordsOf(text)) {
+    const std::pair<Slice, Slice> parts =
+        absl::StrSplit(word, absl::MaxSplits(':', 1));
+    const Slice name = parts.first;
+    gateway::User user{.enabled = true};
+    if (name.empty() || name == gateway::kDefaultUser ||
+        !ReadRights(parts.second, &user)) {
+      // The message must not show passwords.
+      return absl::InvalidArgumentError(absl::StrCat(
+          "users: word ", users.size(),
+          " is no valid user: write name:read:password, name:write:password or "
+          "name:admin:password, with the prefixes of the allowed keys if there "
+          "are others: name:write(orders:,stock:):password"));
+    }
+    if (users.emplace(std::string(name), std::move(user)).second) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "users: ", name, " is named twice: give each user one word"));
+  }
+  return users;
+}
+
+std::string ReplacePasswords(
+    const std::string& text,
+    absl::FunctionRef<std::string(Slice user, Slice password)> replace) {
+  const gateway::Users users = *ReadUsers(text);
+  std::string replaced;
+  for (const Slice word : WordsOf(text)) {
+    const Slice name = word.substr(0, word.find(':'));
+    const std::string& password = users.find(name)->second.hashes.front();
+    absl::StrAppend(&replaced, replaced.empty() ? "" : " ",
+                    absl::StripSuffix(word, password), replace(name, password));
+  }
+  return replaced;
+}
+
+std::vector<std::string> Differences(const NodeFile& a, const NodeFile& b) {
+  std::vector<std::string> names;
+  CollectDifferences(a, b, NodeTable(), &a, &b, "", &names);
+  return names;
+}
+
+}  // namespace wringer::daemon

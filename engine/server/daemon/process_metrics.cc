@@ -1,0 +1,364 @@
+// Builds the page /metrics of a node, and its part of the reply to INFO.
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "engine/server/daemon/metrics_text.h"
+#include "engine/server/daemon/process.h"
+#include "engine/server/resp/commands.h"
+
+namespace wringer::daemon {
+namespace {
+
+constexpr Slice kGroup = "group=\"2\"";
+
+std::string LabelOf(const replica::Replica& replica) {
+  return absl::StrCat("group=\"", replica.group().value(), "\"");
+}
+
+std::string NodeLabel(NodeId node) {
+  return absl::StrCat("node=\"", NodeName(node), "\"");
+}
+
+void AddMembers(const replication::Status& status, Slice group,
+                MetricsText& text) {
+  const auto list = [&](const std::vector<NodeId>& nodes, Slice role) {
+    for (const NodeId node : nodes) {
+      text.Add(
+          absl::StrCat(group, ",", NodeLabel(node), ",role=\"", role, "\""), 1);
+    }
+  };
+  list(status.voters, "voter");
+  list(status.voters_next, "next_voter");
+  list(status.learners, "learner");
+  list(status.demoted, "demoted");
+}
+
+void AddRequests(const gateway::GatewayStats& stats, MetricsText& text) {
+  text.Counter("requests_total", "Commands of clients").Add(stats.commands);
+  text.Counter("requests_failed_total", "Commands that were not executed")
+      .Add(stats.failed);
+  text.Counter("requests_unknown_total",
+               "Commands that may have taken effect, without an answer")
+      .Add(stats.unknown);
+  text.Counter("commands_total", "Commands of clients, by name");
+  for (const resp::CommandInfo& command : resp::AllCommands()) {
+    const std::uint64_t count = stats.by_command[std::size_t(command.id)];
+    if (count == 0) continue;
+    text.Add(absl::StrCat("command=\"", command.name, "\""), count);
+  }
+  text.Durations("request_duration_seconds",
+                 "From the start of a command on keys to its reply");
+  using gateway::Work;
+  for (const auto& [work, name] :
+       {std::pair(Work::kRead, "read"), std::pair(Work::kWrite, "write"),
+        std::pair(Work::kScan, "scan")}) {
+    text.Add(absl::StrCat("class=\"", name, "\""),
+             stats.durations[std::size_t(work)]);
+  }
+}
+
+void AddOverload(const node::Node& node, MetricsText& text) {
+  text.Counter("overload_total",
+               "Requests that a group refused as overloaded, or dropped "
+               "because their deadline had passed");
+  for (const auto& replica : node.replicas()) {
+    const std::string group = LabelOf(*replica);
+    text.Add(group + ",action=\"refused\"", replica->counters().requests_shed);
+    text.Add(group + ",action=\"dropped\"",
+             replica->counters().requests_expired);
+  }
+}
+
+// "127.0.0.1:6379" -> {"127.0.0.1", "6379"}
+std::pair<Slice, Slice> HostAndPort(Slice address) {
+  const std::size_t colon = address.rfind(':');
+  return {address.substr(0, colon), address.substr(colon + 1)};
+}
+
+// The data is on disk, so `used_memory` is the memory of the process.
+std::vector<std::string> MemoryInfo(const rusage& used, std::uint64_t data) {
+  const std::string statm = posix::ReadFile("/proc/self/statm").value_or("");
+  const std::pair<Slice, Slice> pages = absl::StrSplit(statm, ' ');
+  std::int64_t resident = 0;
+  if (absl::SimpleAtoi(pages.second, &resident)) resident *= ::getpagesize();
+  return {absl::StrCat("used_memory:", resident),
+          absl::StrCat("used_memory_human:", resident >> 20, "M"),
+          absl::StrCat("used_memory_rss:", resident),
+          absl::StrCat("used_memory_peak:",
+                       std::max<std::int64_t>(resident, used.ru_maxrss << 10)),
+          absl::StrCat("used_memory_dataset:", data),
+          "maxmemory:0",
+          "maxmemory_policy:noeviction"};
+}
+
+std::vector<std::string> CpuInfo(const rusage& used) {
+  return {absl::StrFormat("used_cpu_sys:%d.%06d", used.ru_stime.tv_sec,
+                          used.ru_stime.tv_usec),
+          absl::StrFormat("used_cpu_user:%d.%06d", used.ru_utime.tv_sec,
+                          used.ru_utime.tv_usec)};
+}
+
+// Like Redis, has no line for an empty database.
+std::vector<std::string> KeyspaceInfo(const KeyCounter::Count& count) {
+  if (count.keys == 0) return {};
+  const std::uint64_t mean =
+      count.seconds_left / std::max<std::uint64_t>(1, count.expiring);
+  return {absl::StrCat("db0:keys=", count.keys, ",expires=", count.expiring,
+                       ",avg_ttl=", 1000 * mean)};
+}
+
+}  // namespace
+
+// ---- INFO ----
+
+gateway::GatewayHost::Section Process::ServerInfo() const {
+  const std::string address = clients_->listens_on();
+  return {"Server",
+          {"redis_version:7.0.15", absl::StrCat("wringer_version:", WR_VERSION),
+           absl::StrCat("wringer_model:", options_.model()),
+           options_.redirect ? "redis_mode:cluster" : "redis_mode:standalone",
+           "os:Linux", absl::StrCat("process_id:", ::getpid()),
+           absl::StrFormat("run_id:%016x%08x%016x", folder_->identity().cluster,
+                           self_.value(), started_),
+           absl::StrCat("tcp_port:", HostAndPort(address).second),
+           absl::StrCat("uptime_in_seconds:", uptime() / kSecond),
+           absl::StrCat("uptime_in_days:", uptime() / kSecond / 86'400)}};
+}
+
+// Describes the first data group. Offsets are indexes of its log.
+gateway::GatewayHost::Section Process::ReplicationInfo() const {
+  // In the leaderless model every node accepts writes, so it is a "master".
+  if (!HasLeader())
+    return {"Replication", {"role:master", "connected_slaves:0"}};
+  const std::uint64_t applied = replica_->applied().index.value();
+  std::vector<std::string> lines = {Leads() ? "role:master" : "role:slave"};
+  std::size_t followers = 0;
+  for (const auto& [node, peer] : members_) {
+    if (node == self_ || !world_->network().connected(node)) continue;
+    const auto [host, port] =
+        HostAndPort(announced_.contains(node) ? announced_.at(node) : peer);
+    if (node == Leader()) {
+      lines.push_back(absl::StrCat("master_host:", host));
+      lines.push_back(absl::StrCat("master_port:", port));
+    }
+    const Report* const report = monitor_->ReportOf(node);
+    if (!Leads() || report == nullptr ||
+        !report->groups.contains(kFirstDataGroup))
+      continue;
+    lines.push_back(absl::StrCat(
+        "slave", followers++, ":ip=", host, ",port=", port,
+        ",state=online,offset=",
+        report->groups.at(kFirstDataGroup).durable.value(), ",lag=0"));
+  }
+  if (!Leads()) {
+    lines.push_back(
+        absl::StrCat("master_link_status:",
+                     world_->network().connected(Leader()) ? "up" : "down"));
+    lines.push_back(absl::StrCat("slave_repl_offset:", applied));
+  }
+  lines.push_back(absl::StrCat("connected_slaves:", followers));
+  lines.push_back(absl::StrCat("master_repl_offset:", applied));
+  return {"Replication", lines};
+}
+
+std::vector<gateway::GatewayHost::Section> Process::Info() {
+  rusage used{};
+  ::getrusage(RUSAGE_SELF, &used);
+  std::uint64_t data = 0;
+  std::uint64_t expired = 0;
+  for (const auto& replica : node_->replicas()) {
+    data += replica->engine_stats().live_bytes;
+    expired += replica->keys_expired();
+  }
+  return {
+      ServerInfo(),
+      {"Clients", {absl::StrCat("maxclients:", MostConnections())}},
+      {"Memory", MemoryInfo(used, data)},
+      {"Persistence",
+       {"loading:0", "aof_enabled:1", "aof_rewrite_in_progress:0",
+        disk_full_ ? "aof_last_write_status:err" : "aof_last_write_status:ok",
+        absl::StrCat("rdb_bgsave_in_progress:", backs_up_ ? 1 : 0)}},
+      {"Stats",
+       {absl::StrCat("total_net_input_bytes:", clients_->received_bytes()),
+        absl::StrCat("total_net_output_bytes:", clients_->sent_bytes()),
+        absl::StrCat("rejected_connections:", clients_->turned_away()),
+        absl::StrCat("expired_keys:", expired)}},
+      ReplicationInfo(),
+      {"CPU", CpuInfo(used)},
+      {"Cluster",
+       {absl::StrCat("cluster_enabled:", options_.redirect ? 1 : 0)}},
+      // A leaderless node has only some of the keys.
+      {"Keyspace",
+       KeyspaceInfo(HasLeader() ? keys_->Latest() : KeyCounter::Count())}};
+}
+
+// ---- /metrics ----
+
+void Process::AddReplica(MetricsText& text) const {
+  // Adds one value for each group that has started.
+  const auto gauge = [&](Slice name, Slice about, auto value) {
+    text.Gauge(name, about);
+    for (const auto& replica : node_->replicas()) {
+      if (replica->status() != nullptr) value(*replica, LabelOf(*replica));
+    }
+  };
+  text.Gauge(
+          "serving",
+          "1 if clients can use this node; disk_full may still refuse writes")
+      .Add(kGroup, WhyNotServing().empty() ? 1 : 0);
+  text.Gauge("recovering", "1 while this node copies lost data from the others")
+      .Add(kGroup, Recovers() ? 1 : 0);
+  if (HasLeader()) {
+    gauge("role", "1 if this node leads the group",
+          [&](const replica::Replica& replica, Slice group) {
+            text.Add(absl::StrCat(group, ",role=\"leader\""),
+                     replica.leads() ? 1 : 0);
+          });
+    gauge("leader", "Number of the node that leads; 0: none is known",
+          [&](const replica::Replica& replica, Slice group) {
+            text.Add(group, replica.status()->leader.value());
+          });
+  }
+  text.Gauge("peer_up", "1 if this node is connected to the other");
+  for (const auto& [node, address] : members_) {
+    if (node == self_) continue;
+    text.Add(NodeLabel(node), world_->network().connected(node) ? 1 : 0);
+  }
+  gauge("voters", "Nodes that vote",
+        [&](const replica::Replica& replica, Slice group) {
+          text.Add(group, replica.status()->voters.size());
+        });
+  if (HasLeader()) {
+    gauge("term", "Number of the latest election",
+          [&](const replica::Replica& replica, Slice group) {
+            text.Add(group, replica.status()->term.value());
+          });
+  }
+  gauge("member", "1 for each member of the group and its role",
+        [&](const replica::Replica& replica, Slice group) {
+          AddMembers(*replica.status(), group, text);
+        });
+  text.Gauge("restored_copy",
+             "1 if this process found files that were copied from elsewhere")
+      .Add(kGroup, folder_->copied() && members_.size() > 1 ? 1 : 0);
+  AddOverload(*node_, text);
+  if (!replica_->capabilities().has_log) return;
+  gauge("log_index", "Last entry of the log",
+        [&](const replica::Replica& replica, Slice group) {
+          text.Add(group, replica.log().last().index.value());
+        });
+  gauge("durable_index", "Last entry of the log that is on disk",
+        [&](const replica::Replica& replica, Slice group) {
+          text.Add(group, replica.log().durable().log.index.value());
+        });
+  gauge("applied_index", "Last entry of the log that was executed",
+        [&](const replica::Replica& replica, Slice group) {
+          text.Add(group, replica.applied().index.value());
+        });
+  gauge("format", "Format of the log: a later one needs a newer program",
+        [&](const replica::Replica& replica, Slice group) {
+          text.Add(group, replica.format());
+        });
+}
+
+void Process::AddHealth(MetricsText& text) const {
+  text.Gauge("healthy", "1 if /health is ok")
+      .Add(WhyNotHealthy().empty() ? 1 : 0);
+  text.Gauge("disk_hangs", "1 if a sync of this node has not returned for 10 s")
+      .Add(OwnProblem() == Problem::kDiskHangs ? 1 : 0);
+  std::map<std::string, GroupHealth> groups;  // by label
+  for (const auto& replica : node_->replicas()) {
+    if (replica->status() == nullptr) continue;
+    groups[LabelOf(*replica)] = monitor_->HealthOf(*replica);
+  }
+  text.Gauge(
+      "failure_tolerance",
+      "How many more nodes may fail, as the leader of the group sees it");
+  for (const auto& [group, health] : groups) text.Add(group, health.tolerance);
+  text.Gauge("member_problem",
+             "1 for each member on which the group cannot count");
+  for (const auto& [group, health] : groups) {
+    for (const auto& [node, problem] : health.problems) {
+      text.Add(absl::StrCat(group, ",", NodeLabel(node), ",problem=\"",
+                            NameOf(problem), "\""),
+               1);
+    }
+  }
+  text.Counter("peer_messages_refused_total",
+               "Messages of nodes that are no members")
+      .Add(monitor_->gate().refused());
+}
+
+std::string Process::Metrics() const {
+  MetricsText text;
+  AddReplica(text);
+  AddHealth(text);
+  std::uint64_t live_bytes = 0;
+  std::uint64_t checkpoints = 0;
+  // If the cluster has lost writes that this node had executed, the node keeps
+  // them in log.damaged. It serves the same data as the other nodes, so /health
+  // stays ok, and only this metric reports the loss.
+  text.Gauge("lost_writes",
+             "1 while this node keeps writes that the cluster has lost");
+  for (const auto& replica : node_->replicas()) {
+    const std::string kept =
+        absl::StrCat("g", replica->group().value(), "/log.damaged");
+    text.Add(LabelOf(*replica), HasMark(folder_->path(), kept) ? 1 : 0);
+    live_bytes += replica->engine_stats().live_bytes;
+    checkpoints += replica->engine_stats().checkpoints;
+  }
+  text.Gauge("engine_live_bytes", "Size of the data").Add(live_bytes);
+  text.Counter("checkpoints_total", "Checkpoints of the storage engine")
+      .Add(checkpoints);
+  text.Gauge("folder_first_start_milliseconds",
+             "Unix time of the first start with this copy of the folder")
+      .Add(std::uint64_t(folder_->FirstStartMs()));
+  text.Gauge("uptime_seconds", "Since the start of the process")
+      .Add(std::uint64_t(uptime() / kSecond));
+  if (tls_ != nullptr) {
+    text.Gauge("certificate_expiry_seconds",
+               "Unix time at which the certificate of this node expires")
+        .Add(std::uint64_t(tls_->Expiry()));
+  }
+  text.Gauge("connections", "Clients that are connected").Add(clients_->size());
+  text.Counter("connections_total", "Clients that have connected")
+      .Add(gateway_->stats.connections);
+  text.Counter("clients_turned_away_total", "Clients above the limit")
+      .Add(clients_->turned_away());
+  text.Counter("clients_closed_total", "Clients that were disconnected")
+      .Add("reason=\"slow\"", clients_->closed_slow())
+      .Add("reason=\"memory\"", clients_->closed_large());
+  text.Gauge("clients_held_bytes", "Commands and replies of clients in memory")
+      .Add(clients_->held_bytes());
+  AddRequests(gateway_->stats, text);
+  text.Counter("auth_failures_total", "Logins that were refused")
+      .Add(gateway_->denials.logins);
+  text.Gauge("users_version",
+             "Version of the list of users; 0: those of node.toml")
+      .Add(UsersVersion());
+  const posix::DiskStats& disk = world_->disk_pool().stats;
+  text.Gauge("disk_free_bytes", "Space that is left on the disk")
+      .Add(env_.files->FreeBytes());
+  text.Gauge("disk_full", "1 if this disk has too little space for writes")
+      .Add(disk_full_ ? 1 : 0);
+  text.Gauge("disk_jobs", "Calls that wait for the disk")
+      .Add(world_->disk_pool().waiting());
+  text.Counter("disk_syncs_total", "Syncs of files").Add(disk.syncs.total());
+  text.Durations("disk_sync_duration_seconds", "How long the syncs took")
+      .Add("", disk.syncs);
+  text.Counter("disk_written_bytes_total", "Bytes written to files")
+      .Add(disk.bytes_written);
+  const posix::LoopStats& loop = world_->loop().stats();
+  text.Counter("loop_turns_total", "Turns of the event loop").Add(loop.turns);
+  text.Counter("loop_slow_turns_total", "Turns that took more than 10 ms")
+      .Add(loop.slow_turns);
+  text.Gauge("loop_longest_turn_microseconds", "The longest turn so far")
+      .Add(std::uint64_t(loop.longest_turn / kMicrosecond));
+  return text.text();
+}
+
+}  // namespace wringer::daemon

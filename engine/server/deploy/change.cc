@@ -1,0 +1,392 @@
+// wringer deploy add, replace, remove: changes the nodes of a running cluster.
+//
+//   1. All nodes learn the address of the new node (node.toml and SIGHUP).
+//   2. The new node starts like one that has lost its data. It joins as a
+//      learner: it copies the data and has no vote.
+//   3. When it has caught up, one membership change makes it a voter and
+//      removes the leaving node. If that node is the leader, it first transfers
+//      its leadership.
+//   4. The node that left is stopped. Its folder stays.
+//
+// Every step checks the current state and does only the missing work, so the
+// command can be interrupted anywhere and repeated.
+#include <algorithm>
+#include <functional>
+#include <initializer_list>
+#include <map>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/counted.h"
+#include "engine/base/status_macros.h"
+#include "engine/server/deploy/order.h"
+
+namespace wringer::deploy {
+namespace {
+
+constexpr int kStepSeconds = 60;
+constexpr int kCopySeconds = 3600;
+// A node that is at most this many log entries behind has caught up.
+constexpr std::uint64_t kCaughtUp = 100;
+
+using Stay = DeployedNode::Stay;
+
+class Changer {
+ public:
+  Changer(const Order& order, const Deployment& deployment)
+      : order_(order), deployment_(deployment) {
+    for (const DeployedNode& node : deployment.nodes) {
+      if (node.stay == Stay::kJoins) joining_ = &node;
+      if (node.stay == Stay::kLeaves) leaving_ = &node;
+    }
+  }
+
+  absl::Status Run() {
+    WR_RETURN_IF_ERROR(TellNodes(deployment_));
+    if (joining_ != nullptr) {
+      WR_RETURN_IF_ERROR(StartJoining());
+      WR_RETURN_IF_ERROR(CopyData());
+    }
+    // If the only voter is being replaced, it cannot hand its leadership to a
+    // non-voter. So first make both nodes voters.
+    const bool alone = std::all_of(
+        deployment_.nodes.begin(), deployment_.nodes.end(),
+        [](const DeployedNode& node) { return node.stay != Stay::kStays; });
+    if (alone) WR_RETURN_IF_ERROR(ChangeVoters(/*all=*/true));
+    WR_RETURN_IF_ERROR(ChangeVoters(/*all=*/false));
+    return leaving_ == nullptr ? absl::OkStatus() : StopLeaving();
+  }
+
+ private:
+  // Polls the nodes until `done` returns true for all groups. `done` gets a
+  // group and its leader, and may send commands to the leader.
+  bool AwaitLeaders(
+      int seconds,
+      const std::function<bool(Slice group, const NodeState& leader,
+                               const DeployedNode& node)>& done) {
+    return WaitUntil(WithElections(order_, seconds), [&] {
+      states_ = deployment_.LookAtAll();
+      return AskLeaders(states_, [&](Slice group, std::size_t leader) {
+        return done(group, states_[leader], deployment_.nodes[leader]);
+      });
+    });
+  }
+  std::string Give(const DeployedNode& node, const std::string& order) const {
+    const auto reply = deployment_.Do(node, "order", {order});
+    return reply.ok() ? *reply : std::string(reply.status().message());
+  }
+
+  absl::Status StartJoining() {
+    const std::size_t place = std::size_t(joining_ - deployment_.nodes.data());
+    const NodeState state = deployment_.Look(place);
+    if (!state.formatted ||
+        (state.uncertified && !deployment_.authority.empty())) {
+      states_ = deployment_.LookAtAll();
+      const auto like =
+          std::find_if(states_.begin(), states_.end(),
+                       [](const NodeState& one) { return one.pid != 0; });
+      if (like == states_.end()) {
+        return absl::UnavailableError("no node of the cluster runs");
+      }
+      WR_RETURN_IF_ERROR(
+          PrepareFolder(deployment_, *joining_, state,
+                        &deployment_.nodes[std::size_t(like - states_.begin())],
+                        /*lost=*/true));
+    }
+    if (state.pid != 0) return absl::OkStatus();
+    order_.say(absl::StrCat("  ", joining_->name, " started   ",
+                            joining_->options.listen.clients, "\n"));
+    return Start(deployment_, *joining_);
+  }
+
+  absl::Status CopyData() {
+    const std::string order =
+        absl::StrCat("GROUP MEMBERS ", Names({Stay::kStays, Stay::kLeaves}),
+                     " LEARNERS ", joining_->name);
+    const std::size_t place = std::size_t(joining_ - deployment_.nodes.data());
+    // systemd may start the node again, so wait a little for it.
+    const auto runs = [&] {
+      const NodeState state = deployment_.Look(place);
+      return state.pid != 0 || !state.unreachable.empty();
+    };
+    bool ended = false;
+    const bool copied = AwaitLeaders(
+        kCopySeconds,
+        [&](Slice group, const NodeState& leader, const DeployedNode& node) {
+          ended = ended || (states_[place].pid == 0 && !WaitUntil(5, runs));
+          if (ended) return true;
+          if (leader.RoleOf(joining_->name, group).empty()) {
+            reply_ = Give(node, order);
+            return false;
+          }
+          return states_[place].serves() &&
+                 states_[place].AppliedIn(group) + kCaughtUp >=
+                     leader.AppliedIn(group);
+        });
+    if (ended) {
+      return absl::UnavailableError(absl::StrCat(
+          joining_->name, " has ended: ", WhyItEnded(deployment_, *joining_)));
+    }
+    if (!copied) return Stuck("has not copied the data", *joining_);
+    order_.say(absl::StrCat("  ", joining_->name, " has the data\n"));
+    return absl::OkStatus();
+  }
+
+  // Gives a vote to the nodes that stay and join; with `all`, also to the one
+  // that leaves.
+  absl::Status ChangeVoters(bool all) {
+    const std::string voters =
+        Names({Stay::kStays, Stay::kJoins, all ? Stay::kLeaves : Stay::kJoins});
+    struct Place {
+      std::uint64_t term = 0;
+      std::uint64_t index = 0;  // the change is at or before this log index
+    };
+    std::map<std::string, Place> places;  // by group
+    bool repeated = false;
+    const bool changed = AwaitLeaders(
+        kStepSeconds,
+        [&](Slice group, const NodeState& leader, const DeployedNode& node) {
+          // An earlier, interrupted command has already removed the leaving
+          // node, and may have stopped it. Do not make it a voter again.
+          if (all && leader.RoleOf(leaving_->name, group).empty()) {
+            repeated = true;
+            return true;
+          }
+          Place& place = places[std::string(group)];
+          if (!HasVoters(leader, group, all)) {
+            place.index = 0;
+            const bool hands_over = node.stay == Stay::kLeaves && !all;
+            reply_ = Give(
+                node, hands_over ? "GROUP LEADER " + NextLeader(leader, group)
+                                 : "GROUP MEMBERS " + voters);
+            return false;
+          }
+          // Wait until the change is committed. Before that, it may be undone
+          // if the leader dies.
+          const std::uint64_t now = leader.In(group, "term");
+          if (place.index == 0 || now != place.term) {
+            place = {.term = now, .index = leader.In(group, "log_index")};
+          }
+          return leader.AppliedIn(group) >= place.index;
+        });
+    if (!changed) {
+      return Stuck("is not settled yet",
+                   joining_ != nullptr ? *joining_ : *leaving_);
+    }
+    if (!repeated) order_.say(absl::StrCat("  ", voters, " vote\n"));
+    return absl::OkStatus();
+  }
+
+  // Returns the voter that has applied the most entries and is not leaving.
+  std::string NextLeader(const NodeState& leader, Slice group) const {
+    const DeployedNode* best = nullptr;
+    std::uint64_t most = 0;
+    for (std::size_t i = 0; i < states_.size(); ++i) {
+      const DeployedNode& node = deployment_.nodes[i];
+      const bool may_lead = node.stay != Stay::kLeaves && states_[i].serves() &&
+                            leader.RoleOf(node.name, group) == "voter";
+      if (!may_lead || states_[i].AppliedIn(group) < most) continue;
+      most = states_[i].AppliedIn(group);
+      best = &node;
+    }
+    return best == nullptr ? "" : best->name;
+  }
+
+  bool HasVoters(const NodeState& leader, Slice group, bool all) const {
+    return std::all_of(
+        deployment_.nodes.begin(), deployment_.nodes.end(),
+        [&leader, group, all](const DeployedNode& node) {
+          return leader.RoleOf(node.name, group) ==
+                 (node.stay == Stay::kLeaves && !all ? "" : "voter");
+        });
+  }
+
+  absl::Status StopLeaving() {
+    const std::size_t place = std::size_t(leaving_ - deployment_.nodes.data());
+    const std::string away = deployment_.Look(place).unreachable;
+    if (!away.empty()) {
+      order_.say(absl::StrCat("  ", leaving_->name,
+                              " is removed, and was not stopped: ", away,
+                              "\n"));
+      return absl::OkStatus();
+    }
+    WR_RETURN_IF_ERROR(Stop(deployment_, *leaving_));
+    order_.say(absl::StrCat("  ", leaving_->name, " is removed; its folder ",
+                            leaving_->folder, " is not used any more\n"));
+    return absl::OkStatus();
+  }
+
+  std::string Names(std::initializer_list<Stay> stays) const {
+    std::vector<std::string> names;
+    for (const DeployedNode& node : deployment_.nodes) {
+      const bool named =
+          std::find(stays.begin(), stays.end(), node.stay) != stays.end();
+      if (named) names.push_back(node.name);
+    }
+    return absl::StrJoin(names, " ");
+  }
+
+  absl::Status Stuck(Slice what, const DeployedNode& node) const {
+    return absl::UnavailableError(absl::StrCat(
+        "the change of ", node.name, " ", what,
+        reply_.empty() || reply_ == "+OK" ? "" : absl::StrCat(": ", reply_)));
+  }
+
+  const Order& order_;
+  const Deployment& deployment_;  // after the change
+  const DeployedNode* joining_ = nullptr;
+  const DeployedNode* leaving_ = nullptr;
+  std::vector<NodeState> states_;
+  std::string reply_;  // reply to the last command for the leader
+};
+
+// Returns a refusal if there is no leader to agree to the change. Waits a
+// while, because right after a failure an election may still be running.
+std::optional<Refusal> CheckLeader(const Order& order) {
+  std::vector<std::string> down;
+  bool serves = false;
+  const auto has_leader = [&] {
+    const std::vector<NodeState> states = order.deployment.LookAtAll();
+    down.clear();
+    serves = false;
+    for (std::size_t i = 0; i < states.size(); ++i) {
+      serves |= states[i].serves();
+      const bool runs = states[i].pid != 0 && !states[i].hangs;
+      if (!runs) down.push_back(order.deployment.nodes[i].name);
+    }
+    return serves || down.size() > Spare(order, states.size());
+  };
+  const bool decided =
+      WaitUntil(WithElections(order, kElectionSeconds), has_leader);
+  // A joining node may have no vote yet, so the others can serve without it.
+  if (serves && order.roster.joining != 0) return {};
+  if (decided && down.size() <= Spare(order, order.deployment.nodes.size())) {
+    return {};
+  }
+  return Refusal{
+      absl::StrCat("the cluster has no leader, which must agree to the change",
+                   down.empty() ? "" : "; down: ", absl::StrJoin(down, ", ")),
+      absl::StrCat("start what is down: ", order.CommandFor("up"))};
+}
+
+// Checks that the running voters, counting the new node, are a majority of the
+// changed cluster.
+std::optional<Refusal> CheckMajority(const Order& order,
+                                     const Deployment& after) {
+  std::vector<std::string> down;
+  std::size_t voters = 0;
+  for (std::size_t i = 0; i < after.nodes.size(); ++i) {
+    if (after.nodes[i].stay == Stay::kLeaves) continue;
+    ++voters;
+    if (after.nodes[i].stay == Stay::kJoins) continue;
+    const NodeState state = after.Look(i);
+    // A node that runs may be cut off, or may have lost its data.
+    const auto votes = [&] {
+      const NodeState now = after.Look(i);
+      return now.serves() && !now.recovers();
+    };
+    if (state.pid == 0 || state.hangs ||
+        (!order.change->adds &&
+         !WaitUntil(WithElections(order, kElectionSeconds), votes))) {
+      down.push_back(after.nodes[i].name);
+    }
+  }
+  if (down.size() <= Spare(order, voters)) return {};
+  return Refusal{
+      absl::StrCat("after that, only ", voters - down.size(), " of ", voters,
+                   " nodes would serve, which is no majority; down: ",
+                   absl::StrJoin(down, ", ")),
+      "start what is down, with `up`, or replace it first"};
+}
+
+void ShowChange(const Order& order, const Deployment& after) {
+  std::size_t voters = 0;
+  std::string text;
+  for (const DeployedNode& node : after.nodes) {
+    if (node.stay != Stay::kLeaves) ++voters;
+    if (node.stay == Stay::kJoins) {
+      absl::StrAppend(&text, "  ", node.name, "   ",
+                      node.options.listen.clients,
+                      "   would be created, copy the data, and then vote\n");
+    } else if (node.stay == Stay::kLeaves) {
+      absl::StrAppend(&text, "  ", node.name, "   ",
+                      node.options.listen.clients,
+                      "   would lose its vote and be stopped; its folder "
+                      "stays\n");
+    }
+  }
+  const std::size_t spare = Spare(order, voters);
+  order.say(absl::StrCat(order.name, "   then ", Counted(voters, "node"),
+                         "   survives the failure of ",
+                         spare == 0 ? "no node" : Counted(spare, "node"), "\n",
+                         text));
+}
+
+// A new node gets the settings of the deployment file, so check that they match
+// the data of the existing nodes.
+std::optional<Refusal> CheckFolders(const Order& order) {
+  const std::vector<NodeState> states = order.deployment.LookAtAll();
+  std::vector<DeployedNode> nodes = order.deployment.nodes;
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    const std::optional<Refusal> refusal = CheckSplit(nodes[i], states[i]);
+    if (refusal) return refusal;
+    if (nodes[i].number == order.change->removes) {
+      nodes[i].stay = DeployedNode::Stay::kLeaves;
+    }
+  }
+  const std::optional<Refusal> wrong = CheckIdentities(nodes, states);
+  return wrong ? wrong : CheckRunning(nodes, states);
+}
+
+}  // namespace
+
+Outcome ChangeNodes(const Order& order) {
+  if (order.settings.model() != "raft") {
+    return order.Refuse(
+        absl::StrCat("model \"", order.deployment.nodes.front().options.model(),
+                     "\" cannot add, replace or remove nodes while it runs"),
+        absl::StrCat("for a node that has lost its data, delete its folder: `",
+                     order.CommandFor("up"),
+                     "` creates it again. For other nodes, use model = "
+                     "\"raft\""));
+  }
+  if (order.settings.replication.raft.witness) {
+    return order.Refuse(
+        "the members of a cluster with a witness are fixed",
+        absl::StrCat("for a node that has lost its data, delete its folder: `",
+                     order.CommandFor("up"), "` creates it again"));
+  }
+  const std::string& folder = order.spec.folder;
+  Roster roster = order.roster;
+  std::optional<Refusal> refusal = Begin(*order.change, &roster);
+  Deployment after{.binary = order.deployment.binary,
+                   .authority = order.deployment.authority,
+                   .nodes = NodesOf(order.spec, order.settings, roster)};
+  if (!refusal) refusal = CheckAddresses(after.nodes);
+  if (!refusal && order.roster != roster) {
+    refusal = CheckFolders(order);
+    if (!refusal) refusal = CheckLeader(order);
+    if (!refusal) refusal = CheckMajority(order, after);
+  } else if (!refusal && !order.change->adds) {
+    refusal = CheckMajority(order, after);  // a node may have failed since
+  }
+  if (refusal) return order.Refuse(refusal->what, refusal->remedy);
+  if (order.plans) {
+    ShowChange(order, after);
+    return Outcome::kDone;
+  }
+  absl::Status done = SaveRoster(folder, roster);
+  if (done.ok()) done = Changer(order, after).Run();
+  if (!done.ok()) {
+    order.Complain(done.message(), "repeat the command to go on with it");
+    return Outcome::kUnhealthy;
+  }
+  roster.nodes = roster.Voters();
+  roster.joining = roster.leaving = 0;
+  after.nodes = NodesOf(order.spec, order.settings, roster);
+  done = TellNodes(after);
+  if (done.ok()) done = SaveRoster(folder, roster);
+  return done.ok() ? Outcome::kDone : order.Fail(done);
+}
+
+}  // namespace wringer::deploy

@@ -1,0 +1,329 @@
+#include "engine/server/deploy/deployment.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace wringer::deploy {
+namespace {
+
+// Refuses new quorum settings with which reads could miss stored keys. A stored
+// key may be on only `before.w` nodes. Settings with r + w <= n never guarantee
+// that a read finds a write, so they are accepted if n does not change.
+void CheckQuorum(const DeployedNode& node,
+                 const replication::QuorumOptions& before,
+                 std::vector<Refusal>* refusals) {
+  const replication::QuorumOptions& now = node.options.replication.quorum;
+  const auto least_r = std::max(before.n, now.n) - before.w + 1;
+  if (now.r >= least_r || (now.n == before.n && now.r + now.w <= now.n)) return;
+  refusals->push_back(
+      {absl::StrCat(node.name, " has stored keys with n = ", before.n,
+                    " and w = ", before.w, ", so reads with n = ", now.n,
+                    " and r = ", now.r, " may miss them"),
+       least_r > now.n
+           ? absl::StrCat("set replication.quorum.n = ", before.n)
+           : absl::StrCat(
+                 "set replication.quorum.r = ", least_r,
+                 ". Lower it only after all keys were written again")});
+}
+
+void CheckFolder(const DeployedNode& node, const NodeState& state,
+                 std::vector<Refusal>* refusals) {
+  if (state.name.empty()) return;  // CheckIdentities reports it
+  if (state.name != node.name) {
+    refusals->push_back({absl::StrCat(node.folder, " is the folder of ",
+                                      state.name, ", not of ", node.name),
+                         "move it, or set deployment.folder to another place"});
+    return;
+  }
+  // Without a readable node.toml, `state.options` has only defaults.
+  if (state.options.members.empty() &&
+      (state.options.model() != node.options.model() ||
+       state.options.split_at != node.options.split_at ||
+       state.options.storage.engine != node.options.storage.engine)) {
+    refusals->push_back(
+        {node.folder + "/node.toml cannot be read, or has no members",
+         "correct it, or copy that of another node"});
+    return;
+  }
+  if (state.options.model() != node.options.model()) {
+    refusals->push_back(
+        {absl::StrCat(node.name, " was created for the replication model \"",
+                      state.options.model(), "\", and the file says \"",
+                      node.options.model(), "\""),
+         absl::StrCat("set replication.model = \"", state.options.model(),
+                      "\", or set deployment.folder to another place")});
+  }
+  if (!state.served) return;  // the checks below protect stored data
+  if (const std::optional<Refusal> split = CheckSplit(node, state)) {
+    refusals->push_back(*split);
+  }
+  if (state.options.model() == "quorum" && node.options.model() == "quorum") {
+    CheckQuorum(node, state.options.replication.quorum, refusals);
+  }
+  if (state.options.storage.engine != node.options.storage.engine) {
+    refusals->push_back(
+        {absl::StrCat(node.name, " keeps its data in the storage engine \"",
+                      state.options.storage.engine, "\", and the file says \"",
+                      node.options.storage.engine, "\""),
+         absl::StrCat("set storage.engine = \"", state.options.storage.engine,
+                      "\"")});
+  }
+}
+
+// If more than `spare` nodes have lost their data, writes may be lost too.
+void CheckLost(const std::vector<const DeployedNode*>& lost, std::size_t spare,
+               std::vector<Refusal>* refusals) {
+  if (lost.size() <= spare) return;
+  const DeployedNode& first = *lost.front();
+  std::string remedy =
+      "bring their folders back, or restore them from a backup";
+  if (first.options.model() == "raft") {
+    remedy +=
+        ". If that is impossible, `wringer deploy rescue FILE` begins a new "
+        "cluster with the data that is left";
+  } else if (lost.size() == 1) {  // it copies the data from all other nodes
+    absl::StrAppend(
+        &remedy,
+        ". To go on with the data that is left, copy the folder of another "
+        "node to OTHER, and run `wringerd format --data ",
+        first.folder, " --node ", first.number,
+        " --like OTHER --config OTHER/node.toml --lost`, then `up`");
+  }
+  const auto name = [](std::string* out, const DeployedNode* node) {
+    *out += node->name;
+  };
+  refusals->push_back(
+      {absl::StrCat(
+           absl::StrJoin(lost, ", ", name),
+           " have lost their data, and the others may not have all of it"),
+       remedy});
+}
+
+}  // namespace
+
+std::vector<DeployedNode> NodesOf(const DeploymentSpec& spec,
+                                  const daemon::NodeFile& settings,
+                                  const Roster& roster) {
+  daemon::NodeFile common = settings;
+  common.password = spec.password;
+  common.users = spec.users;
+  common.redirect = spec.redirect;
+  common.split_at = spec.split_at;
+  common.format = spec.format;
+  const std::vector<std::string> hosts = HostsOf(spec);
+  for (const std::uint32_t n : roster.nodes) {
+    absl::StrAppend(&common.members, common.members.empty() ? "" : " ", "n", n,
+                    "=", PublicAddressOf(spec, spec.peers, n));
+    absl::StrAppend(&common.announce, common.announce.empty() ? "" : " ", "n",
+                    n, "=", PublicAddressOf(spec, spec.clients, n));
+  }
+  std::vector<DeployedNode> nodes;
+  for (const std::uint32_t n : roster.nodes) {
+    DeployedNode& node = nodes.emplace_back();
+    node.number = n;
+    node.name = absl::StrCat("n", n);
+    node.folder = absl::StrCat(spec.folder, "/", node.name);
+    node.options = common;
+    node.systemd = spec.systemd;
+    if (!hosts.empty()) {
+      if (n <= hosts.size()) node.host = hosts[n - 1];
+      const std::string& certificates =
+          spec.certificates.empty() ? node.folder : spec.certificates;
+      node.options.tls = {.certificate = certificates + "/node.pem",
+                          .key = certificates + "/node.key",
+                          .authority = certificates + "/ca.pem"};
+    }
+    node.options.listen.clients = PublicAddressOf(spec, spec.clients, n);
+    node.options.listen.metrics = AddressOfNode(spec.metrics, n);
+    if (n == roster.joining) node.stay = DeployedNode::Stay::kJoins;
+    if (n == roster.leaving) node.stay = DeployedNode::Stay::kLeaves;
+  }
+  return nodes;
+}
+
+std::string PeerAddressOf(const DeployedNode& node) {
+  const std::string& members = node.options.members;
+  const std::size_t own = members.find(node.name + "=") + node.name.size() + 1;
+  return members.substr(own, members.find(' ', own) - own);
+}
+
+bool HasPeerAddress(const DeployedNode& node, const NodeState& state) {
+  return absl::StrContains(state.options.members + " ",
+                           node.name + "=" + PeerAddressOf(node) + " ");
+}
+
+std::optional<Refusal> CheckSettings(const DeployedNode& node) {
+  daemon::NodeFile read;
+  absl::Status status = daemon::ReadNodeFile(daemon::NodeFileText(node.options),
+                                             "node.toml", &read);
+  status.Update(daemon::ReadUsers(node.options.users).status());
+  if (status.ok()) return std::nullopt;
+  return Refusal{"the nodes would not start with these settings",
+                 std::string(status.message())};
+}
+
+std::optional<Refusal> CheckAddresses(const std::vector<DeployedNode>& nodes) {
+  std::vector<std::string> taken;
+  for (const DeployedNode& node : nodes) {
+    const std::string peers = PeerAddressOf(node);
+    for (const Slice address :
+         {Slice(node.options.listen.clients), Slice(peers),
+          Slice(node.options.listen.metrics)}) {
+      const bool twice =
+          std::find(taken.begin(), taken.end(), address) != taken.end();
+      if (!address.empty() && !twice) {
+        taken.emplace_back(address);
+        continue;
+      }
+      return Refusal{
+          twice ? absl::StrCat(node.name, " would need ", address,
+                               ", which another node uses")
+                : absl::StrCat("there is no address for ", node.name),
+          "leave more ports between the addresses in [deployment], and name a "
+          "machine for each node if it has `hosts`; then use `down` and `up`"};
+    }
+  }
+  return {};
+}
+
+std::optional<Refusal> CheckIdentities(const std::vector<DeployedNode>& nodes,
+                                       const std::vector<NodeState>& states) {
+  StringMap<std::string> clusters;  // cluster id -> names of its nodes
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const DeployedNode& node = nodes[i];
+    if (states[i].formatted && states[i].name.empty() &&
+        node.stay == DeployedNode::Stay::kStays) {
+      return Refusal{
+          absl::StrCat("wringerd cannot read ", node.folder, ", the folder of ",
+                       node.name),
+          absl::StrCat("wringerd show --data ", node.folder,
+                       " says why. The folder may have the newest data: bring "
+                       "its node.id back from a copy. To go on without that "
+                       "data, rename the folder")};
+    }
+    if (states[i].cluster.empty()) continue;
+    absl::StrAppend(&clusters[states[i].cluster], " ", node.name);
+  }
+  if (clusters.size() <= 1) return std::nullopt;
+  return Refusal{
+      absl::StrCat("the folders belong to different clusters: ",
+                   absl::StrJoin(clusters, ", ", absl::PairFormatter(" has"))),
+      "stop the nodes of the wrong cluster, and move their folders away"};
+}
+
+std::optional<Refusal> CheckSplit(const DeployedNode& node,
+                                  const NodeState& state) {
+  if (!state.served || state.options.split_at == node.options.split_at) {
+    return std::nullopt;
+  }
+  return Refusal{
+      absl::StrCat(node.name, " has divided its keys among groups at \"",
+                   state.options.split_at, "\", and the file says \"",
+                   node.options.split_at, "\""),
+      "set cluster.groups and deployment.split_at as they were. To change "
+      "them, write a backup and restore it in another folder"};
+}
+
+// A leader refuses the write level of a node that differs from it in whether it
+// syncs. And a leader sends no data to its witness, which must then never lead.
+std::optional<Refusal> CheckRunning(const std::vector<DeployedNode>& nodes,
+                                    const std::vector<NodeState>& states) {
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const daemon::NodeFile& was = states[i].options;
+    const daemon::NodeFile& now = nodes[i].options;
+    if (states[i].pid == 0 || was.model() != "raft") continue;
+    const bool syncs = (was.wal.sync == wal::SyncPolicy::kNone) !=
+                       (now.wal.sync == wal::SyncPolicy::kNone);
+    if (!syncs &&
+        was.replication.raft.witness == now.replication.raft.witness) {
+      continue;
+    }
+    return Refusal{
+        absl::StrCat(
+            nodes[i].name, " runs with another ",
+            syncs ? "wal.sync" : "replication.raft.witness",
+            ", and nodes that differ in this way cannot work together"),
+        "write the former value again, or change all nodes at once: `wringer "
+        "deploy down FILE`, then `up`"};
+  }
+  return std::nullopt;
+}
+
+std::string ChangedOptions(const DeployedNode& node, const NodeState& state) {
+  if (!state.formatted) return "";
+  return absl::StrJoin(daemon::Differences(state.options, node.options), ", ");
+}
+
+Plan MakePlan(const std::vector<DeployedNode>& nodes,
+              const std::vector<NodeState>& states, std::size_t spare) {
+  Plan plan;
+  if (const std::optional<Refusal> wrong = CheckIdentities(nodes, states)) {
+    plan.refusals.push_back(*wrong);
+  }
+  const std::optional<Refusal> mixed = CheckRunning(nodes, states);
+  if (mixed && nodes.size() > 1) plan.refusals.push_back(*mixed);
+  const bool served =
+      std::any_of(states.begin(), states.end(),
+                  [](const NodeState& state) { return state.served; });
+  std::vector<const DeployedNode*> lost;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const NodeState& state = states[i];
+    if (nodes[i].stay != DeployedNode::Stay::kStays) {
+      plan.steps.push_back(Step::kChange);
+      continue;
+    }
+    if (!state.unreachable.empty()) {
+      plan.steps.push_back(Step::kAway);
+      continue;
+    }
+    if (!state.formatted) {
+      plan.steps.push_back(served ? Step::kRestore : Step::kCreate);
+      if (served) lost.push_back(&nodes[i]);
+      continue;
+    }
+    CheckFolder(nodes[i], state, &plan.refusals);
+    plan.steps.push_back(state.hangs      ? Step::kHangs
+                         : state.pid == 0 ? Step::kStart
+                         : ChangedOptions(nodes[i], state).empty()
+                             ? Step::kNothing
+                             : Step::kRestart);
+  }
+  CheckLost(lost, spare, &plan.refusals);
+  if (plan.Has(Step::kCreate) && plan.Has(Step::kAway)) {
+    plan.refusals.push_back(
+        {"a new cluster is not created while a machine cannot be reached, "
+         "because that machine may have data",
+         "see `wringer deploy status FILE`"});
+  }
+  return plan;
+}
+
+Service ServiceOf(const std::vector<DeployedNode>& nodes,
+                  const std::vector<NodeState>& states,
+                  const std::function<std::size_t(std::size_t)>& spare) {
+  const auto leader =
+      std::find_if(states.begin(), states.end(),
+                   [](const NodeState& state) { return state.leads(); });
+  Service service;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    // If no node leads, the roles are unknown. Then assume that all nodes vote,
+    // except one that joins.
+    const std::string role =
+        leader == states.end() ? "" : leader->RoleOf(nodes[i].name);
+    const bool votes = role.empty()
+                           ? leader == states.end() &&
+                                 nodes[i].stay != DeployedNode::Stay::kJoins
+                           : role == "voter" || role == "next_voter";
+    if (!votes) continue;
+    ++service.voters;
+    if (states[i].serves() && !states[i].recovers()) ++service.serving;
+  }
+  service.needed = service.voters - spare(service.voters);
+  service.works = service.serving >= service.needed;
+  return service;
+}
+
+}  // namespace wringer::deploy

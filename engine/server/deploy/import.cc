@@ -1,0 +1,292 @@
+#include "engine/server/deploy/import.h"
+
+#include <filesystem>
+#include <fstream>
+#include <numeric>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "engine/base/counted.h"
+#include "engine/base/status_macros.h"
+#include "engine/server/deploy/notes.h"
+#include "engine/posix/small_files.h"
+#include "engine/server/resp/parser.h"
+#include "engine/server/resp/reply.h"
+
+namespace wringer::deploy {
+
+namespace {
+
+// How long commands are repeated while the new cluster has no leader.
+constexpr int kRetrySeconds = 30;
+// How often the cluster is restarted for one piece of a file.
+constexpr int kMostRestarts = 3;
+// A file is imported in pieces of about this size.
+constexpr std::size_t kPieceBytes = 1 << 20;
+
+using Words = std::vector<Slice>;
+
+// Calls `take` for each command of the file, until it returns an error.
+absl::Status ReadCommands(const std::string& file,
+                          absl::FunctionRef<absl::Status(const Words&)> take) {
+  using Result = resp::Parser::Result;
+  std::ifstream in(file, std::ios::binary);
+  resp::Parser parser;
+  std::string bytes(kPieceBytes, '\0');
+  Words words;
+  for (Result next = Result::kMore; next == Result::kMore && in;) {
+    in.read(bytes.data(), std::streamsize(bytes.size()));
+    parser.Feed(Slice(bytes.data(), std::size_t(in.gcount())));
+    while ((next = parser.Next()) == Result::kCommand && parser.size() > 1) {
+      words.clear();
+      for (std::size_t i = 0; i < parser.size(); ++i)
+        words.push_back(parser[i]);
+      WR_RETURN_IF_ERROR(take(words));
+    }
+  }
+  if (in.eof() && parser.buffered() == 0 && parser.error().empty())
+    return absl::OkStatus();
+  return absl::DataLossError(file + " cannot be read to its end");
+}
+
+// Returns an error if the file has a command that a leaderless cluster refuses
+// (gateway/single_run.h).
+absl::Status CheckForQuorum(const replication::QuorumOptions& quorum,
+                            const std::string& file) {
+  const bool has_times = quorum.versions == replication::VersionScheme::kLww ||
+                         quorum.versions == replication::VersionScheme::kAbd;
+  return ReadCommands(file, [&](const Words& words) {
+    const bool hash = words[0] == "HSET";
+    const bool expires = words[0] == "SET" && words.size() > 3;
+    if (!hash && (has_times || !expires)) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat(file, ": the key \"", absl::CHexEscape(words[1]), "\" ",
+                     hash ? "is a hash" : "has a time to live",
+                     ", which this leaderless cluster cannot store"));
+  });
+}
+
+// Executes the commands, and returns their number. Repeats all of them after a
+// failure that may pass.
+absl::StatusOr<std::string> ImportPiece(const Order& order,
+                                        const std::string& piece) {
+  absl::StatusOr<std::string> done;
+  const auto says = [&done](Slice error) {
+    return absl::StrContains(done.status().message(), error);
+  };
+  const auto send = [&] {
+    done = order.deployment.Do(order.deployment.nodes.front(), "import",
+                               {"/dev/stdin"}, piece);
+    return !says("-TRYAGAIN");  // not executed, so it is safe to repeat
+  };
+  // After other failures, a command could still take effect and overwrite later
+  // data. A restart of all nodes ends that: the command is then lost, or
+  // ordered before all later ones, by the log or by its time. Other versions of
+  // a leaderless cluster have no such order.
+  const bool ordered = order.settings.model() == "raft" ||
+                       order.settings.replication.quorum.versions ==
+                           replication::VersionScheme::kLww;
+  // Without syncs, a crash may also have lost earlier pieces.
+  const bool resumes = ordered && wal::SyncsBeforeAck(order.settings.wal);
+  for (int restarts = 0;; ++restarts) {
+    if (!send()) WaitUntil(WithElections(order, kRetrySeconds), send);
+    const bool refused = says("-ERR") || says("-MISCONF") || says("-WRONGTYPE");
+    if (done.ok() || refused || !resumes || restarts == kMostRestarts)
+      return done;
+    order.warn(absl::StrCat("  the import goes on after a restart: ",
+                            done.status().message(), "\n"));
+    if (Down(order) != Outcome::kDone || Up(order) != Outcome::kDone)
+      return done;
+  }
+}
+
+// Executes the Redis commands of the file, one piece after the other.
+absl::Status Import(const Order& order, const Commands& commands) {
+  std::string piece;
+  StringSet hashes;  // the keys that the piece writes with HSET
+  std::uint64_t executed = 0;
+  const auto flush = [&]() -> absl::Status {
+    if (piece.empty()) return absl::OkStatus();
+    WR_ASSIGN_OR_RETURN(const std::string done, ImportPiece(order, piece));
+    std::uint64_t count = 0;
+    if (!absl::SimpleAtoi(done, &count)) return absl::UnavailableError(done);
+    executed += count;
+    piece.clear();
+    hashes.clear();
+    return absl::OkStatus();
+  };
+  const auto add = [&](const Words& words) {
+    // A repeated HSET would fail if its piece has made the key a string.
+    if (piece.size() >= kPieceBytes ||
+        (words[0] == "SET" && hashes.contains(words[1]))) {
+      WR_RETURN_IF_ERROR(flush());
+    }
+    if (words[0] == "HSET") hashes.emplace(words[1]);
+    resp::AppendCommand(words, &piece);
+    return absl::OkStatus();
+  };
+  WR_RETURN_IF_ERROR(ReadCommands(commands.file, add));
+  WR_RETURN_IF_ERROR(flush());
+  // A key may need several commands, so `executed` can be higher.
+  if (executed >= commands.keys) return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat(
+      "only ", executed, " of ", Counted(commands.keys, "key"), " imported"));
+}
+
+// Call before the import: without data, an index is complete at once. A failure
+// is only a warning, because the data matters more.
+void CreateIndexes(const Order& order, const daemon::IndexOrders& indexes) {
+  for (const std::string& index : indexes) {
+    std::string reply;
+    WaitUntil(WithElections(order, kRetrySeconds), [&] {
+      reply = order.deployment
+                  .Do(order.deployment.nodes.front(), "order",
+                      {absl::StrCat("QUERY \"", absl::CHexEscape(index), "\"")})
+                  .value_or("");
+      return !reply.empty() && !reply.starts_with("-TRYAGAIN") &&
+             !reply.starts_with("-UNKNOWN");
+    });
+    const bool done = reply.starts_with("*");
+    order.say(absl::StrCat(done ? "  " : "  warning: this has failed: ", index,
+                           "\n"));
+  }
+}
+
+// The new cluster uses the current voters, because the machines of replaced
+// nodes may no longer exist. With too few voters, it uses the initial nodes.
+Roster NewRoster(const Order& order) {
+  Roster roster{.nodes = order.roster.Voters(), .next = order.roster.next};
+  if (roster.nodes.size() < order.first_nodes) {
+    return FirstRoster(order.first_nodes);
+  }
+  roster.nodes.resize(order.first_nodes);
+  return roster;
+}
+
+// Renames the folder of the deployment, and begins a new one with `roster`.
+absl::Status ReplaceFolder(const Order& order, const Roster& roster,
+                           const std::vector<Commands>& files, Slice why) {
+  std::vector<std::string> backups;
+  for (const Commands& commands : files) {
+    backups.push_back(std::filesystem::absolute(commands.file).parent_path());
+  }
+  // An interrupted command may have renamed the original folder already. In
+  // this case, the current folder holds only an incomplete import.
+  const std::optional<std::string> earlier = NotedFormer(order);
+  WR_RETURN_IF_ERROR(NoteUnfinished(order, backups, earlier));
+  WR_ASSIGN_OR_RETURN(const std::string moved,
+                      MoveAway(OldAndNewNodes(order), order.spec.folder,
+                               earlier ? Slice("interrupted") : why));
+  // Save the roster now, so that a repeated command uses the same machines.
+  WR_RETURN_IF_ERROR(SaveRoster(order.spec.folder, roster));
+  const std::string former = earlier.value_or(moved);
+  if (!former.empty()) {
+    order.say(absl::StrCat("  the former data are now in ", former, "\n"));
+  }
+  if (earlier && !moved.empty()) {
+    order.say(absl::StrCat("  the files of the interrupted command are in ",
+                           moved, "\n"));
+  }
+  return NoteUnfinished(order, backups, former);
+}
+
+}  // namespace
+
+absl::Status SaveUsers(const Deployment& deployment,
+                       const std::vector<DeployedNode>& nodes,
+                       const std::string& folder) {
+  std::string newest;
+  std::uint64_t highest = 0;
+  for (const DeployedNode& node : nodes) {
+    const absl::StatusOr<std::string> text = deployment.Do(node, "users");
+    // Older versions have no list of users, and do not know the task.
+    if (absl::StrContains(text.status().message(), "no such task")) continue;
+    WR_RETURN_IF_ERROR(text.status());
+    // The first line is "version N": see engine/server/daemon/users/user_list.h.
+    const Slice line = Slice(*text).substr(0, text->find('\n'));
+    std::uint64_t version = 0;
+    if (absl::SimpleAtoi(absl::StripPrefix(line, "version "), &version) &&
+        version > highest) {
+      highest = version;
+      newest = *text;
+    }
+  }
+  return newest.empty() ? absl::OkStatus()
+                        : posix::ReplaceFile(folder + "/users", newest);
+}
+
+Deployment OldAndNewNodes(const Order& order) {
+  Deployment all = order.deployment;
+  for (const DeployedNode& node :
+       NodesOf(order.spec, order.settings, NewRoster(order))) {
+    if (!absl::c_linear_search(order.roster.nodes, node.number)) {
+      all.nodes.push_back(node);
+    }
+  }
+  return all;
+}
+
+Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
+                  Slice why) {
+  for (const Commands& commands : files) {
+    if (order.settings.model() == "raft") break;
+    const absl::Status fits =
+        CheckForQuorum(order.settings.replication.quorum, commands.file);
+    if (fits.ok()) continue;
+    return order.Refuse(
+        fits.message(),
+        "restore it into a cluster with replication.model = \"raft\"");
+  }
+  Order fresh = order;
+  fresh.imports = true;
+  const absl::StatusOr<std::string> users = posix::ReadFile(
+      std::filesystem::path(files.back().file).replace_filename("users"));
+  if (!users.ok() && !absl::IsNotFound(users.status()))
+    return order.Fail(users.status());
+  fresh.users = users.value_or("");
+  fresh.roster = NewRoster(order);
+  const absl::Status replaced = ReplaceFolder(order, fresh.roster, files, why);
+  if (!replaced.ok()) return order.Fail(replaced);
+  if (order.roster.Voters().size() > order.first_nodes) {
+    order.say(absl::StrCat("  ! the cluster had ", order.roster.Voters().size(),
+                           " nodes; the new one has ", order.first_nodes,
+                           ", as cluster.nodes says. To add a node: ",
+                           order.CommandFor("add"), "\n"));
+  }
+  fresh.deployment.nodes = NodesOf(order.spec, order.settings, fresh.roster);
+  fresh.chosen.resize(fresh.deployment.nodes.size());
+  std::iota(fresh.chosen.begin(), fresh.chosen.end(), std::size_t{0});
+  const bool up = Up(fresh) == Outcome::kDone;
+  if (up) CreateIndexes(fresh, files.back().indexes);
+  for (const Commands& commands : files) {
+    const absl::Status done =
+        up ? Import(fresh, commands)
+           : absl::UnavailableError("the new cluster does not serve");
+    if (!done.ok()) {
+      order.Complain(done.message());
+      Down(fresh);  // clients must not see incomplete data
+      ComplainAboutUnfinished(order);
+      return Outcome::kUnhealthy;
+    }
+    const bool first = &commands == &files.front();
+    order.say(absl::StrCat(
+        "  ", Counted(commands.keys, first ? "key" : "change"), " imported\n"));
+  }
+  NoteFinished(order);
+  for (const DeployedNode& node : fresh.deployment.nodes) {
+    const auto opened = fresh.deployment.Do(node, "clients", {"on"});
+    if (opened.ok()) continue;
+    order.Complain(
+        opened.status().message(),
+        "the data are complete; to admit clients: " + order.CommandFor("up"));
+    return Outcome::kUnhealthy;
+  }
+  return Outcome::kDone;
+}
+
+}  // namespace wringer::deploy

@@ -1,0 +1,44 @@
+// Begins a new cluster with data from a file of commands, for `restore` and
+// `rescue`.
+#ifndef WR_ENGINE_SERVER_DEPLOY_IMPORT_H_
+#define WR_ENGINE_SERVER_DEPLOY_IMPORT_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "engine/server/daemon/export_summary.h"
+#include "engine/server/deploy/order.h"
+
+namespace wringer::deploy {
+
+struct Commands {
+  std::string file;
+  std::uint64_t keys = 0;         // keys that the commands create or change
+  daemon::IndexOrders indexes{};  // all indexes that the cluster had
+};
+
+// The nodes of the deployment, followed by the new nodes that BeginWith would
+// create.
+Deployment OldAndNewNodes(const Order& order);
+
+// Copies the newest list of users that one of `nodes` has into the backup in
+// `folder`. Writes nothing if they have none.
+absl::Status SaveUsers(const Deployment& deployment,
+                       const std::vector<DeployedNode>& nodes,
+                       const std::string& folder);
+
+// Makes `folder` a backup by writing the backup.toml for its data.resp.
+absl::Status WriteManifest(const std::string& folder, const Commands& commands);
+
+// Renames the folder of the deployment to FOLDER.`why`-N on all machines.
+// Creates a cluster with the initial number of nodes, and imports `files` in
+// order; each is the data of a backup. The cluster gets the indexes and users
+// of the last file. Changes nothing if the replication model cannot store the
+// data. REQUIRES: no node runs.
+Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
+                  Slice why);
+
+}  // namespace wringer::deploy
+
+#endif  // WR_ENGINE_SERVER_DEPLOY_IMPORT_H_

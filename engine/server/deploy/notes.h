@@ -1,0 +1,40 @@
+// What `wringer deploy` remembers on its own machine between two commands,
+// apart from the list of nodes (roster.h).
+#ifndef WR_ENGINE_SERVER_DEPLOY_NOTES_H_
+#define WR_ENGINE_SERVER_DEPLOY_NOTES_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/server/deploy/order.h"
+
+namespace wringer::deploy {
+
+// Locks the deployment in `folder` until this process ends. Returns false if
+// another process on this machine has the lock.
+bool LockDeployment(const std::string& folder);
+
+// Remembers that a node has served, if `state` says so.
+void NoteServed(const Order& order, const NodeState& state);
+// Returns a refusal if NoteServed has recorded that a node has served. Creating
+// an empty cluster would hide that its data is missing.
+std::optional<Refusal> CheckNeverServed(const Order& order);
+
+// `rescue` and `restore` leave no usable cluster if they are interrupted. So
+// they first write a note that lists the backups to restore. The list is empty
+// while `rescue` still collects the data. Both commands rename the old data
+// folder. After that, `former` is its new name, or "" if there was no folder.
+absl::Status NoteUnfinished(const Order& order,
+                            const std::vector<std::string>& backups,
+                            const std::optional<std::string>& former = {});
+// Returns the `former` that was passed to NoteUnfinished.
+std::optional<std::string> NotedFormer(const Order& order);
+void NoteFinished(const Order& order);
+bool IsRescuing(const Order& order);
+// Reports an error and returns true if the note of NoteUnfinished exists.
+bool ComplainAboutUnfinished(const Order& order);
+
+}  // namespace wringer::deploy
+
+#endif  // WR_ENGINE_SERVER_DEPLOY_NOTES_H_

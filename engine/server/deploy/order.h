@@ -1,0 +1,99 @@
+// The manager of a deployment: creates, starts, changes and rescues the real
+// nodes of one cluster. `wringer deploy` parses the command line into an Order
+// and prints the results.
+#ifndef WR_ENGINE_SERVER_DEPLOY_ORDER_H_
+#define WR_ENGINE_SERVER_DEPLOY_ORDER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "engine/base/slice.h"
+#include "engine/server/deploy/processes.h"
+
+namespace wringer::deploy {
+
+// How long commands wait for a leader, at least: see WithElections.
+inline constexpr int kElectionSeconds = 10;
+
+enum class Outcome : std::uint8_t {
+  kDone,
+  kRefused,    // nothing was done
+  kUnhealthy,  // done, but some nodes are unhealthy; or not finished
+  kFailed,     // an error on this machine or on that of a node
+};
+
+struct Order {
+  std::string name;  // the cluster's name, for printed results
+  DeploymentSpec spec;
+  std::uint32_t first_nodes = 0;  // initial number of nodes
+  daemon::NodeFile settings;      // common to all nodes
+  Deployment deployment;
+  std::vector<std::size_t> chosen;  // indexes of the named nodes; default: all
+  Roster roster;
+  std::optional<Change> change;  // for add, replace and remove
+  bool plans = false;            // dry run: only print the change
+  bool imports = false;          // Up starts nodes that refuse clients
+  // For restore: the backup folders, in order. For backup: the new folder,
+  // followed by the earlier backup if only the changes since then are wanted.
+  std::vector<std::string> backups;
+  std::string users{};    // the file `users` for the nodes that Up creates
+  std::string rotates{};  // for rotate: "secret", "certificates" or "authority"
+
+  std::string program;  // "wringer", for the commands in messages
+  std::string file;     // the deployment file and the user's --set flags
+  std::function<void(Slice line)> say;   // progress and results
+  std::function<void(Slice line)> warn;  // prints what we are waiting for
+  std::function<void(Slice what, Slice remedy)> report;  // prints an error
+
+  std::string CommandFor(Slice verb) const;  // "wringer deploy up FILE"
+  void Complain(Slice what, Slice remedy = Slice()) const;
+  // These report an error and return the outcome for the command.
+  Outcome Refuse(Slice what, Slice remedy) const;
+  Outcome Fail(const absl::Status& status) const;
+};
+
+// Replaces the passwords in `order->spec` and in the options of its nodes by
+// their hashes, so that no password reaches a node. The hashes are the same in
+// every call. REQUIRES: CheckSettings has accepted the nodes.
+absl::Status HashPasswords(Order* order);
+
+// The limit for a wait that may include elections: `seconds`, or more if the
+// election timeout is long.
+int WithElections(const Order& order, int seconds);
+
+// How many of `nodes` may fail while the others serve and have all data.
+std::size_t Spare(const Order& order, std::size_t nodes);
+// How many nodes may lose their folders while the others have all data.
+std::size_t SpareFolders(const Order& order);
+
+// Returns the steps that `up` must take, and any reasons to refuse.
+Plan PlanOf(const Order& order, const std::vector<NodeState>& states);
+
+// A line that tells the user how to kill and restart a hanging node.
+std::string HowToEnd(const Order& order, const DeployedNode& node, int pid);
+
+Outcome Up(const Order& order);
+Outcome Restart(const Order& order);
+Outcome Down(const Order& order);
+Outcome Rescue(const Order& order);
+Outcome Rotate(const Order& order);
+// REQUIRES: order.backups is not empty.
+Outcome BackUp(const Order& order);
+Outcome Restore(const Order& order);
+// The commands add, replace and remove. REQUIRES: order.change is set.
+Outcome ChangeNodes(const Order& order);
+
+// Reports an error and returns true if a node is being added or removed.
+bool ComplainAboutChange(const Order& order);
+
+// Reports the plan's refusals. Returns true if there are any.
+bool ComplainAbout(const Order& order, const Plan& plan);
+
+}  // namespace wringer::deploy
+
+#endif  // WR_ENGINE_SERVER_DEPLOY_ORDER_H_

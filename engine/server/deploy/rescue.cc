@@ -1,0 +1,247 @@
+// wringer deploy rescue: creates a new cluster from the remaining data of a
+// cluster that has lost most of its disks.
+//
+//   1. Each node that has data writes it to a file (`wringerd export`). The
+//      node cannot run again afterwards.
+//   2. These files are merged into the backup FOLDER.rescued. The data of each
+//      group comes from the node that has the latest log of that group.
+//   3. That backup is restored. The old folders are renamed, not deleted.
+//
+// Acknowledged writes are lost if only the lost disks had them. So the command
+// refuses to run while a majority of the nodes still has its data, unless a
+// witness blocks the election or an earlier `rescue` was interrupted.
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "engine/base/counted.h"
+#include "engine/base/status_macros.h"
+#include "engine/server/daemon/export_summary.h"
+#include "engine/server/deploy/import.h"
+#include "engine/server/deploy/notes.h"
+#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/processes.h"
+#include "engine/server/deploy/tasks.h"
+#include "engine/posix/small_files.h"
+
+namespace wringer::deploy {
+namespace {
+
+// The latest state of each group, and the node that has it.
+struct Latest {
+  daemon::ExportedGroups groups;
+  std::map<GroupId, const DeployedNode*> nodes;
+  StringMap<daemon::IndexOrders> indexes;  // by node
+
+  void Add(const DeployedNode& node, GroupId id,
+           const daemon::ExportedGroup& group) {
+    const auto known = groups.find(id);
+    if (known != groups.end() &&
+        std::tie(known->second.upto.term, known->second.upto.index) >=
+            std::tie(group.upto.term, group.upto.index)) {
+      return;
+    }
+    groups[id] = group;
+    nodes[id] = &node;
+  }
+};
+
+// Stops the nodes that have data, and lets each one write its file.
+absl::StatusOr<Latest> ExportAll(const Order& order,
+                                 const std::vector<NodeState>& states) {
+  const Deployment& deployment = order.deployment;
+  Latest latest;
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    if (!states[i].served) continue;
+    const DeployedNode& node = deployment.nodes[i];
+    WR_RETURN_IF_ERROR(Stop(deployment, node));
+    const bool witness = order.settings.replication.raft.witness &&
+                         states.size() >= 3 && i + 1 == states.size();
+    if (witness) continue;
+    const absl::StatusOr<std::string> summary = deployment.Do(node, "export");
+    const auto groups =
+        summary.ok() ? daemon::ReadGroupLines(*summary) : std::nullopt;
+    if (groups && groups->empty()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          node.name,
+          " runs an older wringerd: install this version there, and repeat"));
+    }
+    if (!groups) {
+      return absl::UnavailableError(absl::StrCat(
+          node.name, ": ", summary.status().message(),
+          ". It may have the newest data, so repeat this command. To go on "
+          "without it, rename its folder"));
+    }
+    for (const auto& [id, group] : *groups) latest.Add(node, id, group);
+    latest.indexes[node.name] = daemon::ReadIndexLines(*summary);
+  }
+  if (!latest.groups.empty()) return latest;
+  return absl::DataLossError("no node has data that can be read");
+}
+
+// Appends the commands of one group. They are in the file of `node`.
+absl::Status CopyGroup(const DeployedNode& node,
+                       const daemon::ExportedGroup& group,
+                       const std::string& scratch, std::ofstream* out) {
+  const std::string file = node.folder + "/saved.resp";
+  if (!node.host.empty())
+    WR_RETURN_IF_ERROR(deploy::Fetch(node.host, file, scratch));
+  std::ifstream in(node.host.empty() ? file : scratch, std::ios::binary);
+  std::remove(scratch.c_str());
+  in.seekg(std::streamoff(group.offset));
+  std::string part;
+  for (std::uint64_t left = group.bytes; left > 0 && in; left -= part.size()) {
+    part.resize(std::min<std::uint64_t>(left, 1 << 20));
+    if (in.read(part.data(), std::streamsize(part.size()))) *out << part;
+  }
+  return in ? absl::OkStatus()
+            : absl::DataLossError(absl::StrCat(file, " cannot be read"));
+}
+
+absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
+                               const std::string& folder) {
+  WR_RETURN_IF_ERROR(posix::MakeDurableFolder(folder));
+  const std::string file = folder + "/data.resp";
+  Commands commands{.file = file};
+  WR_RETURN_IF_ERROR(
+      posix::ReplaceFile(file, ""));  // only the owner may read it
+  std::ofstream out(file, std::ios::binary);
+  for (const auto& [id, group] : latest.groups) {
+    const DeployedNode* const node = latest.nodes.at(id);
+    order.say(absl::StrCat(
+        "  ",
+        latest.groups.size() > 1 ? absl::StrCat("group ", id.value(), ": ")
+                                 : "",
+        node->name, " has the latest log, up to entry ",
+        group.upto.index.value(), ", with ", Counted(group.keys, "key"), "\n"));
+    if (group.incomplete) {
+      order.say(absl::StrCat("  warning: ", node->name,
+                             " has lost later entries of this log\n"));
+    }
+    WR_RETURN_IF_ERROR(CopyGroup(*node, group, file + ".part", &out));
+    commands.keys += group.keys;
+    const daemon::IndexOrders& indexes = latest.indexes.at(node->name);
+    commands.indexes.insert(indexes.begin(), indexes.end());
+  }
+  out << daemon::CommittedWrites(latest.groups);
+  out.close();
+  if (!out) return absl::UnavailableError("cannot write " + file);
+  WR_RETURN_IF_ERROR(
+      SaveUsers(order.deployment, order.deployment.nodes, folder));
+  WR_RETURN_IF_ERROR(WriteManifest(folder, commands));
+  return commands;
+}
+
+// Renames the backup of an earlier rescue, because it may have data that the
+// remaining nodes lack.
+absl::Status KeepEarlierBackup(const Order& order, const std::string& backup) {
+  WR_ASSIGN_OR_RETURN(
+      const std::string moved,
+      DoTask({"move", backup, "earlier"}, "", order.deployment.binary));
+  if (!moved.empty()) {
+    order.say(
+        absl::StrCat("  the backup of the last rescue is now ", moved, "\n"));
+  }
+  return absl::OkStatus();
+}
+
+// Prints how old the rescued data is, because the remaining nodes may have been
+// behind for a long time.
+void WarnOfLoss(const Order& order, const std::vector<NodeState>& states,
+                const Latest& latest) {
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    if (states[i].noted_at == 0) continue;
+    order.say(absl::StrCat(
+        "  the data of ", order.deployment.nodes[i].name, " are from ",
+        absl::FormatTime("%Y-%m-%d %H:%M:%S UTC",
+                         absl::FromUnixSeconds(states[i].noted_at),
+                         absl::UTCTimeZone()),
+        " or earlier\n"));
+  }
+  order.say(
+      "  warning: acknowledged writes are lost if only the lost disks had "
+      "them. A backup may have newer data\n");
+  if (latest.groups.size() > 1) {
+    order.say(
+        "  warning: if only the lost disks had a part of a transaction over "
+        "several groups, that transaction is incomplete\n");
+  }
+}
+
+// True if all nodes run, but a witness seems to prevent an election. A witness
+// has no data, so it cannot lead. It votes only for a node whose log is as new
+// as its own. The only node with so new a log may have lost its disk.
+bool WitnessBlocks(const Order& order, const std::vector<NodeState>& states) {
+  const auto runs = [](const NodeState& state) { return state.pid != 0; };
+  if (!order.settings.replication.raft.witness ||
+      !absl::c_all_of(states, runs)) {
+    return false;
+  }
+  return !WaitUntil(WithElections(order, kElectionSeconds), [&] {
+    return absl::c_any_of(order.deployment.LookAtAll(),
+                          [](const NodeState& now) { return now.serves(); });
+  });
+}
+
+}  // namespace
+
+Outcome Rescue(const Order& order) {
+  const std::vector<DeployedNode>& nodes = order.deployment.nodes;
+  if (order.settings.model() != "raft") {
+    return order.Refuse("only clusters of the model \"raft\" can be rescued",
+                        "bring the lost folders back from copies");
+  }
+  const bool repeated = IsRescuing(order);
+  if (!repeated && ComplainAboutUnfinished(order)) return Outcome::kRefused;
+  std::vector<NodeState> states = OldAndNewNodes(order).LookAtAll();
+  for (const NodeState& state : states) {
+    if (state.unreachable.empty()) continue;
+    return order.Refuse(state.unreachable,
+                        "name another machine in deployment.hosts if this one "
+                        "is lost");
+  }
+  states.resize(nodes.size());
+  if (const std::optional<Refusal> wrong = CheckIdentities(nodes, states)) {
+    return order.Refuse(wrong->what, wrong->remedy);
+  }
+  const auto served = [](const NodeState& state) { return state.served; };
+  // Do not count a node that is still recovering its data from the others.
+  const auto left = std::size_t(
+      std::count_if(states.begin(), states.end(), [](const NodeState& state) {
+        return state.served &&
+               !(state.pid == 0 ? state.empty : state.recovers());
+      }));
+  if (std::none_of(states.begin(), states.end(), served)) {
+    return order.Refuse("no node has data", "restore a folder from a backup");
+  }
+  if (!repeated && nodes.size() - left <= Spare(order, nodes.size()) &&
+      (left == nodes.size() || !WitnessBlocks(order, states))) {
+    return order.Refuse(absl::StrCat(left, " of ", nodes.size(),
+                                     " nodes have their data: that is enough"),
+                        absl::StrCat("use ", order.CommandFor("up")));
+  }
+  // Do this before the note exists: a repeated command overwrites the backup,
+  // because it is then the incomplete one of the interrupted command.
+  const std::string backup = order.spec.folder + ".rescued";
+  if (const absl::Status kept =
+          repeated ? absl::OkStatus() : KeepEarlierBackup(order, backup);
+      !kept.ok()) {
+    return order.Fail(kept);
+  }
+  const absl::Status noted = NoteUnfinished(order, {});
+  if (!noted.ok()) return order.Fail(noted);
+  const absl::StatusOr<Latest> latest = ExportAll(order, states);
+  if (!latest.ok()) return order.Fail(latest.status());
+  const absl::StatusOr<Commands> commands = Merge(order, *latest, backup);
+  if (!commands.ok()) return order.Fail(commands.status());
+  WarnOfLoss(order, states, *latest);
+  return BeginWith(order, {*commands}, "lost");
+}
+
+}  // namespace wringer::deploy

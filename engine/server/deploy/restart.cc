@@ -1,0 +1,154 @@
+// wringer deploy restart: restarts one node at a time, the leader last. A node
+// hands over its leadership before it stops, and must catch up before the next
+// node stops. So a cluster that tolerates one failure serves all the time.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/server/deploy/notes.h"
+#include "engine/server/deploy/order.h"
+
+namespace wringer::deploy {
+namespace {
+
+constexpr int kCatchUpSeconds = 60;
+// A node that is at most this many log entries behind has caught up.
+constexpr std::uint64_t kNear = 1'000;
+// After this many polls, the command prints what it is waiting for.
+constexpr int kShortWait = 50;
+
+std::uint64_t NewestOf(const std::vector<NodeState>& states) {
+  std::uint64_t newest = 0;
+  for (const NodeState& state : states) {
+    newest = std::max(newest, state.applied());
+  }
+  return newest;
+}
+
+// The node named `stops` may stop only when all others are ready. Returns why
+// the node with `state` is not ready, or "" if it is.
+std::string WhyNotReady(const NodeState& state, Slice stops,
+                        std::uint64_t newest) {
+  if (!state.serves()) return "does not serve yet";
+  if (state.recovers()) return "copies lost data from the others";
+  if (state.Metric("disk_hangs") == 1) return "has a disk that hangs";
+  if (state.leader() == 0 && !state.ReachesAllBut(stops)) {
+    return "is not connected to all others";
+  }
+  if (state.applied() + kNear >= newest) return {};
+  return absl::StrCat("is ", newest - state.applied(), " log entries behind");
+}
+
+// Waits until all nodes except `except` are ready, and prints what it waits
+// for. Returns "" on success. On a timeout it returns the reason, which begins
+// with the name of a node.
+std::string AwaitOthers(const Order& order, std::size_t except) {
+  const Deployment& deployment = order.deployment;
+  const std::vector<DeployedNode>& nodes = deployment.nodes;
+  const Slice stops = except < nodes.size() ? Slice(nodes[except].name) : "";
+  std::string reason;
+  int looks = 0;
+  std::string said;
+  const auto ready = [&] {
+    const std::vector<NodeState> states = deployment.LookAtAll();
+    const std::uint64_t newest = NewestOf(states);
+    reason.clear();
+    for (std::size_t i = 0; i < states.size() && reason.empty(); ++i) {
+      if (i == except) continue;
+      const std::string why = WhyNotReady(states[i], stops, newest);
+      if (!why.empty()) reason = absl::StrCat(nodes[i].name, " ", why);
+    }
+    // Most waits are short: do not mention them.
+    if (!reason.empty() && ++looks > kShortWait && reason != said) {
+      said = reason;
+      order.warn(absl::StrCat("  waiting: ", reason, "\n"));
+    }
+    return reason.empty();
+  };
+  return WaitUntil(WithElections(order, kCatchUpSeconds), ready) ? "" : reason;
+}
+
+absl::Status RestartOne(const Order& order, std::size_t i) {
+  const Deployment& deployment = order.deployment;
+  const DeployedNode& node = deployment.nodes[i];
+  const std::string reason = AwaitOthers(order, i);
+  if (!reason.empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(reason, ", so ", node.name, " must not stop now"));
+  }
+  const absl::Status stopped = Stop(deployment, node);
+  return stopped.ok() ? Start(deployment, node) : stopped;
+}
+
+// Reports an error and returns true if a node is down, because no other node
+// may stop while one is down. Exception: exactly one node is down, and it is
+// among the nodes to restart.
+bool ComplainAboutDown(const Order& order,
+                       const std::vector<NodeState>& states) {
+  std::vector<std::string> down;
+  bool all_chosen = true;
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    if (states[i].pid != 0 && !states[i].hangs) continue;
+    down.push_back(order.deployment.nodes[i].name);
+    all_chosen &= std::find(order.chosen.begin(), order.chosen.end(), i) !=
+                  order.chosen.end();
+  }
+  if (down.empty() || (down.size() == 1 && all_chosen)) return false;
+  order.Complain(
+      absl::StrCat(absl::StrJoin(down, " and "),
+                   down.size() == 1 ? " does" : " do",
+                   " not run, so no other node may stop now"),
+      absl::StrCat("start what is down first: ", order.CommandFor("up")));
+  return true;
+}
+
+}  // namespace
+
+Outcome Restart(const Order& order) {
+  const Deployment& deployment = order.deployment;
+  if (ComplainAboutChange(order)) return Outcome::kRefused;
+  const std::vector<NodeState> states = deployment.LookAtAll();
+  for (const NodeState& state : states) NoteServed(order, state);
+  const std::size_t spare = SpareFolders(order);
+  if (ComplainAbout(order, MakePlan(deployment.nodes, states, spare)))
+    return Outcome::kRefused;
+  for (std::size_t i = 0; i < states.size() && states.size() > 1; ++i) {
+    const DeployedNode& node = deployment.nodes[i];
+    if (states[i].pid == 0 || states[i].options.members.empty()) continue;
+    if (HasPeerAddress(node, states[i])) continue;
+    return order.Refuse(
+        node.name + " would get an address that the other nodes do not know",
+        "change all nodes at once: `down`, then `up`");
+  }
+  if (ComplainAboutDown(order, states)) return Outcome::kUnhealthy;
+  std::vector<std::size_t> turns = order.chosen;
+  std::stable_partition(turns.begin(), turns.end(), [&states](std::size_t i) {
+    return !states[i].leads();
+  });
+  std::stable_partition(turns.begin(), turns.end(), [&states](std::size_t i) {
+    return states[i].pid == 0;
+  });
+  for (const std::size_t i : turns) {
+    const absl::Status done = RestartOne(order, i);
+    if (!done.ok()) {
+      order.Complain(done.message(),
+                     absl::StrCat(order.CommandFor("status"), " says more"));
+      return Outcome::kUnhealthy;
+    }
+    const std::string reason = AwaitOthers(order, states.size());
+    if (!reason.empty()) {
+      order.Complain(absl::StrCat("after the restart of ",
+                                  deployment.nodes[i].name, ": ", reason),
+                     absl::StrCat("its log ends with: ",
+                                  WhyItEnded(deployment, deployment.nodes[i])));
+      return Outcome::kUnhealthy;
+    }
+    const std::string changed = ChangedOptions(deployment.nodes[i], states[i]);
+    order.say(absl::StrCat("  ", deployment.nodes[i].name, " restarted",
+                           changed.empty() ? "" : "   changed: ", changed,
+                           "\n"));
+  }
+  return Outcome::kDone;
+}
+
+}  // namespace wringer::deploy

@@ -1,0 +1,144 @@
+// wringer deploy rotate: replaces the secret of the cluster, the certificates
+// of its nodes, or their authority, while the nodes serve.
+//
+// All nodes first accept the new key, then all use it, and then all drop the
+// old one. Any two nodes can connect after each single step, so the command can
+// be interrupted anywhere and repeated.
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "engine/base/status_macros.h"
+#include "engine/server/deploy/certificates.h"
+#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/tasks.h"
+#include "engine/posix/small_files.h"
+
+namespace wringer::deploy {
+namespace {
+
+// Returns when the node uses the keys in its folder, or does not run.
+absl::Status Reload(const Deployment& deployment, std::size_t i) {
+  const DeployedNode& node = deployment.nodes[i];
+  WR_ASSIGN_OR_RETURN(const std::string reply,
+                      deployment.Do(node, "order", {"GROUP RELOAD"}));
+  if (reply == "+OK") return absl::OkStatus();
+  const NodeState state = deployment.Look(i);
+  if (state.formatted && state.pid == 0) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      node.name,
+      " does not load its keys: ", reply.empty() ? "no answer" : reply));
+}
+
+// Gives each node the files that `files_of` returns for it (see FileLine).
+absl::Status Distribute(
+    const Deployment& deployment,
+    absl::FunctionRef<absl::StatusOr<std::string>(const DeployedNode&)>
+        files_of) {
+  for (std::size_t i = 0; i < deployment.nodes.size(); ++i) {
+    const DeployedNode& node = deployment.nodes[i];
+    WR_ASSIGN_OR_RETURN(const std::string files, files_of(node));
+    WR_RETURN_IF_ERROR(deployment.Do(node, "certify", {}, files).status());
+    WR_RETURN_IF_ERROR(Reload(deployment, i));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RotateSecret(const Order& order) {
+  const Deployment& deployment = order.deployment;
+  WR_ASSIGN_OR_RETURN(const std::string random,
+                      posix::ReadFile("/dev/urandom", 32));
+  const std::string fresh = absl::BytesToHexString(random) + "\n";
+  // A node proves itself with the first line of its file, and accepts all.
+  for (const bool uses_it : {false, true}) {
+    WR_RETURN_IF_ERROR(Distribute(
+        deployment,
+        [&](const DeployedNode& node) -> absl::StatusOr<std::string> {
+          WR_ASSIGN_OR_RETURN(const std::string pattern,
+                              deployment.Do(node, "pattern"));
+          const std::pair<Slice, Slice> files = absl::StrSplit(pattern, '\n');
+          const std::string old = absl::StrCat(
+              absl::StripAsciiWhitespace(absl::HexStringToBytes(files.second)),
+              "\n");
+          return FileLine("secret", uses_it ? fresh + old : old + fresh);
+        }));
+  }
+  WR_RETURN_IF_ERROR(Distribute(deployment, [&](const DeployedNode&) {
+    return FileLine("secret", fresh);
+  }));
+  order.say("  all nodes have a new secret, and refuse the old one\n");
+  return absl::OkStatus();
+}
+
+// Makes all nodes trust exactly the authorities of the deployment.
+absl::Status DistributeAuthorities(const Deployment& deployment) {
+  WR_ASSIGN_OR_RETURN(const std::string all,
+                      posix::ReadFile(deployment.authority + "/ca.pem"));
+  return Distribute(
+      deployment, [&](const DeployedNode&) { return FileLine("ca.pem", all); });
+}
+
+absl::Status RotateAuthority(const Order& order) {
+  const Deployment& deployment = order.deployment;
+  WR_RETURN_IF_ERROR(AddAuthority(deployment.authority));
+  WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
+  order.say(absl::StrCat(
+      "  the nodes trust the old and a new authority; ", deployment.authority,
+      "/ca.pem has both\n  give this file to all clients, and then: ",
+      order.CommandFor("rotate"), " certificates\n"));
+  return absl::OkStatus();
+}
+
+absl::Status RotateCertificates(const Order& order) {
+  const Deployment& deployment = order.deployment;
+  // `rotate authority` may have been interrupted.
+  WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
+  WR_RETURN_IF_ERROR(Distribute(deployment, [&](const DeployedNode& node) {
+    return NewCertificate(deployment.authority, node);
+  }));
+  WR_RETURN_IF_ERROR(DropOldAuthorities(deployment.authority));
+  WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
+  order.say(
+      "  all nodes have new certificates, and trust only their authority\n");
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+Outcome Rotate(const Order& order) {
+  const Deployment& deployment = order.deployment;
+  const auto rotate = order.rotates == "secret"         ? RotateSecret
+                      : order.rotates == "certificates" ? RotateCertificates
+                      : order.rotates == "authority"    ? RotateAuthority
+                                                        : nullptr;
+  if (rotate == nullptr) {
+    return order.Refuse(
+        "deploy rotate needs one of secret, certificates and authority",
+        absl::StrCat("for example: ", order.CommandFor("rotate"), " secret"));
+  }
+  if (rotate != RotateSecret && deployment.authority.empty()) {
+    return order.Refuse(
+        "`deploy` has made no certificates for this cluster",
+        "replace the files of your own on each machine, and send SIGHUP");
+  }
+  if (ComplainAboutChange(order)) return Outcome::kRefused;
+  // A node that missed the change could never connect again.
+  for (std::size_t i = 0; i < deployment.nodes.size(); ++i) {
+    const absl::Status ready = Reload(deployment, i);
+    if (ready.ok()) continue;
+    return order.Refuse(ready.message(),
+                        "every node must have its folder, on a machine that "
+                        "can be reached, and "
+                        "run this version or not at all: use `up`, `restart` "
+                        "or `replace` first");
+  }
+  const absl::Status done = rotate(order);
+  if (done.ok()) return Outcome::kDone;
+  order.Complain(done.message(), "repeat the command");
+  return Outcome::kUnhealthy;
+}
+
+}  // namespace wringer::deploy

@@ -1,0 +1,202 @@
+// wringer deploy up: creates new nodes, starts stopped nodes, and waits until
+// the cluster serves. Can be interrupted anywhere, and run again.
+#include <algorithm>
+#include <chrono>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "engine/base/status_macros.h"
+#include "engine/server/deploy/notes.h"
+#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/tasks.h"
+
+namespace wringer::deploy {
+namespace {
+
+constexpr int kServeSeconds = 30;
+
+// True if a running node knows an old address of another node, and the address
+// of no running node has changed. A running node can change its own address
+// only by a restart.
+bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
+                           const std::vector<NodeState>& states) {
+  bool moved = false;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    if (states[i].pid == 0) continue;
+    if (!HasPeerAddress(nodes[i], states[i])) return false;
+    const std::string& members = states[i].options.members;
+    // If the node knows another number of members, the roster on this machine
+    // may be out of date. So do not overwrite the node's member list.
+    if (absl::c_count(members, '=') != std::ssize(nodes)) return false;
+    moved |= members != nodes[i].options.members;
+  }
+  return moved;
+}
+
+// Creates all folders before any node starts. Nodes that are created together
+// start with empty logs and may vote at once. A node that is created after the
+// cluster has served counts as having lost its data.
+absl::Status CreateFolders(const Order& order, const Plan& plan,
+                           const std::vector<NodeState>& states) {
+  const std::vector<DeployedNode>& nodes = order.deployment.nodes;
+  const DeployedNode* like = nullptr;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    NoteServed(order, states[i]);
+    if (!states[i].name.empty() && like == nullptr) like = &nodes[i];
+  }
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    if (plan.steps[i] == Step::kChange || plan.steps[i] == Step::kAway) {
+      continue;
+    }
+    WR_RETURN_IF_ERROR(PrepareFolder(order.deployment, nodes[i], states[i],
+                                     like, plan.steps[i] == Step::kRestore));
+    if (like == nullptr) like = &nodes[i];
+    if (!order.users.empty() && !states[i].formatted) {
+      WR_RETURN_IF_ERROR(
+          order.deployment
+              .Do(nodes[i], "certify", {}, FileLine("users", order.users))
+              .status());
+    }
+    if (states[i].importing == order.imports) continue;
+    WR_RETURN_IF_ERROR(
+        order.deployment.Do(nodes[i], "clients", {order.imports ? "off" : "on"})
+            .status());
+  }
+  return OnlyStoppedNodesMoved(nodes, states) ? TellNodes(order.deployment)
+                                              : absl::OkStatus();
+}
+
+// Waits until nodes that had lost data can vote again; only then is it safe for
+// another node to fail. If copying the data takes too long, prints a note and
+// stops waiting.
+void AwaitRecovery(const Order& order,
+                   const std::vector<std::size_t>& started) {
+  for (const std::size_t i : started) {
+    const auto recovered = [&] {
+      const NodeState state = order.deployment.Look(i);
+      return !state.metrics.empty() && !state.recovers();
+    };
+    if (WaitUntil(WithElections(order, kServeSeconds), recovered)) continue;
+    order.say(absl::StrCat("  ! ", order.deployment.nodes[i].name,
+                           " still copies lost data; to see when it is done: ",
+                           order.CommandFor("status"), "\n"));
+  }
+}
+
+// Waits until the nodes serve, or one of them has ended.
+Outcome AwaitService(const Order& order,
+                     const std::vector<std::size_t>& started) {
+  const Deployment& deployment = order.deployment;
+  const auto begin = std::chrono::steady_clock::now();
+  std::uint64_t leader = 0;
+  std::size_t dead = deployment.nodes.size();
+  const int seconds = WithElections(order, kServeSeconds);
+  const bool done = WaitUntil(seconds, [&] {
+    for (const std::size_t i : started) {
+      const NodeState state = deployment.Look(i);
+      NoteServed(order, state);
+      leader = state.leader();
+      // Under systemd, a node writes its pid a moment after it has started.
+      const auto age = std::chrono::steady_clock::now() - begin;
+      if (state.pid == 0 && age > std::chrono::seconds(1)) dead = i;
+      if (!state.serves()) return dead < deployment.nodes.size();
+    }
+    return true;
+  });
+  if (dead < deployment.nodes.size()) {
+    order.Complain(absl::StrCat(
+        deployment.nodes[dead].name,
+        " has ended: ", WhyItEnded(deployment, deployment.nodes[dead])));
+    return Outcome::kUnhealthy;
+  }
+  if (!done) {
+    const bool copies =
+        absl::c_any_of(deployment.LookAtAll(), [](const NodeState& state) {
+          return state.restored() && state.recovers();
+        });
+    order.Complain(
+        absl::StrCat("the nodes do not serve after ", seconds, " s"),
+        absl::StrCat(copies ? "nodes that were restored from copies may wait "
+                              "until all nodes run: "
+                            : "most of them must run: ",
+                     order.CommandFor("status")));
+    return Outcome::kUnhealthy;
+  }
+  const auto took = std::chrono::steady_clock::now() - begin;
+  order.say(absl::StrCat(
+      leader == 0 ? "  they serve" : absl::StrCat("  n", leader, " leads"),
+      " after ",
+      absl::FormatDuration(absl::FromChrono(
+          std::chrono::round<std::chrono::milliseconds>(took))),
+      "\n"));
+  AwaitRecovery(order, started);
+  return Outcome::kDone;
+}
+
+}  // namespace
+
+Outcome Up(const Order& order) {
+  const Deployment& deployment = order.deployment;
+  const std::vector<NodeState> states = deployment.LookAtAll();
+  const Plan plan = PlanOf(order, states);
+  if (ComplainAbout(order, plan)) return Outcome::kRefused;
+  absl::Status status = SaveRoster(order.spec.folder, order.roster);
+  if (status.ok()) status = CreateFolders(order, plan, states);
+  std::vector<std::size_t> started;
+  std::string text;
+  bool hangs = false;
+  for (const std::size_t i : order.chosen) {
+    const DeployedNode& node = deployment.nodes[i];
+    if (!status.ok()) return order.Fail(status);
+    // Look again, because CreateFolders may have told the node new addresses.
+    const bool outdated = plan.steps[i] == Step::kRestart;
+    const std::string changed =
+        ChangedOptions(node, outdated ? deployment.Look(i) : states[i]);
+    if (outdated && !changed.empty()) {
+      absl::StrAppend(
+          &text, "  ", node.name, " runs with other options (", changed,
+          "); to apply those of the file: ", order.CommandFor("restart"), "\n");
+    }
+    if (plan.steps[i] == Step::kAway) {
+      absl::StrAppend(&text, "  ! ", node.name, ": ", states[i].unreachable,
+                      "\n");
+      hangs = true;
+      continue;
+    }
+    if (states[i].hangs) {
+      text += HowToEnd(order, node, states[i].pid);
+      hangs = true;
+    }
+    // Start a leaving node too, because the others may need its vote.
+    const bool changes = plan.steps[i] == Step::kChange;
+    if (changes) {
+      absl::StrAppend(
+          &text, "  ", node.name,
+          " is being added or removed; to go on with it: ", order.program,
+          " deploy ", CommandOf(order.roster, order.file), "\n");
+    }
+    if (states[i].pid != 0 && !states[i].serves() && !changes &&
+        !states[i].hangs) {
+      absl::StrAppend(&text, "  ", node.name,
+                      " runs, but does not serve yet\n");
+      started.push_back(i);
+    }
+    if (states[i].pid != 0 || (changes && !states[i].formatted)) continue;
+    status = Start(deployment, node);
+    if (!changes) started.push_back(i);
+    absl::StrAppend(&text, "  ", node.name, " started   ",
+                    node.options.listen.clients,
+                    changed.empty() ? "" : "   changed: ", changed, "\n");
+  }
+  if (!status.ok()) return order.Fail(status);
+  if (!started.empty() && !deployment.authority.empty()) {
+    absl::StrAppend(&text, "  clients need --tls --cacert ",
+                    deployment.authority, "/ca.pem\n");
+  }
+  order.say(text.empty() ? "  all nodes run; nothing to do\n" : text);
+  const Outcome code =
+      started.empty() ? Outcome::kDone : AwaitService(order, started);
+  return hangs ? Outcome::kUnhealthy : code;
+}
+
+}  // namespace wringer::deploy

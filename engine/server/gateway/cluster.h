@@ -1,0 +1,65 @@
+// The interface through which the gateway uses the cluster.
+#ifndef WR_ENGINE_SERVER_GATEWAY_CLUSTER_H_
+#define WR_ENGINE_SERVER_GATEWAY_CLUSTER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+#include "engine/client/operation.h"
+#include "engine/shard/table.h"
+
+namespace wringer::gateway {
+
+// Gets the result of one operation.
+class OperationSink {
+ public:
+  virtual ~OperationSink() = default;
+  // Must not yield. May move the contents out of `completion`.
+  virtual void OnOperation(client::Completion& completion) = 0;
+};
+
+// The newest version of a key.
+struct NearValue {
+  bool found = false;
+  bool is_record = false;  // `value` is an encoded record (a Redis hash)
+  Slice value{};
+};
+
+class Cluster {
+ public:
+  virtual ~Cluster() = default;
+  // Reads a key immediately, with the guarantees of the read level `strong`.
+  // Returns false if that is not possible; the caller must then submit a read.
+  // `found->value` is valid until the next call.
+  virtual bool ReadNow(Slice /*key*/, NearValue* /*found*/) { return false; }
+  // Assigns the operation an id and starts it. `sink` gets the result later,
+  // never during this call, and must live until then. `spread` is any number
+  // and chooses the lane (lanes.h); callers pass the id of their connection.
+  virtual void Submit(std::uint64_t spread, client::Operation operation,
+                      OperationSink* sink) = 0;
+  // Reserves `count` consecutive operation ids and returns the first. They are
+  // used as version tags for the writes of a batch.
+  virtual OpId TakeNumbers(std::size_t count) = 0;
+  // Returns which group owns which keys. Queries need it to ask each group for
+  // its part. Valid until the next event.
+  virtual const shard::Table& Table(std::uint64_t /*spread*/) {
+    return one_group_;
+  }
+  // See client::QueryGroups::Groups.
+  virtual std::vector<GroupId> Groups() { return {}; }
+  // Like Submit, but for one group: see client::ShardedClient::SubmitTo.
+  virtual void SubmitTo(std::uint64_t spread, GroupId /*group*/,
+                        client::Operation operation, OperationSink* sink) {
+    Submit(spread, std::move(operation), sink);
+  }
+
+ private:
+  const shard::Table one_group_;
+};
+
+}  // namespace wringer::gateway
+
+#endif  // WR_ENGINE_SERVER_GATEWAY_CLUSTER_H_

@@ -1,0 +1,529 @@
+#include "engine/server/gateway/connection.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
+#include "engine/server/gateway/key_tasks.h"
+#include "engine/server/gateway/listing.h"
+#include "engine/server/gateway/query_task.h"
+#include "engine/server/gateway/single_run.h"
+
+namespace wringer::gateway {
+
+using resp::Access;
+using resp::CommandId;
+using resp::CommandInfo;
+
+namespace {
+
+// Until a client has given the password, it must not use much memory.
+constexpr resp::ParserLimits kBeforePassword{.line_bytes = 4 << 10,
+                                             .arguments = 10,
+                                             .argument_bytes = 16 << 10,
+                                             .command_bytes = 16 << 10,
+                                             .skips = false};
+
+// These commands may have to wait for Accounts.
+bool IsAboutUsers(CommandId id) {
+  return id == CommandId::kAuth || id == CommandId::kHello ||
+         id == CommandId::kAcl;
+}
+
+// True for the first words of lines in an HTTP request. A web page can make a
+// browser send such a request to this port, with commands in its body.
+bool IsWebRequest(Slice word) {
+  return absl::EqualsIgnoreCase(word, "POST") ||
+         absl::EqualsIgnoreCase(word, "Host:");
+}
+
+// True for commands without keys that change nothing. Inside MULTI they can be
+// answered before EXEC.
+bool OnlyInforms(CommandId id) {
+  return id == CommandId::kPing || id == CommandId::kEcho ||
+         id == CommandId::kTime || id == CommandId::kSelect ||
+         id == CommandId::kInfo || id == CommandId::kCommand ||
+         id == CommandId::kCluster;
+}
+
+}  // namespace
+
+Connection::Connection(Gateway* gateway, ReplySink* sink, std::string address,
+                       bool is_operator)
+    : gateway_(gateway),
+      sink_(sink),
+      id_(++gateway->stats.connections),
+      address_(std::move(address)),
+      is_operator_(is_operator),
+      since_(gateway->env->clock->Monotonic()),
+      read_level_(gateway->options.read_level),
+      write_level_(gateway->options.write_level) {
+  LogOut();
+  gateway_->connections.emplace(id_, this);
+}
+
+void Connection::LogOut() {
+  user_ = kDefaultUser;
+  gave_password_ = false;
+  trusted_ = is_operator_ || IsOpen(user_);
+  if (!trusted_) parser_.set_limits(kBeforePassword);
+  if (trusted_ && !is_operator_) rights_ = FindEnabled(user_)->rights;
+}
+
+Connection::~Connection() {
+  if (task_ != nullptr) task_->Abandon();
+  gateway_->connections.erase(id_);
+}
+
+void Connection::Kill() {
+  if (task_ != nullptr) task_->Abandon();
+  task_ = nullptr;
+  closing_ = true;
+  sink_->Abort();
+}
+
+void Connection::Feed(Slice bytes) {
+  parser_.Feed(bytes);
+  Pump();
+}
+
+void Connection::EndInput() {
+  input_ended_ = true;
+  if (!paused_) Pump();
+}
+
+void Connection::OnRead() {
+  if (task_ != nullptr) return task_->Resume();
+  if (paused_) Pump();
+}
+
+// Starts received commands until one of them does not finish immediately.
+void Connection::Pump() {
+  if (pumping_) return;
+  pumping_ = true;
+  paused_ = paused_ && sink_->full();
+  while (task_ == nullptr && !closing_ && !paused_) {
+    if (!has_command_ && !TakeCommand()) break;
+    if (!(skipped_ ? RefuseSkipped() : Begin())) break;
+    has_command_ = false;
+    login_ = nullptr;
+    paused_ = sink_->full();  // short commands can have long replies
+  }
+  if (task_ == nullptr && !run_.empty()) {
+    const Work work = run_.writes ? Work::kWrite : Work::kRead;
+    const std::size_t commands = run_.commands;
+    task_bytes_ = run_.memory();
+    Await(StartRun(gateway_, AsCaller(), std::exchange(run_, Run())), work,
+          commands);
+  }
+  pumping_ = false;
+  const bool ends = closing_ || (input_ended_ && !paused_);
+  sink_->OnReplies(/*last=*/ends && task_ == nullptr);
+}
+
+bool Connection::TakeCommand() {
+  const resp::Parser::Result result = parser_.Next();
+  if (result == resp::Parser::Result::kMore) return false;
+  if (result == resp::Parser::Result::kError) {
+    closing_ = true;
+    ReplyError(absl::StrCat("ERR ", parser_.error()));
+    return false;
+  }
+  skipped_ = result == resp::Parser::Result::kTooLarge;
+  has_command_ = true;
+  return true;
+}
+
+void Connection::Await(Task* task, Work work, std::size_t commands) {
+  task_ = task;
+  work_ = work;
+  commands_ = commands;
+  began_ = gateway_->env->clock->Monotonic();
+}
+
+void Connection::OnTaskDone(const std::string& replies) {
+  task_ = nullptr;
+  task_bytes_ = 0;
+  const Nanos took = gateway_->env->clock->Monotonic() - began_;
+  gateway_->stats.durations[std::size_t(work_)].Add(took, commands_);
+  if (commands_ > 0) {
+    gateway_->stats.time_by_command[std::size_t(timed_)] += took;
+    NoteSlow(took);
+  }
+  sink_->output()->append(replies);
+  paused_ = sink_->full();
+  Pump();
+}
+
+bool Connection::OnTaskPart(const std::string& replies) {
+  sink_->output()->append(replies);
+  sink_->OnReplies(/*last=*/false);
+  return !sink_->full();
+}
+
+void Connection::OnTaskTorn() {
+  task_ = nullptr;
+  closing_ = true;
+  sink_->OnReplies(/*last=*/true);
+}
+
+// ---- one command ----
+
+bool Connection::MustWait(const CommandInfo* command) const {
+  if (run_.empty()) return false;
+  if (command == nullptr) return !run_.Takes(Access::kConnection, false);
+  if (command->id == CommandId::kExec || command->id == CommandId::kWatch ||
+      ChangesLevels(command->id) || IsAboutUsers(command->id)) {
+    return true;
+  }
+  if (transaction_ || command->access == Access::kTransaction) {
+    return !run_.Takes(Access::kConnection, false);
+  }
+  return command->access == Access::kKeyspace ||
+         !run_.Takes(command->access, command->id == CommandId::kMsetnx);
+}
+
+std::string Connection::Refusal(const CommandInfo* command) const {
+  if (command == nullptr) {
+    const Slice name = parser_[0];
+    const Slice why = resp::WhyNotOffered(name);
+    return absl::StrCat("ERR unknown command '", name.substr(0, 128), "'",
+                        why.empty() ? "" : "; ", why);
+  }
+  if (!command->AcceptsCount(parser_.size())) {
+    return absl::StrCat("ERR wrong number of arguments for '", command->name,
+                        "' command");
+  }
+  const bool for_strangers =
+      command->id == CommandId::kAuth || command->id == CommandId::kHello ||
+      command->id == CommandId::kQuit || command->id == CommandId::kReset;
+  if (!trusted_ && !for_strangers) return "NOAUTH Authentication required.";
+  const std::string forbidden = for_strangers ? "" : WhyNoRight(*command);
+  if (!forbidden.empty()) return forbidden;
+  if (command->access == Access::kKeyspace && gateway_->options.leaderless) {
+    return WhyNoRange(*command);
+  }
+  return Redirection(*command);
+}
+
+bool Connection::RefuseSkipped() {
+  if (MustWait(nullptr)) return false;
+  ++gateway_->stats.commands;
+  if (transaction_) transaction_->broken = true;
+  ReplyError(absl::StrCat("ERR ", parser_.error()));
+  return true;
+}
+
+bool Connection::Begin() {
+  // Cache the lookup, because most clients repeat the same command.
+  if (named_ == nullptr || !absl::EqualsIgnoreCase(named_->name, parser_[0])) {
+    named_ = resp::FindCommand(parser_[0]);
+  }
+  const CommandInfo* const command = named_;
+  if (MustWait(command) || (command != nullptr && AwaitsLogin(*command)))
+    return false;
+  if (command == nullptr && IsWebRequest(parser_[0])) {
+    closing_ = true;
+    gateway_->host->OnWebRequest(address_);
+    return true;
+  }
+  ++gateway_->stats.commands;
+  if (command != nullptr) {
+    ++gateway_->stats.by_command[std::size_t(command->id)];
+    if (command->access != Access::kConnection) timed_ = command->id;
+  }
+  const std::string refusal = Refusal(command);
+  if (refusal.empty() && AnswerNow(*command)) return true;
+  if (refusal.empty() && command->access != Access::kConnection) NoteWords();
+  if (!refusal.empty()) {
+    if (transaction_) transaction_->broken = true;
+    // After MOVED, the client repeats the WATCH on another connection.
+    watch_refused_ |=
+        absl::StartsWith(refusal, "NOPERM") && command->id == CommandId::kWatch;
+    ReplyError(refusal);
+  } else if (command->access == Access::kTransaction &&
+             !(transaction_ && command->id == CommandId::kUnwatch)) {
+    ControlTransaction(*command);
+  } else if (transaction_ && command->id != CommandId::kQuit &&
+             command->id != CommandId::kReset) {
+    const std::string error = Enqueue(*command);
+    transaction_->broken |= !error.empty();
+    error.empty() ? Reply("+QUEUED\r\n") : ReplyError(error);
+  } else if (command->id == CommandId::kDbsize) {
+    StartQuery("count * within 60s");  // millions of keys take seconds
+  } else if (command->id == CommandId::kQuery) {
+    StartQuery(parser_[1]);
+  } else if (command->access == Access::kKeyspace && command->first_key > 0) {
+    StartChange(*command);
+  } else if (command->id == CommandId::kFlushall ||
+             command->id == CommandId::kFlushdb) {
+    StartFlushAll();
+  } else if (command->access == Access::kKeyspace) {
+    StartList();
+  } else if (command->access == Access::kConnection) {
+    BeginWithoutKeys(*command);
+  } else if (!StartAlone(*command)) {
+    AddToRun(*command);
+  }
+  return true;
+}
+
+void Connection::BeginWithoutKeys(const CommandInfo& command) {
+  if (StartUserChange(command)) return;
+  Reply(Answer(command));
+  // These commands take no time, so log them only if the threshold is 0.
+  if (gateway_->slow.Wants(0)) {
+    NoteWords();
+    NoteSlow(0);
+  }
+}
+
+bool Connection::AnswerNow(const CommandInfo& command) {
+  // Do not add replies while the client has too many unread ones.
+  if (command.id != CommandId::kGet || transaction_ || !run_.empty() ||
+      sink_->full() || parser_[1].size() > gateway_->options.limits.key_bytes) {
+    return false;
+  }
+  NearValue near;
+  if (!gateway_->cluster->ReadNow(parser_[1], &near)) return false;
+  resp::Writer out(protocol_, sink_->output());
+  WriteGot(near, out);
+  ++(near.found ? gateway_->stats.hits : gateway_->stats.misses);
+  gateway_->stats.durations[std::size_t(Work::kRead)].Add(0);
+  return true;
+}
+
+bool Connection::StartAlone(const CommandInfo& command) {
+  const RequestLimits& limits = gateway_->options.limits;
+  if (!run_.empty() || !parser_.is_last() || gateway_->options.leaderless ||
+      parser_[1].size() > limits.key_bytes) {
+    return false;
+  }
+  if (command.id == CommandId::kGet) {
+    Await(StartGet(gateway_, AsCaller(), parser_[1]), Work::kRead);
+    return true;
+  }
+  const bool sets = command.id == CommandId::kSet && parser_.size() == 3 &&
+                    parser_[2].size() <= limits.value_bytes;
+  if (!sets) return false;
+  task_bytes_ = parser_[1].size() + parser_[2].size();
+  Await(StartSet(gateway_, AsCaller(), parser_[1], parser_[2]), Work::kWrite);
+  return true;
+}
+
+std::string Connection::ReadArguments(const CommandInfo& command,
+                                      Request* request, bool* invalid) const {
+  std::string error =
+      CheckSizes(command, parser_, gateway_->options.limits, request);
+  if (!error.empty()) return error;
+  error = ReadRequest(command, parser_,
+                      gateway_->env->clock->Wall() / kMillisecond, request);
+  if (invalid != nullptr) *invalid = !error.empty();
+  if (error.empty() && gateway_->options.leaderless) {
+    error = WhyNotSingle(*request, gateway_->options.merges);
+  }
+  return error;
+}
+
+void Connection::AddToRun(const CommandInfo& command) {
+  const RequestLimits& limits = gateway_->options.limits;
+  // Fast path: encode a SET without options directly as part of a batch. Skip
+  // this for the first operation in `run_`: if none follows, it needs no batch.
+  const bool is_put = command.id == CommandId::kSet && parser_.size() == 3 &&
+                      run_.ops > 0 && !gateway_->options.leaderless &&
+                      parser_[1].size() <= limits.key_bytes &&
+                      parser_[2].size() <= limits.value_bytes;
+  if (is_put) {
+    return run_.AddPut(gateway_->cluster->TakeNumbers(1), parser_[1],
+                       parser_[2]);
+  }
+  Request request;
+  const std::string error = ReadArguments(command, &request);
+  if (!error.empty()) return ReplyError(error);
+  run_.Add(protocol_, std::move(request));
+}
+
+void Connection::StartList() {
+  Listing listing;
+  const std::string error = ReadListing(parser_, &gateway_->cursors, &listing);
+  if (!error.empty()) return ReplyError(error);
+  Await(StartListing(gateway_, AsCaller(), std::move(listing)), Work::kScan);
+}
+
+void Connection::StartQuery(Slice text) {
+  std::string reply;
+  Task* const task = gateway::StartQuery(gateway_, AsCaller(), text, &reply);
+  task == nullptr ? Reply(std::move(reply)) : Await(task, Work::kScan);
+}
+
+void Connection::StartFlushAll() {
+  const std::string mode =
+      parser_.size() == 1 ? "SYNC" : absl::AsciiStrToUpper(parser_[1]);
+  if (parser_.size() > 2 || (mode != "SYNC" && mode != "ASYNC")) {
+    return ReplyError("ERR syntax error");
+  }
+  Await(StartFlush(gateway_, AsCaller()), Work::kScan);
+}
+
+// Starts a command that first reads values and then changes them.
+void Connection::StartChange(const CommandInfo& command) {
+  Request request;
+  const std::string error = ReadArguments(command, &request);
+  if (!error.empty()) return ReplyError(error);
+  if (IsRename(command.id)) {
+    Run run;
+    run.Add(protocol_, std::move(request));
+    return Await(StartPlannedRun(gateway_, AsCaller(), std::move(run)),
+                 Work::kWrite);
+  }
+  std::vector<std::string> words;
+  for (std::size_t i = 0; i < parser_.size(); ++i) {
+    words.emplace_back(parser_[i]);
+  }
+  Await(StartUpdate(gateway_, AsCaller(), command.id, std::move(words)),
+        Work::kWrite);
+}
+
+void Connection::Reply(std::string reply) {
+  if (!run_.empty()) return run_.AddReply(std::move(reply));
+  sink_->output()->append(reply);
+}
+
+void Connection::ReplyError(Slice text) {
+  std::string reply;
+  resp::Writer(protocol_, &reply).Error(text);
+  Reply(std::move(reply));
+}
+
+// ---- transactions ----
+
+void Connection::ControlTransaction(const CommandInfo& command) {
+  if (command.id == CommandId::kMulti) {
+    if (transaction_) return ReplyError("ERR MULTI calls can not be nested");
+    Transaction begun;
+    begun.run.transaction = true;
+    begun.broken = watch_refused_;
+    transaction_ = std::move(begun);
+    return Reply("+OK\r\n");
+  }
+  if (command.id == CommandId::kWatch) {
+    if (transaction_)
+      return ReplyError("ERR WATCH inside MULTI is not allowed");
+    const std::string error = Watch();
+    if (error.empty()) return;
+    watch_refused_ = true;
+    return ReplyError(error);
+  }
+  if (command.id == CommandId::kUnwatch) {
+    Unwatch();
+    return Reply("+OK\r\n");
+  }
+  if (!transaction_) {
+    return ReplyError(absl::StrCat(
+        "ERR ", command.id == CommandId::kExec ? "EXEC" : "DISCARD",
+        " without MULTI"));
+  }
+  if (command.id == CommandId::kExec) return Exec();
+  transaction_.reset();
+  Unwatch();
+  Reply("+OK\r\n");
+}
+
+void Connection::Unwatch() {
+  watched_ = nullptr;
+  watch_refused_ = false;
+}
+
+std::string Connection::Watch() {
+  if (gateway_->options.leaderless) return WhyNoTransaction();
+  std::vector<std::string> keys;
+  for (std::size_t i = 1; i < parser_.size(); ++i) {
+    if (parser_[i].size() > gateway_->options.limits.key_bytes) {
+      return absl::StrCat("ERR key of ", parser_[i].size(), " bytes: at most ",
+                          gateway_->options.limits.key_bytes);
+    }
+    keys.emplace_back(parser_[i]);
+  }
+  const std::size_t before = watched_ == nullptr ? 0 : watched_->size();
+  if (before + keys.size() > kMostQueued) {
+    return absl::StrCat("ERR too many watched keys: at most ", kMostQueued);
+  }
+  // EXEC sends the watched keys in one message.
+  std::size_t bytes = watched_ == nullptr ? 0 : watched_bytes_;
+  for (const std::string& key : keys) bytes += key.size();
+  if (bytes > kMostBatchBytes) {
+    return absl::StrCat("ERR too many watched keys: at most ", kMostBatchBytes,
+                        " bytes");
+  }
+  if (watched_ == nullptr) {
+    watched_ = std::make_shared<Watched>();
+    watched_bytes_ = 0;
+  }
+  for (const std::string& key : keys) {
+    if (!watched_->contains(key)) watched_bytes_ += key.size();
+  }
+  Await(StartWatch(gateway_, AsCaller(), std::move(keys), watched_),
+        Work::kRead);
+  return {};
+}
+
+void Connection::Exec() {
+  Transaction transaction = *std::exchange(transaction_, std::nullopt);
+  if (watched_ != nullptr) transaction.run.watched = Unchanged(*watched_);
+  Unwatch();
+  const Run& run = transaction.run;
+  if (transaction.broken) {
+    return ReplyError(
+        "EXECABORT Transaction discarded because of previous errors.");
+  }
+  if (run.ops > 0 || !run.watched.empty()) {
+    const auto start = run.reads_first ? StartPlannedRun : StartRun;
+    task_bytes_ = run.memory();
+    return Await(start(gateway_, AsCaller(), run),
+                 run.writes ? Work::kWrite : Work::kRead, run.commands);
+  }
+  std::string reply;
+  resp::Writer(protocol_, &reply).Array(run.items.size());
+  for (const Run::Item& item : run.items) reply += item.reply;
+  Reply(std::move(reply));
+}
+
+std::string Connection::Enqueue(const CommandInfo& command) {
+  Run& run = transaction_->run;
+  // EXEC will refuse a broken transaction, so do not keep its commands.
+  if (transaction_->broken) run = Run();
+  const std::size_t most = gateway_->options.limits.command_bytes;
+  if (OnlyInforms(command.id)) {
+    run.AddReply(Answer(command));
+  } else if (command.id == CommandId::kUnwatch) {
+    run.AddReply("+OK\r\n");  // EXEC ends the watch anyway
+  } else if (command.access == Access::kConnection ||
+             (command.access == Access::kKeyspace && !IsUpdate(command.id) &&
+              !IsRename(command.id))) {
+    return absl::StrCat("ERR '", command.name, "' is not offered in MULTI");
+  } else {
+    Request request;
+    bool invalid = false;
+    const std::string error = ReadArguments(command, &request, &invalid);
+    if (invalid) {
+      // Redis parses arguments in EXEC, so only this command fails.
+      std::string reply;
+      resp::Writer(protocol_, &reply).Error(error);
+      run.AddReply(std::move(reply));
+    } else if (!error.empty()) {
+      return error;
+    } else if (gateway_->options.leaderless &&
+               run.ops + request.ops.size() > 1) {
+      return WhyNoTransaction();
+    } else {
+      run.Add(protocol_, std::move(request));
+    }
+  }
+  if (run.bytes <= most && run.items.size() <= kMostQueued) return {};
+  return absl::StrCat("ERR transaction too large: at most ", kMostQueued,
+                      " commands and ", most, " bytes");
+}
+
+}  // namespace wringer::gateway

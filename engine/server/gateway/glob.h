@@ -1,0 +1,50 @@
+// Glob patterns as in Redis: `*`, `?`, `[abc]`, `[^a-c]`, and `\` to escape the
+// next character.
+#ifndef WR_ENGINE_SERVER_GATEWAY_GLOB_H_
+#define WR_ENGINE_SERVER_GATEWAY_GLOB_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "engine/base/slice.h"
+
+namespace wringer::gateway {
+
+inline constexpr std::size_t kMostPatternBytes = 256;  // without the prefix
+
+class Glob {
+ public:
+  explicit Glob(Slice pattern);  // REQUIRES: !IsTooLong(pattern)
+  // The time is linear in the length of `text`.
+  bool Matches(Slice text);
+
+ private:
+  using Bits = std::array<std::uint64_t, kMostPatternBytes / 64 + 1>;
+
+  // Bit i is set if element i matches `c`. Computed at the first call for `c`.
+  const Bits& TakersOf(unsigned char c);
+
+  const std::string prefix_;
+  const std::string rest_;
+  // Where each element begins in `rest_`. An element matches one byte.
+  std::vector<std::size_t> elements_;
+  Bits stars_{};  // bit i: a '*' follows the first i elements
+  std::vector<Bits> takers_;
+  std::array<std::uint16_t, 256> place_{};  // index in `takers_` + 1; 0: none
+};
+
+// Returns the literal prefix of the pattern, with which every match begins.
+std::string PrefixOf(Slice pattern);
+
+// True if the pattern has more than kMostPatternBytes after its prefix. Reply
+// with kPatternTooLong then.
+bool IsTooLong(Slice pattern);
+inline constexpr char kPatternTooLong[] =
+    "ERR pattern too long: at most 256 bytes from the first wildcard on";
+
+}  // namespace wringer::gateway
+
+#endif  // WR_ENGINE_SERVER_GATEWAY_GLOB_H_

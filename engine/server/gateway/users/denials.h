@@ -1,0 +1,55 @@
+// Failed logins and refused commands, for ACL LOG, INFO and the metrics.
+#ifndef WR_ENGINE_SERVER_GATEWAY_USERS_DENIALS_H_
+#define WR_ENGINE_SERVER_GATEWAY_USERS_DENIALS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "engine/base/types.h"
+
+namespace wringer::gateway {
+
+struct Denial {
+  std::string reason;  // as in Redis: "auth", "command" or "key"
+  std::string command;
+  std::string user;
+  std::string address;  // of the client that was refused last
+  Nanos at = 0;         // on the monotonic clock
+  std::uint64_t count = 1;
+};
+
+struct Denials {
+  static constexpr std::size_t kMost = 128;
+
+  // Equal denials share an entry, so that one client cannot displace all
+  // others.
+  void Add(Denial denial) {
+    ++(denial.reason == "auth"  ? logins
+       : denial.reason == "key" ? keys
+                                : commands);
+    for (auto old = newest.begin(); old != newest.end(); ++old) {
+      if (old->reason != denial.reason || old->command != denial.command ||
+          old->user != denial.user) {
+        continue;
+      }
+      denial.count += old->count;
+      newest.erase(old);
+      break;
+    }
+    newest.push_front(std::move(denial));
+    if (newest.size() > kMost) newest.pop_back();
+  }
+
+  std::deque<Denial> newest;  // the newest first
+  // Totals since the start, by reason.
+  std::uint64_t logins = 0;
+  std::uint64_t commands = 0;
+  std::uint64_t keys = 0;
+};
+
+}  // namespace wringer::gateway
+
+#endif  // WR_ENGINE_SERVER_GATEWAY_USERS_DENIALS_H_

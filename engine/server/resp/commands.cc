@@ -1,0 +1,88 @@
+#include "engine/server/resp/commands.h"
+
+#include <algorithm>
+#include <array>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+
+namespace wringer::resp {
+namespace {
+
+constexpr std::array kCommands = {
+#define WR_COMMAND(name, id, arity, access, ...) \
+  CommandInfo{name, CommandId::id, arity, Access::access, __VA_ARGS__},
+#include "engine/server/resp/commands.def"
+#undef WR_COMMAND
+};
+
+struct Refused {
+  Slice names;  // with a space before and after each
+  Slice why;
+};
+constexpr std::array kRefused = {
+    Refused{" blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove "
+            "lmpop lpop lpos lpush lpushx lrange lrem lset ltrim rpop "
+            "rpoplpush rpush rpushx ",
+            "there are no lists: wringer keeps strings and hashes"},
+    Refused{" sadd scard sdiff sdiffstore sinter sintercard sinterstore "
+            "sismember smembers smismember smove spop srandmember srem sscan "
+            "sunion sunionstore ",
+            "there are no sets: wringer keeps strings and hashes"},
+    Refused{" bzmpop bzpopmax bzpopmin geoadd geodist geohash geopos georadius "
+            "geosearch zadd zcard zcount zdiff zincrby zinter zlexcount zmpop "
+            "zmscore zpopmax zpopmin zrandmember zrange zrangebylex "
+            "zrangebyscore zrangestore zrank zrem zremrangebylex "
+            "zremrangebyrank zremrangebyscore zrevrange zrevrank zscan zscore "
+            "zunion zunionstore ",
+            "there are no sorted sets: wringer keeps strings and hashes"},
+    Refused{" xack xadd xclaim xdel xgroup xinfo xlen xpending xrange xread "
+            "xreadgroup xrevrange xtrim ",
+            "there are no streams: wringer keeps strings and hashes"},
+    Refused{" eval eval_ro evalsha evalsha_ro fcall fcall_ro function script ",
+            "there are no scripts: use SET with NX or IFEQ, DELEX, or MULTI; "
+            "see \"Locks and rate limits\" in engine/server/daemon/README.md"},
+    Refused{" psubscribe publish pubsub punsubscribe spublish ssubscribe "
+            "subscribe sunsubscribe unsubscribe ",
+            "there are no channels"},
+    Refused{" wait waitaof ",
+            "LEVELS says how many nodes hold a write when it is answered"},
+    Refused{" bgrewriteaof bgsave lastsave save ",
+            "every write is on disk when it is answered; `wringer deploy "
+            "backup` makes a copy"},
+    Refused{" failover replicaof slaveof shutdown ",
+            "`wringer deploy` changes the cluster"},
+    Refused{" copy dump migrate move restore swapdb ",
+            "keys stay where they are; RENAME gives them another name"},
+    Refused{" bitcount bitfield bitop bitpos getbit setbit pfadd pfcount "
+            "pfmerge lcs sort sort_ro randomkey hincrbyfloat hrandfield ",
+            "wringer has no such command yet"},
+};
+
+bool ByName(const CommandInfo& info, Slice name) { return info.name < name; }
+
+}  // namespace
+
+absl::Span<const CommandInfo> AllCommands() { return kCommands; }
+
+const CommandInfo* FindCommand(Slice name) {
+  std::array<char, 16> lower;
+  if (name.size() > lower.size()) return nullptr;
+  std::transform(name.begin(), name.end(), lower.begin(), [](char c) {
+    return absl::ascii_tolower(static_cast<unsigned char>(c));
+  });
+  const Slice wanted(lower.data(), name.size());
+  const auto found =
+      std::lower_bound(kCommands.begin(), kCommands.end(), wanted, ByName);
+  return found != kCommands.end() && found->name == wanted ? &*found : nullptr;
+}
+
+Slice WhyNotOffered(Slice name) {
+  const std::string word = " " + absl::AsciiStrToLower(name) + " ";
+  for (const Refused& refused : kRefused) {
+    if (absl::StrContains(refused.names, word)) return refused.why;
+  }
+  return {};
+}
+
+}  // namespace wringer::resp

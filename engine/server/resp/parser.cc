@@ -1,0 +1,271 @@
+#include "engine/server/resp/parser.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
+
+namespace wringer::resp {
+namespace {
+
+// A buffer that is larger than this is freed once it is mostly unused.
+constexpr std::size_t kKeptBytes = 256 << 10;
+
+int HexDigit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  const char lower = absl::ascii_tolower(static_cast<unsigned char>(c));
+  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
+}
+
+char Unescape(char c) {
+  switch (c) {
+    case 'n':
+      return '\n';
+    case 'r':
+      return '\r';
+    case 't':
+      return '\t';
+    case 'b':
+      return '\b';
+    case 'a':
+      return '\a';
+    default:
+      return c;
+  }
+}
+
+bool IsSpace(char c) {
+  return absl::ascii_isspace(static_cast<unsigned char>(c));
+}
+
+// Appends a quoted word to `*out`. `*at` starts after the opening quote, and is
+// moved past the closing quote. False if the closing quote is missing, or is
+// not followed by a space or the line end.
+bool TakeQuoted(Slice line, char quote, std::size_t* at, std::string* out) {
+  std::size_t i = *at;
+  for (; i < line.size() && line[i] != quote; ++i) {
+    if (line[i] != '\\' || i + 1 == line.size()) {
+      out->push_back(line[i]);
+      continue;
+    }
+    const bool hex = quote == '"' && line[i + 1] == 'x' &&
+                     i + 3 < line.size() && HexDigit(line[i + 2]) >= 0 &&
+                     HexDigit(line[i + 3]) >= 0;
+    if (hex) {
+      out->push_back(char(HexDigit(line[i + 2]) * 16 + HexDigit(line[i + 3])));
+      i += 3;
+    } else if (quote == '"') {
+      out->push_back(Unescape(line[++i]));
+    } else if (line[i + 1] == '\'') {
+      out->push_back(line[++i]);
+    } else {
+      out->push_back('\\');
+    }
+  }
+  *at = i + 1;
+  return i < line.size() && (i + 1 == line.size() || IsSpace(line[i + 1]));
+}
+
+}  // namespace
+
+void Parser::Feed(Slice bytes) {
+  if (at_ > buffer_.size() / 2) {
+    buffer_.erase(0, at_);
+    scan_ -= std::exchange(at_, 0);
+  }
+  buffer_.append(bytes.data(), bytes.size());
+}
+
+Slice Parser::operator[](std::size_t i) const {
+  const Span& span = arguments_[i];
+  const Slice all = inline_ ? Slice(words_) : Slice(buffer_).substr(at_);
+  return all.substr(span.begin, span.size);
+}
+
+void Parser::Forget() {
+  at_ = scan_;
+  complete_ = false;
+  left_ = -1;
+  bulk_ = -1;
+  bytes_ = 0;
+  skipped_for_.clear();
+  inline_ = false;
+  arguments_.clear();
+  if (arguments_.capacity() * sizeof(Span) > kKeptBytes) {
+    std::vector<Span>().swap(arguments_);
+  }
+}
+
+Parser::Result Parser::Fail(Slice what) {
+  error_ = absl::StrCat("Protocol error: ", what);
+  return Result::kError;
+}
+
+bool Parser::Skip(std::string why) {
+  if (!limits_.skips) return false;
+  if (skipped_for_.empty()) skipped_for_ = std::move(why);
+  std::vector<Span>().swap(arguments_);
+  return true;
+}
+
+bool Parser::TakeCount(std::size_t count) {
+  return count <= limits_.arguments ||
+         Skip(absl::StrCat("command of ", count, " arguments: at most ",
+                           limits_.arguments));
+}
+
+Parser::Result Parser::Next() {
+  if (!error_.empty()) return Result::kError;
+  if (complete_) Forget();
+  Result result = Result::kCommand;
+  while (result == Result::kCommand && left_ < 0 && !inline_) {
+    result = ParseHeader();  // skips empty commands
+  }
+  while (result == Result::kCommand && (left_ > 0 || skip_ > 0)) {
+    result = ParseArgument();
+  }
+  // The server counts only buffered(), and the client may never send again.
+  if (buffer_.capacity() > kKeptBytes && buffered() < buffer_.capacity() / 4) {
+    buffer_.substr(at_).swap(buffer_);
+    scan_ -= std::exchange(at_, 0);
+  }
+  if (result != Result::kCommand) return result;
+  complete_ = true;
+  return skipped_for_.empty() ? Result::kCommand : Result::kTooLarge;
+}
+
+bool Parser::TakeLine(Slice* line) {
+  const std::size_t end = buffer_.find('\r', scan_);
+  if (end == std::string::npos || end + 1 >= buffer_.size()) return false;
+  *line = Slice(buffer_).substr(scan_, end - scan_);
+  scan_ = end + 2;
+  return true;
+}
+
+// Reads "*2\r\n", the line with the number of arguments, or a whole inline
+// command (a plain line such as "GET a"). kCommand means only that the caller
+// may go on.
+Parser::Result Parser::ParseHeader() {
+  if (scan_ == buffer_.size()) return Result::kMore;
+  if (buffer_[scan_] != '*') return ParseInline();
+  Slice line;
+  if (!TakeLine(&line)) {
+    return buffer_.size() - scan_ > limits_.line_bytes
+               ? Fail("too big mbulk count string")
+               : Result::kMore;
+  }
+  const std::optional<std::int64_t> count = ParseInteger(line.substr(1));
+  if (!count || *count > kMostArguments ||
+      (*count > 0 && !TakeCount(std::size_t(*count)))) {
+    return Fail("invalid multibulk length");
+  }
+  if (*count <= 0) {
+    Forget();
+  } else {
+    left_ = *count;
+  }
+  return Result::kCommand;
+}
+
+// Reads "$3\r\n", the line before an argument.
+Parser::Result Parser::ParseSize() {
+  Slice line;
+  if (scan_ < buffer_.size() && buffer_[scan_] != '$') {
+    return Fail(absl::StrCat("expected '$', got '",
+                             Slice(buffer_).substr(scan_, 1), "'"));
+  }
+  if (!TakeLine(&line)) {
+    return buffer_.size() - scan_ > limits_.line_bytes
+               ? Fail("too big bulk count string")
+               : Result::kMore;
+  }
+  const std::optional<std::int64_t> size = ParseInteger(line.substr(1));
+  if (!size || *size < 0 || *size > kMostArgumentBytes) {
+    return Fail("invalid bulk length");
+  }
+  if (*size > std::int64_t(limits_.argument_bytes) &&
+      !Skip(absl::StrCat("value of ", *size, " bytes: at most ",
+                         limits_.argument_bytes))) {
+    return Fail("invalid bulk length");
+  }
+  bulk_ = *size;
+  bytes_ += std::size_t(*size);
+  if (bytes_ > limits_.command_bytes &&
+      !Skip(absl::StrCat("command too large: at most ", limits_.command_bytes,
+                         " bytes"))) {
+    return Fail("too big request");
+  }
+  return Result::kCommand;
+}
+
+Parser::Result Parser::ParseArgument() {
+  if (skip_ > 0) {
+    const std::size_t some = std::min(skip_, buffer_.size() - scan_);
+    skip_ -= some;
+    scan_ += some;
+    at_ = scan_;  // Feed may drop the bytes
+    return skip_ == 0 ? Result::kCommand : Result::kMore;
+  }
+  if (bulk_ < 0) {
+    const Result result = ParseSize();
+    if (result != Result::kCommand) return result;
+  }
+  const std::size_t size = std::size_t(bulk_) + 2;  // with the end of the line
+  if (!skipped_for_.empty()) {
+    skip_ = size;
+  } else if (buffer_.size() - scan_ < size) {
+    return Result::kMore;
+  } else {
+    arguments_.push_back({scan_ - at_, std::size_t(bulk_)});
+    scan_ += size;
+  }
+  bulk_ = -1;
+  --left_;
+  return Result::kCommand;
+}
+
+Parser::Result Parser::ParseInline() {
+  for (;;) {
+    const std::size_t end = buffer_.find('\n', scan_);
+    if (std::min(end, buffer_.size()) - scan_ > limits_.line_bytes) {
+      return Fail("too big inline request");
+    }
+    if (end == std::string::npos) return Result::kMore;
+    Slice line = Slice(buffer_).substr(scan_, end - scan_);
+    if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
+    scan_ = end + 1;
+    if (!SplitWords(line)) return Fail("unbalanced quotes in request");
+    if (!arguments_.empty()) break;
+    Forget();
+    if (scan_ == buffer_.size()) return Result::kMore;
+    if (buffer_[scan_] == '*') return Result::kCommand;  // read its header next
+  }
+  if (!TakeCount(arguments_.size())) return Fail("too big inline request");
+  inline_ = true;
+  complete_ = true;
+  return skipped_for_.empty() ? Result::kCommand : Result::kTooLarge;
+}
+
+bool Parser::SplitWords(Slice line) {
+  words_.clear();
+  std::size_t i = 0;
+  for (;;) {
+    while (i < line.size() && IsSpace(line[i])) ++i;
+    if (i == line.size()) return true;
+    const std::size_t begin = words_.size();
+    while (i < line.size() && !IsSpace(line[i])) {
+      const char c = line[i++];
+      if (c != '"' && c != '\'') {
+        words_.push_back(c);
+      } else if (!TakeQuoted(line, c, &i, &words_)) {
+        return false;
+      }
+    }
+    arguments_.push_back({begin, words_.size() - begin});
+  }
+}
+
+}  // namespace wringer::resp
