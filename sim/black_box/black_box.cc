@@ -7,7 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/status_macros.h"
-#include "sim/machine/world_setup.h"
+#include "sim/world/machine/world_setup.h"
 #include "sim/run/run_parts.h"
 #include "sim/run/stream_calls.h"
 

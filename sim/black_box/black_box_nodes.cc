@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "sim/black_box/black_box.h"
-#include "sim/machine/world_setup.h"
+#include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
 

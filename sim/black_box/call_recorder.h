@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "reports/history/history.h"
-#include "sim/core/world.h"
+#include "sim/world/core/world.h"
 #include "sim/run/run.h"
 
 namespace wringer::sim {

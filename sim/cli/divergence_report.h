@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/core/divergence.h"
+#include "sim/world/core/divergence.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 

@@ -6,9 +6,9 @@
 #include <memory>
 
 #include "engine/env/env.h"
-#include "sim/core/node_runtime.h"
-#include "sim/net/sim_bus.h"
-#include "sim/net/sim_network.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/net/sim_bus.h"
+#include "sim/world/net/sim_network.h"
 #include "sim/workload/sim_client.h"
 
 namespace wringer::sim {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "sim/cluster/cluster.h"
-#include "sim/machine/world_setup.h"
+#include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
 namespace {

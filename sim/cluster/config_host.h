@@ -14,9 +14,9 @@
 
 #include "engine/config_service/config_service.h"
 #include "engine/env/message_bus.h"
-#include "sim/core/node_runtime.h"
-#include "sim/net/sim_bus.h"
-#include "sim/net/sim_network.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/net/sim_bus.h"
+#include "sim/world/net/sim_network.h"
 
 namespace wringer::sim {
 

@@ -17,7 +17,7 @@
 #include "engine/shard/directory.h"
 #include "engine/txn/batch.h"
 #include "sim/cluster/dated_table.h"
-#include "sim/core/world.h"
+#include "sim/world/core/world.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {

@@ -3,8 +3,8 @@
 #ifndef WR_SIM_CLUSTER_JOURNAL_END_H_
 #define WR_SIM_CLUSTER_JOURNAL_END_H_
 
-#include "sim/disk/durable_image.h"
-#include "sim/disk/sim_disk.h"
+#include "sim/world/disk/durable_image.h"
+#include "sim/world/disk/sim_disk.h"
 
 namespace wringer::sim {
 

@@ -5,7 +5,7 @@
 #include "engine/base/group.h"
 #include "engine/replica/contract/introspection.h"
 #include "reports/history/history.h"
-#include "sim/core/world.h"
+#include "sim/world/core/world.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {

@@ -14,10 +14,10 @@
 #include "absl/status/status.h"
 #include "engine/client/directory_client.h"
 #include "engine/env/env.h"
-#include "sim/core/node_runtime.h"
-#include "sim/fault/fault_target.h"
-#include "sim/net/sim_bus.h"
-#include "sim/net/sim_network.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/fault/fault_target.h"
+#include "sim/world/net/sim_bus.h"
+#include "sim/world/net/sim_network.h"
 
 namespace wringer::sim {
 

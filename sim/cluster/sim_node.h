@@ -14,8 +14,8 @@
 #include "engine/node/node.h"
 #include "engine/replica/contract/introspection.h"
 #include "engine/replica/replica.h"
-#include "sim/core/trace.h"
-#include "sim/machine/machine.h"
+#include "sim/world/core/trace.h"
+#include "sim/world/machine/machine.h"
 
 namespace wringer::sim {
 

@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "engine/base/types.h"
-#include "sim/core/world.h"
-#include "sim/fault/fault_target.h"
+#include "sim/world/core/world.h"
+#include "sim/world/fault/fault_target.h"
 
 namespace wringer::sim {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sim/crashcheck/storage_check.h"
-#include "sim/disk/sim_disk.h"
+#include "sim/world/disk/sim_disk.h"
 
 namespace wringer::sim {
 

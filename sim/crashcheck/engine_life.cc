@@ -4,7 +4,7 @@
 
 #include "engine/base/check.h"
 #include "engine/storage/factory.h"
-#include "sim/disk/world_binding.h"
+#include "sim/world/disk/world_binding.h"
 
 namespace wringer::sim {
 namespace {

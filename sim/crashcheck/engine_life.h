@@ -15,10 +15,10 @@
 #include "engine/fiber/stack_pool.h"
 #include "engine/storage/options.h"
 #include "engine/storage/storage_engine.h"
-#include "sim/core/node_runtime.h"
-#include "sim/core/trace.h"
-#include "sim/core/world.h"
-#include "sim/disk/sim_disk.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/trace.h"
+#include "sim/world/core/world.h"
+#include "sim/world/disk/sim_disk.h"
 
 namespace wringer::sim {
 

@@ -15,7 +15,7 @@
 #include "sim/crashcheck/crash_story.h"
 #include "sim/crashcheck/engine_life.h"
 #include "sim/crashcheck/storage_workload.h"
-#include "sim/disk/crash_states.h"
+#include "sim/world/disk/crash_states.h"
 
 namespace wringer::sim {
 namespace {

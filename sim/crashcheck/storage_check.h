@@ -46,7 +46,7 @@ std::optional<CrashPath> ParseCrashPath(Slice text);
 
 struct StorageCheckOptions {
   storage::EngineOptions engine;
-  std::string file_system = "posix-strict";  // a profile of sim/disk
+  std::string file_system = "posix-strict";  // a profile of sim/world/disk
   std::uint64_t seed = 1;
   // Enough for flushes and compactions of an LSM engine with tiny tables.
   std::uint32_t operations = 24;

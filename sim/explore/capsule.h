@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "sim/core/divergence.h"
+#include "sim/world/core/divergence.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 

@@ -21,7 +21,7 @@
 
 #include "engine/base/group.h"
 #include "engine/base/types.h"
-#include "sim/core/trace.h"
+#include "sim/world/core/trace.h"
 #include "sim/oracle/witness.h"
 
 namespace wringer::sim {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "engine/wire/messages.h"
-#include "sim/disk/sim_disk.h"
+#include "sim/world/disk/sim_disk.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {

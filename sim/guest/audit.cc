@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/hash.h"
 #include "engine/base/random.h"
-#include "sim/core/event.h"
+#include "sim/world/core/event.h"
 #include "sim/crashcheck/tracer/host_io.h"
 
 namespace wringer::sim::guest {

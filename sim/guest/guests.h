@@ -23,10 +23,10 @@
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
-#include "sim/core/node_runtime.h"
-#include "sim/disk/sim_disk.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/disk/sim_disk.h"
 #include "sim/guest/audit.h"
-#include "sim/net/sim_network.h"
+#include "sim/world/net/sim_network.h"
 
 namespace wringer::sim::guest {
 

@@ -18,7 +18,7 @@
 #include "engine/base/types.h"
 #include "engine/replica/contract/introspection.h"
 #include "engine/shard/table.h"
-#include "sim/core/world.h"
+#include "sim/world/core/world.h"
 #include "sim/oracle/promises.h"
 #include "sim/rules/rules.h"
 

@@ -11,8 +11,8 @@
 #include "engine/base/group.h"
 #include "engine/replica/contract/introspection.h"
 #include "engine/shard/table.h"
-#include "sim/core/message_watcher.h"
-#include "sim/core/world.h"
+#include "sim/world/core/message_watcher.h"
+#include "sim/world/core/world.h"
 #include "sim/oracle/oracle.h"
 
 namespace wringer::sim {

@@ -11,7 +11,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "engine/base/types.h"
-#include "sim/core/world.h"
+#include "sim/world/core/world.h"
 #include "sim/oracle/by_node.h"
 
 namespace wringer::sim {

@@ -16,7 +16,7 @@
 #include "engine/base/types.h"
 #include "sim/cluster/cluster.h"
 #include "sim/design/cluster_state.h"
-#include "sim/fault/fault_driver.h"
+#include "sim/world/fault/fault_driver.h"
 #include "sim/rules/rules.h"
 #include "sim/scenario/scenario.h"
 

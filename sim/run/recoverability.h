@@ -21,7 +21,7 @@
 #include "engine/base/types.h"
 #include "sim/cluster/cluster.h"
 #include "sim/design/design.h"
-#include "sim/fault/ledger.h"
+#include "sim/world/fault/ledger.h"
 #include "sim/run/cluster_look.h"
 #include "sim/scenario/scenario.h"
 

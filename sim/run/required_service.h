@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sim/cluster/cluster.h"
-#include "sim/fault/fault_driver.h"
+#include "sim/world/fault/fault_driver.h"
 #include "sim/run/liveness_facts.h"
 #include "sim/run/recoverability.h"
 #include "sim/run/trouble.h"

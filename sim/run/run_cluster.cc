@@ -13,7 +13,7 @@
 #include "engine/base/status_macros.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cluster/translate.h"
-#include "sim/fault/fault_plan.h"
+#include "sim/world/fault/fault_plan.h"
 #include "sim/run/background_work.h"
 #include "sim/run/curve_recorder.h"
 #include "sim/run/detector_agreement.h"

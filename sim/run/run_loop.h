@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "sim/core/world.h"
+#include "sim/world/core/world.h"
 #include "sim/run/run.h"
 
 namespace wringer::sim {

@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "sim/cluster/cluster.h"
-#include "sim/core/world.h"
+#include "sim/world/core/world.h"
 #include "sim/oracle/by_node.h"
 #include "sim/oracle/config_oracle.h"
 #include "sim/oracle/damage_oracle.h"

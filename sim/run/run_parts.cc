@@ -6,8 +6,8 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "sim/cluster/translate.h"
-#include "sim/fault/fault_plan.h"
-#include "sim/machine/world_setup.h"
+#include "sim/world/fault/fault_plan.h"
+#include "sim/world/machine/world_setup.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
 

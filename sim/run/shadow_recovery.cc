@@ -5,10 +5,10 @@
 
 #include "engine/base/status_macros.h"
 #include "engine/env/env.h"
-#include "sim/core/node_runtime.h"
-#include "sim/core/trace.h"
-#include "sim/core/world.h"
-#include "sim/disk/world_binding.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/trace.h"
+#include "sim/world/core/world.h"
+#include "sim/world/disk/world_binding.h"
 
 namespace wringer::sim {
 namespace {

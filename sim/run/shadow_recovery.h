@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "engine/fiber/stack_pool.h"
 #include "engine/log_store/log_store.h"
-#include "sim/disk/sim_disk.h"
+#include "sim/world/disk/sim_disk.h"
 
 namespace wringer::sim {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "engine/base/types.h"
-#include "sim/fault/resolve.h"
+#include "sim/world/fault/resolve.h"
 
 namespace wringer::sim {
 

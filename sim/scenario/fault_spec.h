@@ -1,4 +1,4 @@
-// The fault plan as plain data. sim/fault carries it out, and the shrinker
+// The fault plan as plain data. sim/world/fault carries it out, and the shrinker
 // edits it.
 //
 // A fault has an id, a trigger, a kind, targets and parameters. The id is
@@ -266,7 +266,7 @@ struct FaultLimits {
   bool operator==(const FaultLimits&) const = default;
 };
 
-// The options of the nemesis (sim/fault). Before the run starts, the nemesis
+// The options of the nemesis (sim/world/fault). Before the run starts, the nemesis
 // draws a list of FaultSpec from these options and the seed.
 struct RandomFaultsSpec {
   Nanos from = 0;

@@ -66,7 +66,7 @@ struct NetworkSpec {
 // The link values that a profile stands for.
 LinkQuality QualityOf(NetworkProfile profile);
 
-// Service times and capabilities of each device: sim/disk/README.md.
+// Service times and capabilities of each device: sim/world/disk/README.md.
 enum class DiskDevice : std::uint8_t {
   kHdd7200,
   kSataSsd,
@@ -75,7 +75,7 @@ enum class DiskDevice : std::uint8_t {
   kCloudVolume,
   kPerfect,  // no time passes
 };
-// Which unsynced changes may survive a power loss: sim/disk/README.md.
+// Which unsynced changes may survive a power loss: sim/world/disk/README.md.
 enum class FileSystemProfile : std::uint8_t {
   kExt4Ordered,
   kPosixStrict,

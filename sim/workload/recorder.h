@@ -17,7 +17,7 @@
 #include "engine/client/updates.h"
 #include "engine/query/run.h"
 #include "reports/history/history.h"
-#include "sim/core/world.h"
+#include "sim/world/core/world.h"
 #include "sim/workload/op_source.h"
 
 namespace wringer::sim {

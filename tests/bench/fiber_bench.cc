@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "engine/fiber/fiber.h"
-#include "sim/core/node_runtime.h"
-#include "sim/core/world.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 namespace {

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "engine/base/random.h"
-#include "sim/core/event_queue.h"
-#include "sim/core/node_runtime.h"
-#include "sim/core/world.h"
+#include "sim/world/core/event_queue.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 

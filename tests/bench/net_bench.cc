@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "sim/core/node_runtime.h"
-#include "sim/core/world.h"
-#include "sim/net/sim_bus.h"
-#include "sim/net/sim_network.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/world.h"
+#include "sim/world/net/sim_bus.h"
+#include "sim/world/net/sim_network.h"
 #include "tests/bench/replicated_append.h"
 
 namespace wringer::sim {

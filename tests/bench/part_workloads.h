@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "engine/wal/wal.h"
-#include "sim/disk/untimed_disk.h"
+#include "sim/world/disk/untimed_disk.h"
 #include "tests/bench/null_file_system.h"
 #include "tests/engine/test_node.h"
 

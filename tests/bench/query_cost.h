@@ -15,8 +15,8 @@
 #include "engine/query/parser.h"
 #include "reports/history/history.h"
 #include "sim/cluster/cluster.h"
-#include "sim/core/trace.h"
-#include "sim/core/world.h"
+#include "sim/world/core/trace.h"
+#include "sim/world/core/world.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::bench {

@@ -24,10 +24,10 @@
 #include "engine/base/crc32c.h"
 #include "engine/base/random.h"
 #include "engine/base/slice.h"
-#include "sim/core/node_runtime.h"
-#include "sim/core/world.h"
-#include "sim/net/sim_bus.h"
-#include "sim/net/sim_network.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/world.h"
+#include "sim/world/net/sim_bus.h"
+#include "sim/world/net/sim_network.h"
 
 namespace wringer::sim::replicated_append {
 

@@ -3,7 +3,7 @@
 // Nothing here takes time: every call returns at once, so that thousands of
 // crash points run in a second. Rules are those of posix-strict: unsynced
 // sectors, sizes and names persist in any subset; a sync covers one file; names
-// need a directory sync. The disk of sim/disk is the realistic one.
+// need a directory sync. The disk of sim/world/disk is the realistic one.
 //
 //   disk.FreezeAt(k);        // after k mutations every call fails ...
 //   ... run the engine ...

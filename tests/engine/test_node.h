@@ -12,8 +12,8 @@
 #include "absl/functional/any_invocable.h"
 #include "engine/base/check.h"
 #include "engine/env/env.h"
-#include "sim/core/node_runtime.h"
-#include "sim/core/world.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::testing {
 

@@ -105,10 +105,10 @@ class Layers(LintTest):
         self.tree.append(path, f"#include {include}\n")
 
     def test_engine_may_not_look_at_sim(self):
-        self.tree.write("sim/core/world.h", "")
-        self.plant("engine/base/a.cc", '"sim/core/world.h"')
+        self.tree.write("sim/world/core/world.h", "")
+        self.plant("engine/base/a.cc", '"sim/world/core/world.h"')
         self.expect_finding("layers", "engine/base/a.cc:4",
-                            '"sim/core/world.h"')
+                            '"sim/world/core/world.h"')
 
     def test_protocols_may_not_look_at_env(self):
         self.tree.write("engine/env/clock.h", "")
@@ -173,7 +173,7 @@ class Layers(LintTest):
         self.expect_finding("layers", "sim/a -> sim/b -> sim/a")
 
     def test_an_include_in_a_comment_is_none(self):
-        self.tree.append("engine/base/a.cc", '// #include "sim/core/x.h"\n')
+        self.tree.append("engine/base/a.cc", '// #include "sim/world/core/x.h"\n')
         self.expect_clean("layers")
 
 

@@ -63,9 +63,9 @@ recipe_line(sim/scenario/fault_kinds.def "WR_FAULT_KIND(kHeal,"
               .about = \"the wall clock repeats a second\", .instant = true,
               .breaks = FaultClass::kClocks,
               .words = {\"clock of $0 repeats a second\"})")
-recipe_line(sim/fault/injector.h "// Does nothing."
+recipe_line(sim/world/fault/injector.h "// Does nothing."
             "std::unique_ptr<Injector> NewToyInjector(const InjectorContext& context);")
-recipe_line(sim/fault/injector.cc "    case FaultKind::kHeal:"
+recipe_line(sim/world/fault/injector.cc "    case FaultKind::kHeal:"
             "    case FaultKind::kToy:\n      return NewToyInjector(context);")
 
 # Copies that an older version of this file has made would hide the originals.
@@ -104,7 +104,7 @@ endforeach()
 recipe_sources(toys
   ${CMAKE_SOURCE_DIR}/engine/replication/factory.cc ${CMAKE_SOURCE_DIR}/engine/storage/factory.cc
   engine/storage/toy/toy_engine.cc engine/replication/toy/toy.cc sim/design/toy.cc
-  sim/fault/toy.cc)
+  sim/world/fault/toy.cc)
 
 add_library(recipes_with_toys OBJECT ${sources})
 set_target_properties(recipes_with_toys PROPERTIES UNITY_BUILD_MODE GROUP)
@@ -120,7 +120,7 @@ wringer_compile_fast(recipes_with_toys)
 add_executable(recipes_test recipes_test.cc
   ${CMAKE_SOURCE_DIR}/tests/engine/storage/conformance_test.cc
   ${CMAKE_SOURCE_DIR}/tests/sim/design/design_test.cc
-  ${CMAKE_SOURCE_DIR}/tests/sim/fault/injector_test.cc
+  ${CMAKE_SOURCE_DIR}/tests/sim/world/fault/injector_test.cc
   ${CMAKE_SOURCE_DIR}/tests/sim/scenario/fault_kind_test.cc)
 target_link_libraries(recipes_test PRIVATE wringer_options recipes_with_toys
   tests_fake_disk GTest::gtest GTest::gtest_main)

@@ -1,7 +1,4 @@
-add_subdirectory(core)
-add_subdirectory(net)
-add_subdirectory(fault)
-add_subdirectory(disk)
+add_subdirectory(world)
 add_subdirectory(scenario)
 add_subdirectory(design)
 add_subdirectory(workload)

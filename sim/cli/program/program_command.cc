@@ -17,7 +17,7 @@
 #include "sim/crashcheck/program/saved_case.h"
 #include "sim/crashcheck/verdict/program_check.h"
 #include "sim/crashcheck/verdict/real_file_system.h"
-#include "sim/disk/profile.h"
+#include "sim/world/disk/profile.h"
 #include "sim/explore/results_dir.h"
 
 namespace wringer::cli {

@@ -14,7 +14,7 @@
 
 #include "engine/base/types.h"
 #include "reports/report/run_report.h"
-#include "sim/core/trace.h"
+#include "sim/world/core/trace.h"
 #include "sim/oracle/witness.h"
 
 namespace wringer::cli {

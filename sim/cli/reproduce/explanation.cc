@@ -7,7 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "engine/base/counted.h"
 #include "reports/history/json_writer.h"
-#include "sim/core/event.h"
+#include "sim/world/core/event.h"
 
 namespace wringer::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "engine/settings/units.h"
 #include "sim/cli/reproduce/node_lines.h"
 #include "sim/cli/terminal.h"
-#include "sim/core/node_runtime.h"
+#include "sim/world/core/node_runtime.h"
 
 namespace wringer::cli {
 namespace {

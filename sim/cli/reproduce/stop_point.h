@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "sim/cli/reproduce/node_lines.h"
-#include "sim/core/node_fibers.h"
-#include "sim/core/world.h"
+#include "sim/world/core/node_fibers.h"
+#include "sim/world/core/world.h"
 #include "sim/oracle/witness.h"
 #include "sim/scenario/scenario.h"
 

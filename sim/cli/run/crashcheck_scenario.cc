@@ -38,7 +38,7 @@
 #include "sim/cli/report/finding_folder.h"
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/terminal.h"
-#include "sim/disk/crash_states.h"
+#include "sim/world/disk/crash_states.h"
 #include "sim/explain/run_and_judge.h"
 #include "sim/explore/worker_pool.h"
 #include "sim/run/run.h"

@@ -11,7 +11,7 @@
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/core/divergence.h"
+#include "sim/world/core/divergence.h"
 #include "sim/run/run.h"
 #include "sim/system/system.h"
 

@@ -10,7 +10,7 @@
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/file_times.h"
 #include "sim/crashcheck/program/moments.h"
-#include "sim/disk/crash_states.h"
+#include "sim/world/disk/crash_states.h"
 
 namespace wringer::sim {
 namespace {

@@ -21,7 +21,7 @@
 #include "sim/crashcheck/program/replay.h"
 #include "sim/crashcheck/tracer/read_set.h"
 #include "sim/crashcheck/tracer/recording.h"
-#include "sim/disk/durable_image.h"
+#include "sim/world/disk/durable_image.h"
 
 namespace wringer::sim {
 
@@ -51,14 +51,14 @@ struct ProgramCrash {
   // The file system committed everything by itself after this many operations;
   // 0: never. See Replay::Start.
   std::size_t commit = 0;
-  std::vector<bool> kept;      // for each persist unit (sim/disk/README.md)
+  std::vector<bool> kept;      // for each persist unit (sim/world/disk/README.md)
   std::size_t lost = 0;        // number of units that are not kept
   std::size_t first_lost = 0;  // the operation of the first of them
   SearchStage stage = SearchStage::kPreview;  // that found it
 };
 
 struct CrashSearchOptions {
-  std::vector<std::string> profiles;  // sim/disk/README.md
+  std::vector<std::string> profiles;  // sim/world/disk/README.md
   std::uint32_t tear_bytes = 4096;
   // A moment with more combinations of losses than this gets a sample of them.
   std::size_t states_per_point = 64;

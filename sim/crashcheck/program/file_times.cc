@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/disk/profile.h"
+#include "sim/world/disk/profile.h"
 
 namespace wringer::sim {
 namespace {

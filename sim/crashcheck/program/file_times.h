@@ -12,7 +12,7 @@
 #include "sim/crashcheck/program/crash_search.h"
 #include "sim/crashcheck/program/moments.h"
 #include "sim/crashcheck/tracer/recording.h"
-#include "sim/disk/durable_image.h"
+#include "sim/world/disk/durable_image.h"
 
 namespace wringer::sim {
 

@@ -11,7 +11,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "sim/crashcheck/tracer/read_set.h"
 #include "sim/crashcheck/tracer/recording.h"
-#include "sim/disk/crash_choice.h"
+#include "sim/world/disk/crash_choice.h"
 
 namespace wringer::sim {
 

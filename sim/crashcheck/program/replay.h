@@ -13,13 +13,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/tracer/recording.h"
-#include "sim/disk/untimed_disk.h"
+#include "sim/world/disk/untimed_disk.h"
 
 namespace wringer::sim {
 
 class Replay {
  public:
-  // For `profile`, see sim/disk/README.md. A power loss tears writes at
+  // For `profile`, see sim/world/disk/README.md. A power loss tears writes at
   // multiples of `tear_bytes`. If `commit` is not 0, the file system makes
   // everything durable after that many operations, without a sync call. Returns
   // kNotFound for an unknown profile. REQUIRES: `recording` outlives this

@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 #include "sim/crashcheck/program/verifier.h"
-#include "sim/disk/durable_image.h"
+#include "sim/world/disk/durable_image.h"
 
 namespace wringer::sim {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "sim/disk/durable_image.h"
+#include "sim/world/disk/durable_image.h"
 
 namespace wringer::sim {
 

@@ -18,7 +18,7 @@
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/program/budget.h"
 #include "sim/crashcheck/tracer/read_set.h"
-#include "sim/disk/durable_image.h"
+#include "sim/world/disk/durable_image.h"
 
 namespace wringer::sim {
 

@@ -26,7 +26,7 @@
 #include "engine/base/slice.h"
 #include "sim/crashcheck/tracer/outside_files.h"
 #include "sim/crashcheck/tracer/recording.h"
-#include "sim/disk/page_table.h"
+#include "sim/world/disk/page_table.h"
 
 namespace wringer::sim {
 

@@ -7,7 +7,7 @@
 
 #include "sim/crashcheck/program/replay.h"
 #include "sim/crashcheck/tracer/recording.h"
-#include "sim/disk/crash_choice.h"
+#include "sim/world/disk/crash_choice.h"
 
 namespace wringer::sim {
 

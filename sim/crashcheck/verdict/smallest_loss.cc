@@ -8,8 +8,8 @@
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/check_states.h"
 #include "sim/crashcheck/program/file_times.h"
-#include "sim/disk/crash_choice.h"
-#include "sim/disk/crash_states.h"
+#include "sim/world/disk/crash_choice.h"
+#include "sim/world/disk/crash_states.h"
 
 namespace wringer::sim {
 namespace {

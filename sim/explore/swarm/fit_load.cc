@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint64_t kLeastRate = 20;  // operations a second
 
-// The typical duration of a sync (sim/disk/README.md).
+// The typical duration of a sync (sim/world/disk/README.md).
 Nanos SyncTime(const DiskSpec& disk) {
   if (disk.flush) return disk.flush->high;
   switch (disk.device) {

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "sim/core/node_runtime.h"
+#include "sim/world/core/node_runtime.h"
 #include "sim/guest/host/shared_page.h"
 #include "sim/guest/net/alarm.h"
 

@@ -6,7 +6,7 @@
 #include <functional>
 #include <utility>
 
-#include "sim/core/node_runtime.h"
+#include "sim/world/core/node_runtime.h"
 
 namespace wringer::sim::guest {
 

@@ -1,6 +1,6 @@
 // TCP and UDP of one machine, from its boot to its power loss.
 //
-// Every packet is a message of sim/net, so all link faults apply and count
+// Every packet is a message of sim/world/net, so all link faults apply and count
 // their effects. The stack outlives the processes of the machine: after a kill
 // it still sends their FINs, and refuses new connections.
 #ifndef WR_SIM_GUEST_NET_NETWORK_STACK_H_
@@ -12,10 +12,10 @@
 #include <map>
 #include <memory>
 
-#include "sim/core/node_runtime.h"
+#include "sim/world/core/node_runtime.h"
 #include "sim/guest/net/packet.h"
 #include "sim/guest/net/tcp_connection.h"
-#include "sim/net/sim_bus.h"
+#include "sim/world/net/sim_bus.h"
 
 namespace wringer::sim::guest {
 

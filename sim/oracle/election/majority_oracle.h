@@ -26,7 +26,7 @@
 #include <vector>
 
 #include "engine/base/marks.h"
-#include "sim/core/world.h"
+#include "sim/world/core/world.h"
 #include "sim/oracle/log/held_logs.h"
 #include "sim/oracle/oracle.h"
 

@@ -5,7 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
-#include "sim/core/node_runtime.h"
+#include "sim/world/core/node_runtime.h"
 
 namespace wringer::sim {
 

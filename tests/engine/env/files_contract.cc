@@ -1,5 +1,5 @@
 // Tests of the contract in engine/env/file_system.h. Power losses are tested in
-// tests/sim/disk, because only the simulator can cause them.
+// tests/sim/world/disk, because only the simulator can cause them.
 #include "tests/engine/env/env_worlds.h"
 
 namespace wringer {

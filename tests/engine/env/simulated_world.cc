@@ -1,8 +1,8 @@
-#include "sim/core/node_runtime.h"
-#include "sim/core/world.h"
-#include "sim/disk/world_binding.h"
-#include "sim/net/sim_bus.h"
-#include "sim/net/sim_network.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/world.h"
+#include "sim/world/disk/world_binding.h"
+#include "sim/world/net/sim_bus.h"
+#include "sim/world/net/sim_network.h"
 #include "tests/engine/env/env_worlds.h"
 
 namespace wringer {

@@ -9,9 +9,9 @@
 #include "engine/base/random.h"
 #include "engine/log_store/log_store.h"
 #include "gtest/gtest.h"
-#include "sim/core/node_runtime.h"
-#include "sim/core/world.h"
-#include "sim/disk/world_binding.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/world.h"
+#include "sim/world/disk/world_binding.h"
 #include "tests/engine/log_store/log_store_testing.h"
 
 namespace wringer::log_store {

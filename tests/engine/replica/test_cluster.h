@@ -18,12 +18,12 @@
 #include "engine/client/client.h"
 #include "engine/node/node.h"
 #include "engine/replica/replica.h"
-#include "sim/core/node_runtime.h"
-#include "sim/core/world.h"
-#include "sim/disk/sim_disk.h"
-#include "sim/disk/world_binding.h"
-#include "sim/net/sim_bus.h"
-#include "sim/net/sim_network.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/core/world.h"
+#include "sim/world/disk/sim_disk.h"
+#include "sim/world/disk/world_binding.h"
+#include "sim/world/net/sim_bus.h"
+#include "sim/world/net/sim_network.h"
 #include "tests/engine/test_node.h"
 
 namespace wringer::replica {

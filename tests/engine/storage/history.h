@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/disk/sim_disk.h"
+#include "sim/world/disk/sim_disk.h"
 #include "tests/engine/storage/storage_testing.h"
 
 namespace wringer::storage {

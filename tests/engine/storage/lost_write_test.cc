@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "engine/storage/names.h"
-#include "sim/disk/untimed_disk.h"
+#include "sim/world/disk/untimed_disk.h"
 #include "tests/engine/storage/history.h"
 
 namespace wringer::storage {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "engine/storage/sqlite/page_checksum.h"
-#include "sim/disk/untimed_disk.h"
+#include "sim/world/disk/untimed_disk.h"
 #include "tests/engine/storage/history.h"
 
 namespace wringer::storage {

@@ -12,7 +12,7 @@
 #include "engine/storage/sqlite/log_seal.h"
 #include "engine/storage/sqlite/page_checksum.h"
 #include "engine/storage/sqlite/snapshots.h"
-#include "sim/disk/world_binding.h"
+#include "sim/world/disk/world_binding.h"
 #include "tests/engine/storage/storage_testing.h"
 
 namespace wringer::storage {

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "sim/disk/untimed_disk.h"
+#include "sim/world/disk/untimed_disk.h"
 #include "tests/engine/wal/wal_testing.h"
 
 namespace wringer::wal {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "engine/wal/log_format.h"
-#include "tests/sim/disk/disk_fixture.h"
+#include "tests/sim/world/disk/disk_fixture.h"
 
 namespace wringer::sim {
 namespace {

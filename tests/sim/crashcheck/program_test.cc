@@ -9,7 +9,7 @@
 #include "sim/crashcheck/program/crash_search.h"
 #include "sim/crashcheck/program/replay.h"
 #include "sim/crashcheck/verdict/cure.h"
-#include "sim/disk/crash_states.h"
+#include "sim/world/disk/crash_states.h"
 #include "tests/sim/crashcheck/found_states.h"
 
 namespace wringer::sim {

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
-#include "sim/disk/world_binding.h"
+#include "sim/world/disk/world_binding.h"
 
 namespace wringer::sim::guest {
 namespace {

@@ -1,6 +1,6 @@
 // Runs of equal scenario and seed have equal digests, also if they are
 // observed.
-#include "sim/fault/fault_plan.h"
+#include "sim/world/fault/fault_plan.h"
 #include "tests/sim/run/scenarios.h"
 
 namespace wringer::sim {

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "sim/fault/injector.h"
+#include "sim/world/fault/injector.h"
 
 namespace wringer::sim {
 namespace {

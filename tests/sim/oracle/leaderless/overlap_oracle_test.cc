@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "gtest/gtest.h"
-#include "sim/core/node_runtime.h"
+#include "sim/world/core/node_runtime.h"
 #include "tests/sim/oracle/oracle_testing.h"
 
 namespace wringer::sim {

@@ -1,0 +1,5 @@
+add_subdirectory(core)
+add_subdirectory(net)
+add_subdirectory(disk)
+add_subdirectory(fault)
+add_subdirectory(machine)

@@ -1,0 +1,168 @@
+// Computes how long device requests take. A device has one queue for all files.
+//
+// A request goes to the channel that is free first and takes its operation
+// cost plus bytes / bandwidth (plus seek and rotation on a hard disk). Writes
+// are acknowledged from the write cache while it has room. A flush takes a base
+// time plus the time to write out the cache. The second part is left out if the
+// cache is protected against power loss.
+// Times are integer nanoseconds. Jitter and stalls are random draws that depend
+// on the request number.
+#ifndef WR_SIM_WORLD_DISK_DEVICE_MODEL_H_
+#define WR_SIM_WORLD_DISK_DEVICE_MODEL_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "engine/base/random.h"
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+
+namespace wringer::sim {
+
+struct DeviceOptions {
+  std::string name;
+  std::uint32_t channels = 1;
+  std::uint32_t logical_sector = 512;
+  std::uint32_t physical_sector = 4096;
+  // The device claims that a torn write damages no other sector.
+  bool power_safe_overwrite = true;
+  // Largest aligned direct write that a power loss cannot tear; 0: none.
+  std::uint32_t atomic_write_max = 0;
+  Nanos read_op = 0;
+  Nanos write_op = 0;
+  std::uint64_t read_bytes_per_second = 0;   // 0: no limit
+  std::uint64_t write_bytes_per_second = 0;  // 0: no limit
+  Nanos seek_min = 0;                        // track to track
+  Nanos seek_max = 0;
+  Nanos rotation = 0;
+  Nanos flush_min = 0;
+  Nanos flush_max = 0;
+  std::uint64_t flush_bytes_per_second = 0;  // 0: no limit
+  std::uint64_t cache_bytes = 0;             // 0: no write cache
+  bool power_loss_protected = false;
+  std::uint32_t request_bytes_max = 1 << 20;
+  // Each request takes longer by a random, exponentially distributed part. This
+  // is its mean, in thousandths of the request's normal time.
+  std::uint32_t jitter_permille = 0;
+  // Rare stalls (garbage collection, retries): chance and mean length.
+  std::uint32_t stall_ppm = 0;
+  Nanos stall_mean = 0;
+
+  // Whether a completed write survives a power loss without a flush.
+  bool writes_are_durable() const {
+    return power_loss_protected || cache_bytes == 0;
+  }
+};
+
+// Returns kNotFound for an unknown preset. The preset "perfect" takes no time.
+absl::StatusOr<DeviceOptions> FindDevicePreset(Slice name);
+std::vector<std::string> DevicePresetNames();
+
+// The length of a device's queue, summed over time: the time that all requests
+// together have spent in it, waiting or being served. The difference between
+// two moments, divided by the time between them, is the mean length of the
+// queue (`aqu-sz` in iostat).
+class QueueTime {
+ public:
+  void Add(Nanos arrived, Nanos done) {
+    if (done <= arrived) return;
+    if (open_.size() == room_) MakeRoom(arrived);
+    open_.push_back({arrived, done});
+  }
+  // The total up to `now`. It never decreases as `now` grows.
+  Nanos Until(Nanos now) const {
+    Nanos total = ended_;
+    for (const Request& request : open_) total += request.Until(now);
+    return total;
+  }
+  // The queue is empty from `now` on: its requests were lost.
+  void Clear(Nanos now) {
+    ended_ = Until(now);
+    open_.clear();
+  }
+
+ private:
+  struct Request {
+    Nanos arrived = 0;
+    Nanos done = 0;
+    Nanos Until(Nanos now) const {
+      return std::min(done, now) - std::min(arrived, now);
+    }
+  };
+  static constexpr std::size_t kRoomLeast = 8;
+
+  // Forgets requests that have ended, so that the list stays short.
+  void MakeRoom(Nanos now) {
+    std::erase_if(open_, [&](const Request& request) {
+      if (request.done > now) return false;
+      ended_ += request.Until(now);
+      return true;
+    });
+    room_ = std::max(kRoomLeast, 2 * open_.size());
+  }
+
+  std::vector<Request> open_;  // may include requests that have ended
+  std::size_t room_ = kRoomLeast;
+  Nanos ended_ = 0;  // total time of requests removed from `open_`
+};
+
+class DeviceModel {
+ public:
+  DeviceModel(const DeviceOptions& options, std::uint64_t seed,
+              std::uint64_t disk);
+
+  // Each takes the arrival time of a request and returns its completion time.
+  // `address` is a position on the media; adjacent requests need no seek.
+  Nanos Read(Nanos at, std::uint64_t address, std::uint64_t bytes);
+  // `runs` is the number of discontiguous pieces.
+  Nanos Write(Nanos at, std::uint64_t address, std::uint64_t bytes,
+              std::uint64_t runs);
+  Nanos Flush(Nanos at);
+
+  // A slow disk: multiplies all service times by `percent` / 100.
+  void SetSlow(std::uint32_t percent) { slow_percent_ = percent; }
+  // No new request starts before `until`. Earlier requests are not delayed.
+  void StallUntil(Nanos until) { stalled_until_ = until; }
+  Nanos stalled_until() const { return stalled_until_; }
+  // Power was lost at `at`: the queue and the cache are empty.
+  void Reset(Nanos at);
+  // The time when all requests so far will be complete.
+  Nanos done_at() const;
+
+  const DeviceOptions& options() const { return options_; }
+  std::uint64_t requests() const { return requests_; }
+  // The delays that SetSlow and StallUntil have caused so far.
+  std::uint64_t requests_slowed() const { return requests_slowed_; }
+  Nanos delay_total() const { return delay_total_; }
+  const QueueTime& queue_time() const { return queue_time_; }
+
+ private:
+  Nanos Run(Nanos at, Nanos service);
+  Nanos Stretched(Nanos service);
+  Nanos Position(std::uint64_t address, std::uint64_t bytes);
+  void Drain(Nanos now);
+
+  DeviceOptions options_;
+  Random jitter_;
+  Random stall_;
+  Random seek_;
+  Random flush_;
+  std::vector<Nanos> channels_free_at_;
+  std::uint64_t requests_ = 0;
+  std::uint64_t head_ = 0;  // address after the last request
+  std::uint64_t cache_dirty_ = 0;
+  Nanos cache_drained_at_ = 0;
+  std::uint32_t slow_percent_ = 100;
+  Nanos stalled_until_ = 0;
+  std::uint64_t requests_slowed_ = 0;
+  Nanos delay_total_ = 0;
+  QueueTime queue_time_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_WORLD_DISK_DEVICE_MODEL_H_

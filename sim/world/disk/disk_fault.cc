@@ -1,0 +1,425 @@
+#include "sim/world/disk/disk_fault.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/random.h"
+#include "sim/world/disk/sim_disk.h"
+
+namespace wringer::sim {
+
+IoFaultId FaultTable::Add(IoFault fault) {
+  if (fault.id == IoFaultId()) {
+    fault.id = IoFaultId(next_id_);
+  }
+  next_id_ = std::max(next_id_, fault.id.value()) + 1;
+  const IoFaultId id = fault.id;
+  rules_.push_back({std::move(fault), {}, true});
+  ++active_;
+  return id;
+}
+
+void FaultTable::Remove(IoFaultId id) {
+  for (Rule& rule : rules_) {
+    if (rule.fault.id != id || !rule.active) continue;
+    rule.active = false;
+    --active_;
+  }
+}
+
+const IoFault* FaultTable::CheckSlow(DiskOp op, Slice path, bool hangs) {
+  const IoFault* hit = nullptr;
+  for (Rule& rule : rules_) {
+    const IoFault& fault = rule.fault;
+    if (!rule.active || fault.op != op || fault.hangs != hangs) continue;
+    if (!absl::StrContains(path, fault.path)) continue;
+    const std::uint64_t match = rule.count.matched++;
+    if (hit != nullptr || match < fault.skip) continue;
+    const Random draws(seed_, Purpose("disk.io_fault"), disk_,
+                       fault.id.value());
+    if (!draws.At(match).Chance(fault.ppm)) continue;
+    hit = &fault;
+    ++rule.count.fired;
+    if (fault.on_fired) fault.on_fired();
+    if (fault.count != 0 && rule.count.fired >= fault.count) {
+      rule.active = false;
+      --active_;
+    }
+  }
+  return hit;
+}
+
+bool FaultTable::Eager(Slice path) const {
+  return std::any_of(rules_.begin(), rules_.end(), [path](const Rule& rule) {
+    return rule.active && rule.fault.eager &&
+           absl::StrContains(path, rule.fault.path);
+  });
+}
+
+FaultCount FaultTable::count(IoFaultId id) const {
+  FaultCount total;
+  for (const Rule& rule : rules_) {
+    if (rule.fault.id != id) continue;
+    total.matched += rule.count.matched;
+    total.fired += rule.count.fired;
+  }
+  return total;
+}
+
+// ------------------------------------------------------------------ media
+//
+// Damage belongs to a byte range on the media, not to a call. It stays until
+// the range is rewritten. Reads of damaged ranges are counted for the ledger.
+
+bool SimDisk::HasUnits(const Inode& file, std::uint64_t low,
+                       std::uint64_t high) const {
+  return std::any_of(file.units.begin(), file.units.end(),
+                     [&](const FileUnit& unit) {
+                       return unit.is_write() && unit.Overlaps(low, high);
+                     });
+}
+
+bool SimDisk::HasDamage(const Inode& file, std::uint64_t low,
+                        std::uint64_t high) {
+  return std::any_of(
+      file.damages.begin(), file.damages.end(),
+      [&](const MediaDamage& damage) { return damage.Overlaps(low, high); });
+}
+
+void SimDisk::EvictRange(Inode& file, std::uint64_t low, std::uint64_t high) {
+  for (std::uint64_t page = low / kPageBytes;
+       page < std::min<std::uint64_t>(PagesFor(high), file.pages.size());
+       ++page) {
+    if (file.pages[page].cached != 0) cache_.Drop(file, page);
+  }
+}
+
+absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
+                                 std::uint64_t high, bool from_device) {
+  for (MediaDamage& damage : file.damages) {
+    if (!damage.Overlaps(low, high)) continue;
+    const bool unreadable = damage.kind == MediaDamage::Kind::kUnreadable;
+    const bool reported = unreadable || options_.profile.checksummed;
+    if (unreadable && !from_device) damage.seen = false;  // the read succeeds
+    // Damage that causes an error counts when the device is read. Other damage
+    // counts whenever the bytes are returned to the caller.
+    if (reported != from_device) continue;
+    // If the range has pending writes, the cache holds good bytes.
+    if (HasUnits(file, damage.offset, damage.offset + damage.length)) continue;
+    CountDamagedRead(damage.fault);
+    if (on_damaged_read_) on_damaged_read_(file.path);
+    if (!reported) continue;
+    damage.seen |= unreadable;
+    return absl::DataLossError(
+        absl::StrCat("unreadable sector at ", damage.offset, " of ", file.path,
+                     " (fault ", damage.fault.value(), ")"));
+  }
+  return absl::OkStatus();
+}
+
+void SimDisk::ClearDamage(Inode& file, std::uint64_t low, std::uint64_t high) {
+  std::erase_if(file.damages, [&](MediaDamage& damage) {
+    if (!damage.Overlaps(low, high)) return false;
+    // Flipped or misplaced bytes stay wrong until all of them are replaced,
+    // because a write to another part of the sector stores them again. Other
+    // damage has no such bytes, so any overlapping write ends it.
+    if (low <= damage.wrong_low) {
+      damage.wrong_low = std::max(damage.wrong_low, high);
+    } else if (high >= damage.wrong_high) {
+      damage.wrong_high = std::min(damage.wrong_high, low);
+    }
+    return damage.wrong_low >= damage.wrong_high;
+  });
+}
+
+MediaReport SimDisk::Damage(Inode& file, std::uint64_t low, std::uint64_t high,
+                            MediaDamage::Kind kind, IoFaultId fault) {
+  MediaReport report;
+  report.path = file.path;
+  report.offset = low;
+  // Damage has no effect beyond the durable size, or if pending writes will
+  // soon replace the sector.
+  const std::uint64_t sector = options_.device.logical_sector;
+  const std::uint64_t first = low / sector * sector;
+  const std::uint64_t end = ((high - 1) / sector + 1) * sector;
+  if (high > file.durable_size || HasUnits(file, first, end)) return report;
+  EvictRange(file, first, end);
+  MediaDamage damage{fault, first, end - first, kind};
+  if (kind == MediaDamage::Kind::kWrong) {
+    damage.wrong_low = low;
+    damage.wrong_high = high;
+  }
+  file.damages.push_back(damage);
+  report.effective = true;
+  return report;
+}
+
+MediaReport SimDisk::BreakSector(Slice path, std::uint64_t offset,
+                                 IoFaultId fault) {
+  Settle();
+  Inode* file = FindFile(path);
+  if (file == nullptr) return {};
+  return Damage(*file, offset, offset + 1, MediaDamage::Kind::kUnreadable,
+                fault);
+}
+
+std::vector<SeenLoss> SimDisk::FailedSectors() const {
+  std::vector<SeenLoss> sectors;
+  for (const auto& file : tree_.inodes()) {
+    if (!file || file->names == 0) continue;
+    for (const MediaDamage& damage : file->damages) {
+      if (damage.kind == MediaDamage::Kind::kUnreadable && damage.seen) {
+        sectors.push_back({damage.fault, file->path, damage.offset});
+      }
+    }
+  }
+  return sectors;
+}
+
+MediaReport SimDisk::FlipBits(Slice path, std::uint64_t offset,
+                              std::uint64_t bits, IoFaultId fault) {
+  Settle();
+  Inode* file = FindFile(path);
+  if (file == nullptr || bits == 0) return {};
+  const std::uint64_t bytes = (bits + 7) / 8;
+  MediaReport report =
+      Damage(*file, offset, offset + bytes, MediaDamage::Kind::kWrong, fault);
+  if (!report.effective) return report;
+  for (std::uint64_t i = 0; i < bytes; ++i) {
+    const std::uint64_t here = std::min<std::uint64_t>(8, bits - i * 8);
+    file->bytes.Xor(offset + i, static_cast<char>((1u << here) - 1));
+  }
+  report.bits = bits;
+  return report;
+}
+
+Inode* SimDisk::DrawPlace(Slice path_part, std::uint64_t key,
+                          std::uint64_t* offset) {
+  tree_.RenewPaths();  // a file with two names may have lost one
+  std::uint64_t total = 0;
+  std::vector<Inode*> files;
+  for (const auto& inode : tree_.inodes()) {
+    if (!inode || inode->is_directory || inode->names == 0) continue;
+    if (!absl::StrContains(inode->path, path_part)) continue;
+    if (inode->durable_size == 0) continue;
+    files.push_back(inode.get());
+    total += std::min(inode->durable_size, inode->bytes.size());
+  }
+  if (total == 0) return nullptr;
+  std::uint64_t at =
+      Random(key, Purpose("disk.media.place")).At(0).Below(total);
+  for (Inode* file : files) {
+    const std::uint64_t size = std::min(file->durable_size, file->bytes.size());
+    if (at < size) {
+      *offset = at;
+      return file;
+    }
+    at -= size;
+  }
+  return nullptr;
+}
+
+MediaReport SimDisk::FlipBitsSomewhere(Slice path_part, std::uint64_t bits,
+                                       IoFaultId fault, std::uint64_t key) {
+  constexpr int kTries = 16;
+  MediaReport report;
+  for (int i = 0; i < kTries && !report.effective; ++i) {
+    std::uint64_t offset = 0;
+    Inode* file =
+        DrawPlace(path_part, RandomKey(key, 1, std::uint64_t(i)), &offset);
+    if (file == nullptr) return report;
+    report = FlipBits(file->path, offset, bits, fault);
+  }
+  return report;
+}
+
+MediaReport SimDisk::BreakSectorSomewhere(Slice path_part, IoFaultId fault,
+                                          std::uint64_t key) {
+  constexpr int kTries = 16;
+  MediaReport report;
+  for (int i = 0; i < kTries && !report.effective; ++i) {
+    std::uint64_t offset = 0;
+    Inode* file =
+        DrawPlace(path_part, RandomKey(key, 2, std::uint64_t(i)), &offset);
+    if (file == nullptr) return report;
+    report = BreakSector(file->path, offset, fault);
+  }
+  return report;
+}
+
+std::uint64_t SimDisk::damaged_reads(IoFaultId fault) const {
+  const auto found = damaged_reads_.find(fault.value());
+  return found == damaged_reads_.end() ? 0 : found->second;
+}
+
+// -------------------------------------------------------- misdirected reads
+//
+// The device returns the bytes of another page, without an error. A transient
+// fault changes nothing on the media: only the page cache holds the wrong
+// bytes, until the page is evicted. A sticky fault damages the media.
+
+namespace {
+
+bool Resident(const Inode& file, std::uint64_t page) {
+  return page < file.pages.size() && file.pages[page].cached != 0;
+}
+
+}  // namespace
+
+std::vector<SimDisk::PagePlace> SimDisk::DurablePagesExcept(
+    const Inode& file, std::uint64_t page) const {
+  std::vector<PagePlace> places;
+  for (const auto& inode : tree_.inodes()) {
+    if (!inode || inode->is_directory || inode->names == 0) continue;
+    for (std::uint64_t p = 0; p < PagesFor(inode->durable_size); ++p) {
+      const std::uint64_t low = p * kPageBytes;
+      if (inode.get() == &file && p == page) continue;
+      if (low >= inode->bytes.size()) break;
+      if (HasUnits(*inode, low, low + kPageBytes)) continue;
+      places.push_back({inode.get(), p});
+    }
+  }
+  return places;
+}
+
+// Half of the draws prefer a page of the same file, because its bytes are the
+// hardest to distinguish from the correct ones.
+std::string SimDisk::DrawOtherPage(const Inode& file, std::uint64_t page,
+                                   RandomDraw* draw) const {
+  std::vector<PagePlace> places = DurablePagesExcept(file, page);
+  const auto elsewhere = [&file](const PagePlace& place) {
+    return place.file != &file;
+  };
+  if (draw->Chance(500'000) &&
+      !std::all_of(places.begin(), places.end(), elsewhere)) {
+    std::erase_if(places, elsewhere);
+  }
+  std::string bytes;
+  if (places.empty()) return bytes;
+  const PagePlace& place = places[draw->Below(places.size())];
+  place.file->bytes.Read(place.page * kPageBytes, kPageBytes, &bytes);
+  bytes.resize(kPageBytes);
+  return bytes;
+}
+
+absl::Status SimDisk::Arrive(Inode& file, std::uint64_t first,
+                             std::uint64_t end, std::uint64_t wanted) {
+  if (faults_.empty() && file.misreads.empty()) return absl::OkStatus();
+  end = std::min(end, PagesFor(file.bytes.size()));
+  // The wrong bytes of a misread page exist only in the cache. So forget them
+  // if the page has left the cache.
+  std::erase_if(file.misreads, [&](const Misread& misread) {
+    return !Resident(file, misread.page);
+  });
+  std::vector<std::uint64_t> pages;
+  for (std::uint64_t page = first; page < end; ++page) {
+    const std::uint64_t low = page * kPageBytes;
+    if (Resident(file, page) || HasDamage(file, low, low + kPageBytes))
+      continue;
+    pages.push_back(page);
+  }
+  // If no page can be misread, do not use up the fault.
+  if (pages.empty()) return absl::OkStatus();
+  const IoFault* fault = faults_.Check(DiskOp::kMisdirectRead, file.path);
+  if (fault == nullptr) return absl::OkStatus();
+  RandomDraw draw = Random(options_.seed, Purpose("disk.misread"),
+                           options_.disk, fault->id.value())
+                        .At(faults_.count(fault->id).fired);
+  const std::uint64_t page = pages[draw.Below(pages.size())];
+  return ReadWrong(file, page, *fault, page < wanted, &draw);
+}
+
+absl::Status SimDisk::ReadWrong(Inode& file, std::uint64_t page,
+                                const IoFault& fault, bool wanted,
+                                RandomDraw* draw) {
+  const std::uint64_t low = page * kPageBytes;
+  const std::uint64_t high = std::min(low + kPageBytes, file.bytes.size());
+  std::string wrong = DrawOtherPage(file, page, draw);
+  std::string right;
+  file.bytes.Read(low, high - low, &right);
+  wrong.resize(std::min<std::size_t>(wrong.size(), high - low));
+  if (wrong.empty() || wrong == right) return absl::OkStatus();
+  if (on_misread_) {
+    on_misread_({.fault = fault.id,
+                 .path = file.path,
+                 .offset = low,
+                 .last = high == file.bytes.size()});
+  }
+  if (fault.sticky) {
+    const MediaReport report =
+        Damage(file, low, high, MediaDamage::Kind::kWrong, fault.id);
+    if (report.effective) file.bytes.Write(low, wrong);
+    return absl::OkStatus();
+  }
+  if (!options_.profile.checksummed) {
+    file.misreads.push_back({fault.id, page, std::move(wrong)});
+    return absl::OkStatus();
+  }
+  // The file system detects the wrong checksum and does not cache the page.
+  if (!wanted) return absl::OkStatus();
+  CountDamagedRead(fault.id);
+  return absl::DataLossError(absl::StrCat("wrong checksum at ", low, " of ",
+                                          file.path, " (fault ",
+                                          fault.id.value(), ")"));
+}
+
+void SimDisk::ApplyMisreads(Inode& file, std::uint64_t offset,
+                            std::string* out) {
+  for (const Misread& misread : file.misreads) {
+    const std::uint64_t low = misread.page * kPageBytes;
+    const std::uint64_t begin = std::max(low, offset);
+    const std::uint64_t end =
+        std::min(low + misread.bytes.size(), offset + out->size());
+    if (begin >= end) continue;
+    const Slice wrong = Slice(misread.bytes).substr(begin - low, end - begin);
+    if (Slice(*out).substr(begin - offset, end - begin) == wrong) continue;
+    out->replace(begin - offset, end - begin, wrong.data(), wrong.size());
+    CountDamagedRead(misread.fault);
+  }
+  // Direct reads leave nothing in the cache.
+  std::erase_if(file.misreads, [&](const Misread& misread) {
+    return !Resident(file, misread.page);
+  });
+}
+
+// The page cache writes whole pages. So a write to a part of a page also writes
+// the wrong bytes around it.
+void SimDisk::WriteMisreads(Inode& file, std::uint64_t low,
+                            std::uint64_t high) {
+  std::vector<Misread> overwritten;
+  std::erase_if(file.misreads, [&](Misread& misread) {
+    const std::uint64_t begin = misread.page * kPageBytes;
+    const std::uint64_t end = begin + misread.bytes.size();
+    if (begin >= high || end <= low) return false;
+    const bool whole = low <= begin && high >= end;
+    if (!whole && Resident(file, misread.page)) {
+      overwritten.push_back(std::move(misread));
+    }
+    return true;
+  });
+  for (const Misread& misread : overwritten) {
+    CountDamagedRead(misread.fault);
+    Write(file, misread.page * kPageBytes, misread.bytes);
+  }
+}
+
+void SimDisk::ClipMisreads(Inode& file, std::uint64_t size) {
+  std::erase_if(file.misreads, [size](Misread& misread) {
+    const std::uint64_t low = misread.page * kPageBytes;
+    if (low >= size) return true;
+    misread.bytes.resize(
+        std::min<std::uint64_t>(misread.bytes.size(), size - low));
+    return false;
+  });
+}
+
+void SimDisk::CountDamagedRead(IoFaultId fault) {
+  ++stats_.damaged_reads;
+  ++damaged_reads_[fault.value()];
+}
+
+}  // namespace wringer::sim

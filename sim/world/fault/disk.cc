@@ -1,0 +1,425 @@
+// disk-full, io-error, io-hang, slow-disk, bit-rot, bad-sector, lost-write,
+// misdirected-read, ignored-sync: faults of the node's disk, which outlives the
+// node's crashes. One DiskFault object is one fault on one node.
+//
+// A call that hangs never returns while its process lives, and a file system
+// that turned read-only stays so until it is mounted again. So when such a
+// fault ends, the node is restarted, as an operator would do.
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "engine/base/counted.h"
+#include "engine/base/random.h"
+#include "sim/world/fault/injector.h"
+#include "sim/world/fault/node_disk.h"
+
+namespace wringer::sim {
+namespace {
+
+// The part of a path that identifies its class of files; see engine/log_store
+// for the layout.
+std::string PathPart(FileClass files) {
+  switch (files) {
+    case FileClass::kWal:
+      return "/log/wal";
+    case FileClass::kStorage:
+      return "/data";
+    case FileClass::kMeta:
+      return "/log/meta";
+    case FileClass::kAny:
+      break;
+  }
+  return "";
+}
+
+// A fault on the disk of one node. It begins in the constructor.
+class DiskFault {
+ public:
+  virtual ~DiskFault() = default;
+  virtual void End() {}
+  virtual FaultEffect effect() const = 0;
+  virtual bool needs_restart() const { return false; }
+};
+
+FaultEffect EffectOf(std::uint64_t count, std::string text) {
+  FaultEffect effect;
+  effect.count = count;
+  effect.text = std::move(text);
+  return effect;
+}
+
+// How much a counter of the disk has grown during a fault.
+class Growth {
+ public:
+  using Counter = std::function<std::uint64_t()>;
+  explicit Growth(Counter counter)
+      : counter_(std::move(counter)), from_(counter_()) {}
+  void Stop() { until_ = counter_(); }
+  std::uint64_t value() const { return until_.value_or(counter_()) - from_; }
+
+ private:
+  Counter counter_;
+  std::uint64_t from_;
+  std::optional<std::uint64_t> until_;
+};
+
+class DiskFull : public DiskFault {
+ public:
+  DiskFull(const FaultSpec& fault, NodeDisk* disk)
+      : disk_(disk),
+        failed_([disk] { return disk->disk().stats().no_space_errors; }) {
+    condition_.spare = fault.spare;
+    disk_->Impose(&condition_);
+  }
+  void End() override {
+    failed_.Stop();
+    disk_->Lift(&condition_);
+  }
+  FaultEffect effect() const override {
+    const std::uint64_t failed = failed_.value();
+    return EffectOf(
+        failed, absl::StrCat(Counted(failed, "file call"), " found no space"));
+  }
+
+ private:
+  NodeDisk* disk_;
+  DiskCondition condition_;
+  Growth failed_;
+};
+
+class SlowDisk : public DiskFault {
+ public:
+  SlowDisk(const FaultSpec& fault, NodeDisk* disk)
+      : disk_(disk),
+        slowed_([disk] { return disk->disk().device().requests_slowed(); }),
+        delay_([disk] {
+          return std::uint64_t(disk->disk().device().delay_total());
+        }) {
+    condition_.factor = fault.factor;
+    disk_->Impose(&condition_);
+  }
+  void End() override {
+    slowed_.Stop();
+    delay_.Stop();
+    disk_->Lift(&condition_);
+    // The device may also be busy with work that the fault did not slow. So
+    // count at most the delay that the fault caused.
+    lasted_longer_ = std::min(disk_->disk().busy_for(), Nanos(delay_.value()));
+  }
+  FaultEffect effect() const override {
+    const std::uint64_t slowed = slowed_.value();
+    FaultEffect effect = EffectOf(
+        slowed, absl::StrCat(Counted(slowed, "request"), " slowed by ",
+                             delay_.value() / kMicrosecond, " us in all"));
+    effect.lasted_longer = lasted_longer_;
+    return effect;
+  }
+
+ private:
+  NodeDisk* disk_;
+  DiskCondition condition_;
+  Growth slowed_;
+  Growth delay_;
+  Nanos lasted_longer_ = 0;
+};
+
+class IgnoredSync : public DiskFault {
+ public:
+  explicit IgnoredSync(NodeDisk* disk)
+      : disk_(disk),
+        ignored_([disk] { return disk->disk().stats().syncs_ignored; }),
+        lost_([disk] { return disk->unsynced(); }) {
+    condition_.ignores_syncs = true;
+    disk_->Impose(&condition_);
+  }
+  void End() override {
+    ignored_.Stop();
+    disk_->Lift(&condition_);
+  }
+  FaultEffect effect() const override {
+    const std::uint64_t ignored = ignored_.value();
+    FaultEffect effect =
+        EffectOf(ignored, absl::StrCat(Counted(ignored, "sync"), " ignored"));
+    effect.silent_losses = lost_.value();  // counted at a later crash
+    effect.masked = "nothing was synced";
+    if (effect.silent_losses > 0) {
+      absl::StrAppend(&effect.text, ", so a later crash lost ",
+                      Counted(effect.silent_losses, "write"));
+    }
+    return effect;
+  }
+
+ private:
+  NodeDisk* disk_;
+  DiskCondition condition_;
+  Growth ignored_;
+  Growth lost_;
+};
+
+// io-error, io-hang
+class FailingCalls : public DiskFault {
+ public:
+  FailingCalls(const FaultSpec& fault, NodeDisk* disk)
+      : disk_(&disk->disk()), hangs_(fault.kind == FaultKind::kIoHang) {
+    const std::pair<bool, DiskOp> calls[] = {
+        {fault.on.read, DiskOp::kRead},
+        {fault.on.write, DiskOp::kWrite},
+        {fault.on.sync, DiskOp::kSync},
+        {fault.on.names, DiskOp::kMetadata},
+        {fault.on.journal, DiskOp::kJournal},
+        {fault.on.write_back, DiskOp::kWriteBack}};
+    for (const auto& [wanted, op] : calls) {
+      if (!wanted) continue;
+      IoFault rule;
+      rule.op = op;
+      rule.path = PathPart(fault.files);
+      rule.hangs = hangs_;
+      rule.eager = op == DiskOp::kWriteBack;
+      rule.count = hangs_ ? 0 : fault.errors;
+      const bool read = op == DiskOp::kRead;
+      if (!hangs_) rule.on_fired = [disk, read] { disk->on_error(read); };
+      rules_.push_back(disk_->AddFault(std::move(rule)));
+      if (op == DiskOp::kJournal) journal_ = rules_.back();
+    }
+  }
+  void End() override {
+    turned_read_only_ = TurnedReadOnly();
+    for (const IoFaultId rule : rules_) disk_->RemoveFault(rule);
+  }
+  bool needs_restart() const override {
+    return TurnedReadOnly() || (hangs_ && Count().fired > 0);
+  }
+  FaultEffect effect() const override {
+    const FaultCount calls = Count();
+    FaultEffect effect = EffectOf(
+        calls.fired,
+        absl::StrCat(
+            Counted(calls.fired, "file call"),
+            hangs_ ? " never returned" : " failed",
+            TurnedReadOnly() ? ", and the file system turned read-only" : ""));
+    if (calls.matched == 0) effect.masked = "no such call was made";
+    return effect;
+  }
+
+ private:
+  // The file system stays read-only until a restart mounts it again.
+  bool TurnedReadOnly() const {
+    return !hangs_ && journal_ && disk_->fault_count(*journal_).fired > 0 &&
+           turned_read_only_.value_or(disk_->read_only());
+  }
+  FaultCount Count() const {
+    FaultCount sum;
+    for (const IoFaultId rule : rules_) {
+      sum.matched += disk_->fault_count(rule).matched;
+      sum.fired += disk_->fault_count(rule).fired;
+    }
+    return sum;
+  }
+
+  SimDisk* disk_;
+  const bool hangs_;
+  std::vector<IoFaultId> rules_;
+  std::optional<IoFaultId> journal_;  // the rule for commits of the journal
+  std::optional<bool> turned_read_only_;
+};
+
+class LostWrite : public DiskFault {
+ public:
+  LostWrite(const FaultSpec& fault, NodeDisk* disk) : disk_(disk) {
+    IoFault rule;
+    rule.op = fault.misdirected ? DiskOp::kMisdirect : DiskOp::kLoseWrite;
+    rule.path = PathPart(fault.files);
+    rule.count = fault.writes;
+    rule_ = disk->disk().AddFault(std::move(rule));
+  }
+  void End() override { disk_->disk().RemoveFault(rule_); }
+  // A lost write does not count as an effect if a later write replaced its
+  // data.
+  FaultEffect effect() const override {
+    const WriteLosses losses = disk_->disk().write_losses(rule_);
+    const std::uint64_t repaired = losses.lost - losses.kept;
+    FaultEffect effect =
+        EffectOf(losses.kept + losses.overwritten,
+                 absl::StrCat(Counted(losses.kept, "write"), " lost"));
+    effect.silent_losses = disk_->SilentLossesOf(rule_);
+    effect.masked = losses.lost == 0
+                        ? "nothing was written"
+                        : absl::StrCat(Counted(losses.lost, "write"),
+                                       " lost, and replaced by later ones");
+    if (repaired > 0) {
+      absl::StrAppend(&effect.text, ", ", repaired,
+                      " more replaced by later ones");
+    }
+    if (losses.overwritten > 0) {
+      absl::StrAppend(&effect.text, ", ",
+                      Counted(losses.overwritten, "other page"),
+                      " overwritten");
+    }
+    return effect;
+  }
+
+ private:
+  NodeDisk* disk_;
+  IoFaultId rule_;
+};
+
+class MisdirectedRead : public DiskFault {
+ public:
+  MisdirectedRead(const FaultSpec& fault, NodeDisk* disk) : disk_(disk) {
+    IoFault rule;
+    rule.op = DiskOp::kMisdirectRead;
+    rule.path = PathPart(fault.files);
+    rule.count = fault.reads;
+    rule.sticky = fault.sticky;
+    rule_ = disk->disk().AddFault(std::move(rule));
+    disk->ExpectMisreads(rule_, fault.reads == 1 && !fault.sticky);
+  }
+  void End() override { disk_->disk().RemoveFault(rule_); }
+  // Reads may return wrong bytes even after the fault has ended, from the page
+  // cache or from the media.
+  FaultEffect effect() const override {
+    SimDisk& disk = disk_->disk();
+    const std::uint64_t wrong = disk.damaged_reads(rule_);
+    FaultEffect effect =
+        EffectOf(wrong, absl::StrCat(Counted(wrong, "read"), " wrong"));
+    effect.silent_losses = disk_->SilentLossesOf(rule_);
+    effect.masked = disk.fault_count(rule_).matched == 0
+                        ? "nothing was read from the disk"
+                        : "nobody used the wrong bytes";
+    return effect;
+  }
+
+ private:
+  NodeDisk* disk_;
+  IoFaultId rule_;
+};
+
+// bit-rot, bad-sector: the bytes stay damaged until they are rewritten.
+class DamagedPlace : public DiskFault {
+ public:
+  explicit DamagedPlace(FaultEffect effect) : effect_(std::move(effect)) {}
+  FaultEffect effect() const override { return effect_; }
+
+  // Null if there is nothing to damage.
+  static std::unique_ptr<DiskFault> New(const FaultSpec& fault, NodeDisk* disk,
+                                        std::uint64_t key) {
+    const IoFaultId id(key);
+    RandomDraw draw(key, 0);
+    const std::string files = PathPart(fault.files);
+    const bool rots = fault.kind == FaultKind::kBitRot;
+    const std::uint64_t bits =
+        !rots
+            ? 0
+            : fault.bits.low + draw.Below(fault.bits.high - fault.bits.low + 1);
+    const MediaReport hit =
+        rots ? disk->disk().FlipBitsSomewhere(files, bits, id, draw.Next())
+             : disk->disk().BreakSectorSomewhere(files, id, draw.Next());
+    if (!hit.effective) return nullptr;
+    const SeenLoss place{.fault = id, .path = hit.path, .offset = hit.offset};
+    rots ? disk->NoteFlippedBits(place) : disk->NoteBrokenSector(place);
+    const std::string where = absl::StrCat(hit.path, " at ", hit.offset);
+    return std::make_unique<DamagedPlace>(EffectOf(
+        rots ? hit.bits : 1,
+        rots ? absl::StrCat(Counted(hit.bits, "bit"), " flipped in ", where)
+             : absl::StrCat("a sector cannot be read: ", where)));
+  }
+
+ private:
+  FaultEffect effect_;
+};
+
+std::unique_ptr<DiskFault> BeginOn(NodeDisk* disk, const FaultSpec& fault,
+                                   std::uint64_t key) {
+  switch (fault.kind) {
+    case FaultKind::kDiskFull:
+      return std::make_unique<DiskFull>(fault, disk);
+    case FaultKind::kSlowDisk:
+      return std::make_unique<SlowDisk>(fault, disk);
+    case FaultKind::kIgnoredSync:
+      return std::make_unique<IgnoredSync>(disk);
+    case FaultKind::kIoError:
+    case FaultKind::kIoHang:
+      return std::make_unique<FailingCalls>(fault, disk);
+    case FaultKind::kLostWrite:
+      return std::make_unique<LostWrite>(fault, disk);
+    case FaultKind::kMisdirectedRead:
+      return std::make_unique<MisdirectedRead>(fault, disk);
+    case FaultKind::kBitRot:
+    case FaultKind::kBadSector:
+      return DamagedPlace::New(fault, disk, key);
+    default:
+      WR_CHECK_MSG(false, "no fault of a disk");
+      return nullptr;
+  }
+}
+
+class DiskInjector : public Injector {
+ public:
+  explicit DiskInjector(const InjectorContext& context) : context_(context) {}
+
+  void Begin() override {
+    for (const NodeId node : context_.fault->nodes) {
+      NodeDisk* const disk = context_.cluster->Disk(node);
+      std::unique_ptr<DiskFault> fault;
+      if (disk != nullptr) {
+        fault = BeginOn(
+            disk, context_.fault->pinned,
+            RandomKey(context_.key, Purpose("fault.disk"), node.value()));
+      }
+      if (fault == nullptr) {
+        Mask(node, " had nothing to hit");
+      } else {
+        hit_.push_back({node, std::move(fault)});
+      }
+    }
+  }
+
+  void End() override {
+    FaultTarget& cluster = *context_.cluster;
+    for (const auto& [node, fault] : hit_) {
+      fault->End();
+      if (!cluster.Up(node)) {
+        cluster.Disk(node)->TellLosses();
+      } else if (fault->needs_restart()) {
+        cluster.Kill(node, Death::kProcess, {});
+        cluster.Restart(node);
+      }
+    }
+  }
+
+  FaultEffect effect() const override {
+    FaultEffect all;
+    all.masked = masked_;
+    for (const auto& [node, fault] : hit_) {
+      const FaultEffect one = fault->effect();
+      all.count += one.count;
+      all.silent_losses += one.silent_losses;
+      all.lasted_longer = std::max(all.lasted_longer, one.lasted_longer);
+      if (one.count == 0) {
+        if (all.masked.empty()) all.masked = one.masked;
+        continue;
+      }
+      absl::StrAppend(&all.text, all.text.empty() ? "" : "; ",
+                      hit_.size() > 1 ? NodeName(node) + ": " : "", one.text);
+    }
+    return all;
+  }
+
+ private:
+  InjectorContext context_;
+  std::vector<std::pair<NodeId, std::unique_ptr<DiskFault>>> hit_;
+};
+
+}  // namespace
+
+std::unique_ptr<Injector> NewDiskInjector(const InjectorContext& context) {
+  return std::make_unique<DiskInjector>(context);
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,351 @@
+#include "sim/world/fault/fault_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "engine/base/counted.h"
+#include "sim/scenario/names.h"
+
+namespace wringer::sim {
+namespace {
+
+// Whether the fault names the leader, by its role or by its id.
+bool AimsAt(NodeId leader, const FaultSpec& fault) {
+  const auto names = [leader](const std::vector<Target>& targets) {
+    return std::any_of(targets.begin(), targets.end(), [leader](const auto& t) {
+      return t == Target::Of(Role::kLeader) || t == Target::Node(leader);
+    });
+  };
+  const PartitionParams& cut = fault.partition;
+  return names(fault.nodes) ||
+         std::any_of(cut.sides.begin(), cut.sides.end(), names) ||
+         names(cut.isolate) || names(cut.from) || names(cut.to) ||
+         names(fault.link.between) || names(fault.link.from) ||
+         names(fault.link.to);
+}
+
+}  // namespace
+
+FaultDriver::FaultDriver(FaultTarget* cluster, std::vector<FaultSpec> plan,
+                         const FaultDriverOptions& options)
+    : cluster_(cluster), world_(&cluster->world()), options_(options) {
+  for (FaultSpec& spec : plan) {
+    if (spec.trigger.kind == FaultTrigger::Kind::kEvent) {
+      by_event_[std::size_t(spec.trigger.event)].push_back(faults_.size());
+    } else if (spec.trigger.kind == FaultTrigger::Kind::kMark) {
+      by_mark_[std::size_t(spec.trigger.mark)].push_back(faults_.size());
+      waits_for_mark_ = true;
+    }
+    waits_for_fault_ |= spec.trigger.kind == FaultTrigger::Kind::kFault ||
+                        spec.trigger.kind == FaultTrigger::Kind::kEnd;
+    Add(std::move(spec));
+  }
+  if (waits_for_mark_) world_->set_on_mark(&FaultDriver::OnMark, this);
+}
+
+FaultDriver::~FaultDriver() {
+  if (waits_for_mark_) world_->set_on_mark(nullptr, nullptr);
+  for (Fault& fault : faults_) world_->Cancel(fault.event);
+}
+
+void FaultDriver::Add(FaultSpec spec) {
+  Fault fault;
+  fault.key = FaultKey(world_->seed(), spec);
+  LedgerEntry entry;
+  entry.fault = spec;
+  entry.instantaneous = InfoOf(spec.kind).instant;
+  ledger_.entries().push_back(std::move(entry));
+  fault.spec = std::move(spec);
+  faults_.push_back(std::move(fault));
+}
+
+void FaultDriver::Start() {
+  // An event may have fired a fault during the boot or the preload. The clock
+  // of the scenario starts again now, so such a fault gets the time 0.
+  for (LedgerEntry& entry : ledger_.entries()) {
+    entry.fired_at = std::min<Nanos>(entry.fired_at, 0);
+    entry.ended_at = std::min<Nanos>(entry.ended_at, 0);
+  }
+  for (std::size_t i = 0; i < faults_.size(); ++i) {
+    const FaultTrigger& trigger = faults_[i].spec.trigger;
+    if (trigger.kind != FaultTrigger::Kind::kAt) continue;
+    ScheduleFire(i, world_->now() + trigger.at + trigger.after);
+  }
+}
+
+bool FaultDriver::HitsOnly(const Fault& fault, const std::set<NodeId>& nodes) {
+  if (InfoOf(fault.spec.kind).hits == FaultTargets::kLinks) return false;
+  const std::vector<NodeId>& hit = fault.resolved.nodes;
+  return !hit.empty() && std::all_of(hit.begin(), hit.end(), [&](NodeId node) {
+    return nodes.contains(node);
+  });
+}
+
+void FaultDriver::HealAllBut(const std::set<NodeId>& lost) {
+  healed_ = true;
+  for (std::size_t i = 0; i < faults_.size(); ++i) {
+    world_->Cancel(faults_[i].event);
+    if (faults_[i].state == State::kInForce) {
+      if (HitsOnly(faults_[i], lost)) continue;
+      End(i);
+    }
+    faults_[i].state = State::kOver;
+  }
+}
+
+bool FaultDriver::HealAllButPermanent(Nanos load) {
+  const auto permanent = [load](const Fault& fault) {
+    return fault.state == State::kInForce &&
+           (!fault.spec.duration || fault.spec.duration->low >= load);
+  };
+  const auto repairs = [](const Fault& fault) {
+    const FaultClass breaks = InfoOf(fault.spec.kind).breaks;
+    return fault.state == State::kScheduled &&
+           WaitsForFault(fault.spec.trigger) &&
+           (breaks == FaultClass::kNone || breaks == FaultClass::kConfig);
+  };
+  if (std::none_of(faults_.begin(), faults_.end(), permanent)) return false;
+  healed_ = true;
+  for (std::size_t i = 0; i < faults_.size(); ++i) {
+    if (permanent(faults_[i]) || repairs(faults_[i])) continue;
+    world_->Cancel(faults_[i].event);
+    End(i);
+    faults_[i].state = State::kOver;
+  }
+  return true;
+}
+
+std::vector<const ResolvedFault*> FaultDriver::InForce() const {
+  std::vector<const ResolvedFault*> all;
+  for (const Fault& fault : faults_) {
+    if (fault.state == State::kInForce) all.push_back(&fault.resolved);
+  }
+  return all;
+}
+
+void FaultDriver::Strike(FaultSpec fault) {
+  fault.trigger = {};
+  Add(std::move(fault));
+  faults_.back().state = State::kScheduled;
+  Fire(faults_.size() - 1);
+}
+
+bool FaultDriver::KeptDown(NodeId node) const {
+  return Suffers(node, &StopsNodes);
+}
+
+bool FaultDriver::ClockStands(NodeId node) const {
+  return Suffers(
+      node, [](FaultKind kind) { return kind == FaultKind::kClockFreeze; });
+}
+
+bool FaultDriver::Suffers(NodeId node, bool (*of)(FaultKind)) const {
+  return std::any_of(faults_.begin(), faults_.end(), [&](const Fault& fault) {
+    return fault.state == State::kInForce && of(fault.spec.kind) &&
+           std::binary_search(fault.resolved.nodes.begin(),
+                              fault.resolved.nodes.end(), node);
+  });
+}
+
+// ---- triggers ----
+
+void FaultDriver::OnMark(void* driver, Mark mark, NodeId node) {
+  auto* self = static_cast<FaultDriver*>(driver);
+  for (const std::size_t i : self->by_mark_[std::size_t(mark)]) {
+    self->Occurred(i, node);
+  }
+}
+
+void FaultDriver::OnEvent(FaultEvent event, NodeId node) {
+  if (event == FaultEvent::kNodeDown) {
+    for (const Fault& fault : faults_) {
+      if (fault.state == State::kInForce && fault.injector != nullptr) {
+        fault.injector->OnNodeDown(node);
+      }
+    }
+  }
+  for (const std::size_t i : by_event_[std::size_t(event)]) Occurred(i, node);
+}
+
+void FaultDriver::OnRole(Role role, NodeId node) {
+  if (role == Role::kLeader) OnEvent(FaultEvent::kLeaderChanged, node);
+  for (std::size_t i = 0; i < faults_.size(); ++i) {
+    const FaultTrigger& trigger = faults_[i].spec.trigger;
+    if (trigger.kind == FaultTrigger::Kind::kRole && trigger.role == role) {
+      Occurred(i, node);
+    }
+  }
+}
+
+bool FaultDriver::Matches(const FaultTrigger& trigger, NodeId node) const {
+  if (!trigger.node) return true;
+  if (trigger.node->kind == Target::Kind::kNode) {
+    return trigger.node->node == node;
+  }
+  // In a trigger, "any" matches every replica; Resolve would draw only one.
+  if (trigger.node == Target::Of(Role::kAny)) return IsReplica(node);
+  FaultSpec probe;
+  probe.nodes = {*trigger.node};
+  const ResolvedFault wanted = Resolve(probe, *cluster_, OldLeader(), 0);
+  return std::binary_search(wanted.nodes.begin(), wanted.nodes.end(), node);
+}
+
+void FaultDriver::Occurred(std::size_t index, NodeId node) {
+  Fault& fault = faults_[index];
+  if (healed_ || fault.state != State::kArmed) return;
+  const FaultTrigger& trigger = fault.spec.trigger;
+  if (!Matches(trigger, node)) return;
+  // The target "leader" means the leader of the first group. So elections in
+  // other groups do not trigger a fault with this target.
+  if (WaitsForAnyElection(trigger) && AimsAt(kNoNode, fault.spec) &&
+      node != cluster_->Leader()) {
+    return;
+  }
+  ledger_.entries()[index].occurred = ++fault.seen;
+  if (fault.seen < fault.spec.trigger.count) return;
+  ScheduleFire(index, world_->now() + fault.spec.trigger.after);
+}
+
+void FaultDriver::TriggerDependents(FaultTrigger::Kind kind,
+                                    const Fault& cause) {
+  if (!waits_for_fault_) return;
+  for (std::size_t i = 0; i < faults_.size(); ++i) {
+    const FaultTrigger& trigger = faults_[i].spec.trigger;
+    if (trigger.kind != kind || trigger.fault != cause.spec.id) continue;
+    // If the trigger has a node, `cause` must have hit this node.
+    const std::vector<NodeId>& named = cause.resolved.nodes;
+    const auto match =
+        std::find_if(named.begin(), named.end(),
+                     [&](NodeId node) { return Matches(trigger, node); });
+    Occurred(i, match == named.end() ? kNoNode : *match);
+  }
+}
+
+void FaultDriver::ScheduleFire(std::size_t index, Nanos at) {
+  Fault& fault = faults_[index];
+  fault.state = State::kScheduled;
+  fault.event = world_->Schedule({.at = at,
+                                  .kind = EventKind::kFault,
+                                  .node = {},
+                                  .incarnation = {},
+                                  .op = fault.key,
+                                  .fn = &FaultDriver::OnFireEvent,
+                                  .object = this,
+                                  .arg = index});
+}
+
+// ---- firing and ending ----
+
+void FaultDriver::OnFireEvent(void* driver, std::uint64_t index) {
+  static_cast<FaultDriver*>(driver)->Fire(index);
+}
+
+void FaultDriver::OnEndEvent(void* driver, std::uint64_t index) {
+  static_cast<FaultDriver*>(driver)->End(index);
+}
+
+NodeId FaultDriver::OldLeader() const {
+  return leader_hit_ != kNoNode ? leader_hit_ : cluster_->FormerLeader();
+}
+
+void FaultDriver::Fire(std::size_t index) {
+  Fault& fault = faults_[index];
+  LedgerEntry& entry = ledger_.entries()[index];
+  WR_CHECK(fault.state == State::kScheduled);
+  fault.event = EventId();
+  fault.resolved = Resolve(fault.spec, *cluster_, OldLeader(), fault.key);
+  const NodeId leader = cluster_->Leader();
+  if (leader != kNoNode && AimsAt(leader, fault.spec)) leader_hit_ = leader;
+  entry.fault = fault.resolved.pinned;
+  entry.nodes = fault.resolved.nodes;
+  entry.target = fault.resolved.target;
+  entry.fired = true;
+  ++changes_;
+  entry.fired_at = world_->scenario_now();
+  fault.state = State::kInForce;
+  TraceFault("fault.fire", entry);
+  const bool inert = options_.inert == fault.spec.kind;
+  if (fault.spec.kind == FaultKind::kHeal) {
+    if (!inert) Heal(fault.spec, &entry);
+  } else {
+    fault.injector =
+        inert ? NewInertInjector()
+              : NewInjector({cluster_, &fault.resolved, fault.key, &by_node_});
+    fault.injector->Begin();
+  }
+  TriggerDependents(FaultTrigger::Kind::kFault, fault);
+  if (entry.instantaneous) {
+    End(index);
+  } else if (fault.spec.duration) {
+    fault.event =
+        world_->Schedule({.at = world_->now() + fault.spec.duration->low,
+                          .kind = EventKind::kFault,
+                          .node = {},
+                          .incarnation = {},
+                          .op = fault.key,
+                          .fn = &FaultDriver::OnEndEvent,
+                          .object = this,
+                          .arg = index});
+  }
+}
+
+void FaultDriver::End(std::size_t index) {
+  Fault& fault = faults_[index];
+  LedgerEntry& entry = ledger_.entries()[index];
+  if (fault.state != State::kInForce) return;
+  fault.state = State::kOver;
+  world_->Cancel(fault.event);
+  entry.ended_at = world_->scenario_now();
+  ++changes_;
+  if (fault.injector != nullptr) fault.injector->End();
+  TraceFault("fault.end", entry);
+  TriggerDependents(FaultTrigger::Kind::kEnd, fault);
+}
+
+void FaultDriver::Heal(const FaultSpec& heal, LedgerEntry* entry) {
+  std::uint64_t ended = 0;
+  for (std::size_t i = 0; i < faults_.size(); ++i) {
+    const Fault& fault = faults_[i];
+    const bool named =
+        heal.faults.empty() || std::find(heal.faults.begin(), heal.faults.end(),
+                                         fault.spec.id) != heal.faults.end();
+    if (!named || fault.state != State::kInForce ||
+        fault.spec.kind == FaultKind::kHeal) {
+      continue;
+    }
+    End(i);
+    ++ended;
+  }
+  entry->effect.count = ended;
+  if (ended == 0) {
+    entry->effect.masked = "no such fault was in force";
+  } else {
+    entry->effect.text = absl::StrCat(Counted(ended, "fault"), " ended");
+  }
+}
+
+const Ledger& FaultDriver::Audit() {
+  for (std::size_t i = 0; i < faults_.size(); ++i) {
+    if (faults_[i].injector == nullptr) continue;
+    LedgerEntry& entry = ledger_.entries()[i];
+    entry.effect = faults_[i].injector->effect();
+    if (entry.effect.masked.empty() && entry.nodes.empty() &&
+        entry.fault.kind != FaultKind::kLink &&
+        !IsShardFault(entry.fault.kind)) {
+      entry.effect.masked = "no node has that role";
+    }
+  }
+  return ledger_;
+}
+
+void FaultDriver::TraceFault(Slice word, const LedgerEntry& entry) {
+  env::Trace* trace = options_.trace;
+  if (trace == nullptr || !trace->on(env::Component::kFault)) return;
+  trace->Log(env::Component::kFault, word,
+             absl::StrCat(entry.fault.id, ": ", NameOf(entry.fault.kind), " ",
+                          entry.target));
+}
+
+}  // namespace wringer::sim

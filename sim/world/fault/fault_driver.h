@@ -1,0 +1,137 @@
+// Carries out the fault plan: fires faults at their time or when their trigger
+// occurs, ends them, and writes the ledger.
+//
+// A trigger (a mark, a FaultEvent, a change of role) occurs in the middle of a
+// node's step. The fault then fires in an event of its own at the same
+// simulated time (plus `trigger.after`), when the node is between two steps. A
+// target such as "leader" means the node that has this role when the fault
+// fires. Each fault fires at most once: when its trigger has occurred
+// `trigger.count` times.
+#ifndef WR_SIM_WORLD_FAULT_FAULT_DRIVER_H_
+#define WR_SIM_WORLD_FAULT_FAULT_DRIVER_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "engine/base/types.h"
+#include "engine/env/trace.h"
+#include "sim/world/core/world.h"
+#include "sim/world/fault/fault_target.h"
+#include "sim/world/fault/injector.h"
+#include "sim/world/fault/ledger.h"
+#include "sim/scenario/fault_spec.h"
+
+namespace wringer::sim {
+
+struct FaultDriverOptions {
+  // For the self-test: faults of this kind fire and do nothing, which the
+  // ledger must report.
+  std::optional<FaultKind> inert;
+  env::Trace* trace = nullptr;  // "fault.fire", "fault.end"
+};
+
+class FaultDriver {
+ public:
+  // `cluster` must outlive the driver. Replaces the world's on-mark hook if a
+  // fault waits for a mark.
+  FaultDriver(FaultTarget* cluster, std::vector<FaultSpec> plan,
+              const FaultDriverOptions& options);
+  ~FaultDriver();
+  FaultDriver(const FaultDriver&) = delete;
+  FaultDriver& operator=(const FaultDriver&) = delete;
+
+  // Arms the timed faults. Call it once, when the clock of the scenario starts.
+  void Start();
+  // Ends all active faults and cancels the pending ones, so that the cluster
+  // can recover.
+  void HealAll() { HealAllBut({}); }
+  // Like HealAll, but faults that hit only processes, clocks and disks of the
+  // `lost` nodes stay in force.
+  void HealAllBut(const std::set<NodeId>& lost);
+  // A fault is permanent if it has no duration, or one of at least `load`. If
+  // none is in force, returns false and does nothing. Otherwise acts like
+  // HealAll, but the permanent faults stay, and repairs that they have already
+  // triggered still happen.
+  bool HealAllButPermanent(Nanos load);
+  // Fires a fault that is not in the plan, at once; its trigger is ignored.
+  void Strike(FaultSpec fault);
+  // True if a crash or pause that HealAllBut left in force keeps the node from
+  // running.
+  bool KeptDown(NodeId node) const;
+  // True if a fault has frozen the node's clock, so that none of its timers
+  // fires.
+  bool ClockStands(NodeId node) const;
+
+  // Valid until the next fault fires or ends.
+  std::vector<const ResolvedFault*> InForce() const;
+  // Grows whenever a fault fires or ends.
+  std::uint64_t changes() const { return changes_; }
+
+  // ---- triggers: sim/cluster reports them; cheap if no fault uses them ----
+  bool WaitsFor(FaultEvent event) const {
+    return !by_event_[std::size_t(event)].empty();
+  }
+  void OnEvent(FaultEvent event, NodeId node);
+  // `node` became the leader, or a follower, of one of its groups.
+  void OnRole(Role role, NodeId node);
+
+  // Updates the effects in the ledger; call it before reading them.
+  const Ledger& Audit();
+
+ private:
+  enum class State : std::uint8_t { kArmed, kScheduled, kInForce, kOver };
+  struct Fault {
+    FaultSpec spec;
+    std::uint64_t key = 0;
+    State state = State::kArmed;
+    std::uint64_t seen = 0;  // occurrences of its trigger
+    EventId event;           // fires or ends the fault
+    ResolvedFault resolved;
+    std::unique_ptr<Injector> injector;
+  };
+
+  static void OnMark(void* driver, Mark mark, NodeId node);
+  static void OnFireEvent(void* driver, std::uint64_t index);
+  static void OnEndEvent(void* driver, std::uint64_t index);
+
+  void Add(FaultSpec spec);
+  // Whether the node has an active fault for whose kind `of` returns true.
+  bool Suffers(NodeId node, bool (*of)(FaultKind)) const;
+  static bool HitsOnly(const Fault& fault, const std::set<NodeId>& nodes);
+  bool Matches(const FaultTrigger& trigger, NodeId node) const;
+  void Occurred(std::size_t index, NodeId node);
+  void ScheduleFire(std::size_t index, Nanos at);
+  void Fire(std::size_t index);
+  void End(std::size_t index);
+  void Heal(const FaultSpec& heal, LedgerEntry* entry);
+  void TriggerDependents(FaultTrigger::Kind kind, const Fault& cause);
+  void TraceFault(Slice word, const LedgerEntry& entry);
+  NodeId OldLeader() const;
+
+  FaultTarget* cluster_;
+  World* world_;
+  FaultDriverOptions options_;
+  // Has the same order as ledger_.entries(). Injectors point to its elements.
+  std::deque<Fault> faults_;
+  std::map<NodeId, NodeFaults> by_node_;
+  Ledger ledger_;
+  // The indexes of the faults that each event or mark triggers, ascending.
+  std::vector<std::size_t>
+      by_event_[std::size_t(FaultEvent::kShardGranted) + 1];
+  std::vector<std::size_t> by_mark_[kMaxMarks];
+  bool waits_for_mark_ = false;
+  bool waits_for_fault_ = false;  // some fault waits for another one
+  bool healed_ = false;
+  std::uint64_t changes_ = 0;
+  // The last node that a fault targeted while it was the leader.
+  NodeId leader_hit_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_WORLD_FAULT_FAULT_DRIVER_H_

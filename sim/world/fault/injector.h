@@ -1,0 +1,68 @@
+// An Injector executes one fault. It begins and ends the fault, and can report
+// the effect at any time.
+//
+// There is one file for each family: process.cc, cpu.cc, network.cc, clock.cc,
+// disk.cc, old_disk.cc, config.cc. To add a kind, add its injector there and a
+// line to NewInjector.
+#ifndef WR_SIM_WORLD_FAULT_INJECTOR_H_
+#define WR_SIM_WORLD_FAULT_INJECTOR_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "sim/world/fault/fault_target.h"
+#include "sim/world/fault/ledger.h"
+#include "sim/world/fault/node_faults.h"
+#include "sim/world/fault/resolve.h"
+
+namespace wringer::sim {
+
+class Injector {
+ public:
+  virtual ~Injector() = default;
+  // Acts on the cluster. Called once.
+  virtual void Begin() = 0;
+  // Ends lasting effects. Called at most once, after Begin.
+  virtual void End() = 0;
+  // A node has died between Begin and End, by any fault.
+  virtual void OnNodeDown(NodeId /*node*/) {}
+  // What the fault has done so far.
+  virtual FaultEffect effect() const = 0;
+
+ protected:
+  // Records why the fault could not hit `node`. `why` follows the node's name.
+  void Mask(NodeId node, Slice why) {
+    absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node), why);
+  }
+
+  std::string masked_;  // for FaultEffect::masked
+};
+
+struct InjectorContext {
+  FaultTarget* cluster = nullptr;
+  const ResolvedFault* fault = nullptr;             // outlives the injector
+  std::uint64_t key = 0;                            // FaultKey of the fault
+  std::map<NodeId, NodeFaults>* by_node = nullptr;  // shared by all injectors
+
+  NodeFaults& FaultsOn(NodeId node) const { return (*by_node)[node]; }
+};
+
+// Never null. REQUIRES: the kind is not kHeal; fault_driver.cc handles that.
+std::unique_ptr<Injector> NewInjector(const InjectorContext& context);
+
+std::unique_ptr<Injector> NewProcessInjector(const InjectorContext& context);
+std::unique_ptr<Injector> NewCpuInjector(const InjectorContext& context);
+std::unique_ptr<Injector> NewNetworkInjector(const InjectorContext& context);
+std::unique_ptr<Injector> NewClockInjector(const InjectorContext& context);
+std::unique_ptr<Injector> NewDiskInjector(const InjectorContext& context);
+std::unique_ptr<Injector> NewOldDiskInjector(const InjectorContext& context);
+std::unique_ptr<Injector> NewConfigInjector(const InjectorContext& context);
+// Does nothing. For the self-test of the ledger.
+std::unique_ptr<Injector> NewInertInjector();
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_WORLD_FAULT_INJECTOR_H_

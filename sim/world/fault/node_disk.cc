@@ -1,0 +1,180 @@
+#include "sim/world/fault/node_disk.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "engine/base/quantities.h"
+#include "engine/base/slice.h"
+
+namespace wringer::sim {
+namespace {
+
+// Whether recovery mistakes the loss for a write that a crash interrupted.
+// Recovery ends a log at the first unreadable record, unless later data proves
+// that the record was durable. `files`: all files on the disk, sorted.
+bool IsSilent(const SeenLoss& loss, const std::vector<std::string>& files) {
+  const auto file = std::lower_bound(files.begin(), files.end(), loss.path);
+  if (file == files.end() || *file != loss.path) return false;
+  // In SQLite's log, the data that proves a record durable is written only from
+  // time to time (log_seal.h). So any loss there may go unnoticed.
+  if (absl::EndsWith(loss.path, "-wal")) return true;
+  constexpr Slice kSegment = "/wal-";
+  const std::size_t name = Slice(loss.path).rfind(kSegment);
+  if (!loss.last || name == Slice::npos) return false;
+  // The header of the next segment also proves that the record was durable.
+  const auto next = std::next(file);
+  const Slice segments = Slice(loss.path).substr(0, name + kSegment.size());
+  return next == files.end() || !absl::StartsWith(*next, segments);
+}
+
+}  // namespace
+
+NodeDisk::NodeDisk(SimDisk* disk) : disk_(disk) {
+  disk_->OnMisread(
+      [this](const SeenLoss& place) { on_losses(NoteMisread(place)); });
+}
+
+void NodeDisk::Impose(const DiskCondition* condition) {
+  conditions_.push_back(condition);
+  Apply();
+}
+
+void NodeDisk::Lift(const DiskCondition* condition) {
+  std::erase(conditions_, condition);
+  Apply();
+}
+
+void NodeDisk::Apply() {
+  DiskCondition worst;
+  for (const DiskCondition* one : conditions_) {
+    worst.factor = std::max(worst.factor, one->factor);
+    worst.ignores_syncs |= one->ignores_syncs;
+    if (one->spare) {
+      worst.spare = std::min(worst.spare.value_or(*one->spare), *one->spare);
+    }
+  }
+  disk_->SetSlow(worst.factor * 100);
+  disk_->SetIgnoresSyncs(worst.ignores_syncs);
+  // Each call of SetFull grants the spare bytes again.
+  if (spare_ == worst.spare) return;
+  const bool fuller = spare_ && worst.spare && *worst.spare < *spare_;
+  spare_ = worst.spare;
+  if (fuller) {
+    disk_->SetFull(std::min(*worst.spare, disk_->free_bytes()));
+  } else if (worst.spare) {
+    disk_->SetFull(*worst.spare);
+  } else {
+    disk_->SetNotFull();
+  }
+}
+
+void NodeDisk::NoteCrash(const CrashReport& crash) {
+  power_lost_ = true;
+  unsynced_ += crash.promised_lost;
+  damaged_ |= crash.promised_lost > 0;
+}
+
+void NodeDisk::NoteRolledBack(std::uint64_t files, bool noticed) {
+  if (!noticed) unsynced_ += files;
+  copied_ |= noticed && files > 0;
+  damaged_ |= files > 0;
+}
+
+void NodeDisk::NoteFlippedBits(const SeenLoss& place) {
+  flipped_.push_back(place);
+  NoteDamage();
+}
+
+void NodeDisk::NoteBrokenSector(const SeenLoss& place) {
+  broken_.push_back(place);
+  NoteDamage();
+}
+
+void NodeDisk::NoteDamage() {
+  damaged_ = true;
+  on_losses({.places = 1});
+}
+
+void NodeDisk::ExpectMisreads(IoFaultId rule, bool once) {
+  if (once) single_.insert(rule);
+}
+
+std::uint64_t NodeDisk::SilentLossesOf(IoFaultId rule) const {
+  const auto silent = silent_.find(rule);
+  return silent == silent_.end() ? 0 : silent->second;
+}
+
+std::uint64_t NodeDisk::TakeDamagedEnds() {
+  std::vector<SeenLoss> places = std::exchange(flipped_, {});
+  const std::vector<SeenLoss> broken = std::exchange(broken_, {});
+  if (places.empty() && broken.empty()) return 0;
+  const DurableImage image = disk_->VisibleImage();
+  for (SeenLoss& place : places) place.last = ends_log(image, place);
+  places.insert(places.end(), broken.begin(), broken.end());
+  const std::vector<std::string> files = image.Files();
+  return std::uint64_t(
+      std::count_if(places.begin(), places.end(), [&](const SeenLoss& place) {
+        // In SQLite's log, a record called a seal proves that earlier records
+        // were durable. The last seals are not synced (log_seal.h), so a power
+        // loss may drop them.
+        const bool sealed = absl::EndsWith(place.path, "-wal") && !power_lost_;
+        return !sealed && IsSilent(place, files);
+      }));
+}
+
+void NodeDisk::TellSeenLosses() {
+  auto places = std::pair(flipped_, broken_);
+  const std::uint64_t ends = TakeDamagedEnds();
+  // The next crash may still turn these places into the end of a log.
+  if (ends == 0) {
+    flipped_ = std::move(places.first);
+    broken_ = std::move(places.second);
+  }
+  on_losses(WithSeenLosses({.silent = ends}));
+}
+
+DiskLosses NodeDisk::TakeLosses() {
+  DiskLosses taken;
+  if (unsynced_ > unsynced_told_) {
+    // Each loss counts as two damaged places. It may hit a record, and also the
+    // later record that proves the first one durable.
+    taken.silent = unsynced_ - std::exchange(unsynced_told_, unsynced_);
+    taken.places = 2 * taken.silent;
+  }
+  if (std::exchange(copied_, false)) ++taken.places;
+  taken.silent += TakeDamagedEnds();
+  return WithSeenLosses(taken);
+}
+
+DiskLosses NodeDisk::WithSeenLosses(DiskLosses taken) {
+  if (told_ == disk_->seen_losses().size()) return taken;
+  const std::vector<std::string> files = disk_->VisibleImage().Files();
+  for (; told_ < disk_->seen_losses().size(); ++told_) {
+    const SeenLoss& loss = disk_->seen_losses()[told_];
+    ++taken.places;
+    if (!IsSilent(loss, files)) continue;
+    ++taken.silent;
+    ++silent_[loss.fault];
+  }
+  return taken;
+}
+
+DiskLosses NodeDisk::NoteMisread(const SeenLoss& place) {
+  damaged_ = true;
+  // Recovery and engines retry a bad read. If the fault hits only one read, the
+  // retry succeeds.
+  if (single_.contains(place.fault)) return {.places = 1};
+  // The page counts as two damaged places. It may hold a record, and also the
+  // later record that proves the first one durable.
+  DiskLosses losses{.places = 2};
+  if (IsSilent(place, disk_->VisibleImage().Files())) {
+    losses.silent = 1;
+    ++silent_[place.fault];
+  }
+  return losses;
+}
+
+}  // namespace wringer::sim

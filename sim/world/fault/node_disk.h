@@ -1,0 +1,122 @@
+// The disk of one node: conditions that faults impose on it, and what the node
+// lost because of them.
+#ifndef WR_SIM_WORLD_FAULT_NODE_DISK_H_
+#define WR_SIM_WORLD_FAULT_NODE_DISK_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "sim/world/disk/sim_disk.h"
+
+namespace wringer::sim {
+
+// Lost or wrong bytes that a boot may notice.
+struct DiskLosses {
+  std::uint64_t places = 0;
+  // Number of losses that look like writes interrupted by a crash: nothing on
+  // the disk shows that they had been synced.
+  std::uint64_t silent = 0;
+};
+
+// Several conditions may apply at once; the worst value of each field is used.
+struct DiskCondition {
+  std::uint32_t factor = 1;            // requests take this many times longer
+  std::optional<std::uint64_t> spare;  // bytes that are left on a full disk
+  bool ignores_syncs = false;
+};
+
+class NodeDisk {
+ public:
+  // `disk` must outlive this.
+  explicit NodeDisk(SimDisk* disk);
+  NodeDisk(const NodeDisk&) = delete;
+  NodeDisk& operator=(const NodeDisk&) = delete;
+
+  SimDisk& disk() { return *disk_; }
+  // Callbacks for components that must know about damage, such as oracles.
+  std::function<void(const DiskLosses&)> on_losses = [](const DiskLosses&) {};
+  std::function<void(bool read)> on_error = [](bool) {};  // a file call fails
+  // Returns true if recovery mistakes the flipped bits at this location in a
+  // log for an interrupted write.
+  std::function<bool(const DurableImage&, const SeenLoss&)> ends_log =
+      [](const DurableImage&, const SeenLoss&) { return false; };
+  // Marks an image of this disk so that the node detects that its files were
+  // restored from a backup. Empty if the node cannot detect that.
+  std::function<void(DurableImage*)> mark_copy;
+  // `own` is this node's disk, and `foreign` is another node's. Returns true if
+  // every replica of this node would notice that it got the wrong disk.
+  std::function<bool(const DurableImage& own, const DurableImage& foreign)>
+      refuses = [](const DurableImage&, const DurableImage&) { return true; };
+
+  // The condition holds until Lift.
+  void Impose(const DiskCondition* condition);
+  void Lift(const DiskCondition* condition);
+
+  // The process died; the page cache survives.
+  void NoteKill() { power_lost_ = false; }
+  // The power failed, or the operating system crashed. Counts the data that was
+  // lost because its sync was ignored.
+  void NoteCrash(const CrashReport& crash);
+  // `files` synced files were replaced by older versions. `noticed`: the node
+  // can detect this.
+  void NoteRolledBack(std::uint64_t files, bool noticed);
+  // Stored bits have changed at `place`, or its sector cannot be read.
+  void NoteFlippedBits(const SeenLoss& place);
+  void NoteBrokenSector(const SeenLoss& place);
+  // Announces that reads hit by `rule` will return wrong bytes. If `once` is
+  // true, a retry returns the correct bytes.
+  void ExpectMisreads(IoFaultId rule, bool once);
+
+  // Passes the losses since the last call to `on_losses`. Call it when the node
+  // is down.
+  void TellLosses() { on_losses(TakeLosses()); }
+  // Like TellLosses, but only for lost or misdirected writes and for damage at
+  // the end of a log. Call it when recovery reads damaged data: the damage may
+  // be from the current boot, and TellLosses has not reported that yet.
+  void TellSeenLosses();
+  // Whether the disk has lost synced bytes that TellLosses has not reported.
+  bool HidesLosses() const {
+    return told_ < disk_->seen_losses().size() || disk_->HidesLosses();
+  }
+  // Whether reads may have returned wrong bytes or errors, because the media
+  // was damaged or writes were lost.
+  bool damaged() const { return damaged_ || !disk_->seen_losses().empty(); }
+  // Counts synced data that was lost because a sync was ignored or an old copy
+  // of the disk was restored in a way that the node cannot detect.
+  std::uint64_t unsynced() const { return unsynced_; }
+  std::uint64_t SilentLossesOf(IoFaultId rule) const;
+
+ private:
+  void Apply();  // configures the disk for all conditions
+  DiskLosses TakeLosses();
+  DiskLosses WithSeenLosses(DiskLosses taken);
+  void NoteDamage();
+  // Counts the newly damaged locations (since the last call) that recovery
+  // mistakes for the end of a log.
+  std::uint64_t TakeDamagedEnds();
+  DiskLosses NoteMisread(const SeenLoss& place);
+
+  SimDisk* disk_;
+  std::vector<const DiskCondition*> conditions_;
+  std::optional<std::uint64_t> spare_;  // as last given to the disk
+  bool damaged_ = false;
+  // Locations that were damaged since the last TakeDamagedEnds.
+  std::vector<SeenLoss> flipped_;
+  std::vector<SeenLoss> broken_;
+  bool power_lost_ = false;     // last death: power loss or OS crash
+  std::set<IoFaultId> single_;  // rules after which a retry reads correctly
+  std::size_t told_ = 0;        // seen_losses() already reported
+  std::uint64_t unsynced_ = 0;
+  std::uint64_t unsynced_told_ = 0;
+  bool copied_ = false;  // a detectable restore is not reported yet
+  std::map<IoFaultId, std::uint64_t> silent_;  // by rule
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_WORLD_FAULT_NODE_DISK_H_

@@ -1,0 +1,188 @@
+// old-disk: an operator restores a backup. The backup is taken when the fault
+// begins. When the fault ends, the node restarts with the backup as its disk.
+// foreign-disk: the operator starts a node with the disk of another node, and
+// gives the node its own disk back when the fault ends.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "sim/world/fault/injector.h"
+#include "sim/world/fault/node_disk.h"
+
+namespace wringer::sim {
+namespace {
+
+// A file that exists in only one of the images also counts as different.
+std::uint64_t FilesThatDiffer(const DurableImage& a, const DurableImage& b) {
+  std::uint64_t count = 0;
+  for (const std::string& path : a.Files()) {
+    count += !b.Contains(path) || *a.Read(path) != *b.Read(path);
+  }
+  for (const std::string& path : b.Files()) count += !a.Contains(path);
+  return count;
+}
+
+constexpr char kHadForeignDisk[] = " had the disk of another node";
+
+bool HasForeignDisk(const InjectorContext& context, NodeId node) {
+  return context.FaultsOn(node).Has(FaultKind::kForeignDisk);
+}
+
+class OldDiskInjector : public Injector {
+ public:
+  explicit OldDiskInjector(const InjectorContext& context)
+      : context_(context) {}
+
+  void Begin() override {
+    began_ = context_.cluster->world().now();
+    for (const NodeId node : context_.fault->nodes) {
+      NodeDisk* const disk = context_.cluster->Disk(node);
+      if (disk == nullptr) {
+        Mask(node, " has no disk");
+      } else if (HasForeignDisk(context_, node)) {
+        Mask(node, kHadForeignDisk);
+      } else {
+        copies_.push_back({node, disk->disk().SyncedImage()});
+        context_.cluster->NoteDiskCopied(node);
+      }
+    }
+  }
+
+  void End() override {
+    ended_ = true;
+    FaultTarget& cluster = *context_.cluster;
+    const Nanos age = cluster.world().now() - began_;
+    std::vector<NodeId> nodes;
+    for (const auto& [node, copy] : copies_) {
+      if (!cluster.Up(node)) {
+        Mask(node, " was down when the copy was restored");
+        continue;
+      }
+      if (HasForeignDisk(context_, node)) {
+        Mask(node, kHadForeignDisk);
+        continue;
+      }
+      const DeathReport death = cluster.Kill(node, Death::kPowerLoss, {});
+      NodeDisk* const disk = cluster.Disk(node);
+      // A node that never syncs may have had all its changes in the page cache.
+      // The two images are then equal, although the node has lost data. So
+      // count one changed file if the power loss has dropped any change.
+      const std::uint64_t changed = std::max<std::uint64_t>(
+          FilesThatDiffer(disk->disk().SyncedImage(), copy),
+          death.units_lost > 0);
+      const bool noticed =
+          changed > 0 && !context_.fault->pinned.snapshot && disk->mark_copy;
+      DurableImage restored = copy;
+      if (noticed) disk->mark_copy(&restored);
+      disk->disk().Restore(restored);
+      disk->NoteRolledBack(changed, noticed);
+      disk->TellLosses();
+      cluster.Restart(node);
+      nodes.push_back(node);
+      if (changed == 0) Mask(node, "'s disk had not changed");
+      effect_.count += changed;
+      if (!noticed) effect_.silent_losses += changed;
+    }
+    if (effect_.count == 0) return;
+    // If a whole group has only old copies, no replica can detect the loss.
+    for (const NodeId node : nodes) {
+      if (cluster.NoteDiskReplaced(node, /*old_copy=*/true)) {
+        effect_.silent_losses = effect_.count;
+      }
+    }
+    effect_.text = absl::StrCat(effect_.count,
+                                effect_.count == 1 ? " file is" : " files are",
+                                " again as ", age / kMillisecond, " ms before");
+  }
+
+  FaultEffect effect() const override {
+    FaultEffect effect = effect_;
+    effect.masked = masked_;
+    if (!ended_ && effect.masked.empty()) {
+      effect.masked = "the copy was not restored";
+    }
+    return effect;
+  }
+
+ private:
+  InjectorContext context_;
+  std::vector<std::pair<NodeId, DurableImage>> copies_;
+  Nanos began_ = 0;
+  bool ended_ = false;
+  FaultEffect effect_;
+};
+
+class ForeignDiskInjector : public Injector {
+ public:
+  explicit ForeignDiskInjector(const InjectorContext& context)
+      : context_(context) {}
+
+  void Begin() override {
+    FaultTarget& cluster = *context_.cluster;
+    const FaultSpec& fault = context_.fault->pinned;
+    const DurableImage copy = cluster.Disk(fault.disk_of)->disk().SyncedImage();
+    for (const NodeId node : context_.fault->nodes) {
+      if (const char* const why = WhyNotHit(node, copy)) {
+        Mask(node, why);
+        continue;
+      }
+      cluster.Kill(node, Death::kProcess, {});
+      SimDisk& disk = cluster.Disk(node)->disk();
+      swapped_.push_back({node, disk.VisibleImage()});
+      context_.FaultsOn(node).Add(&fault);
+      disk.Restore(copy);
+      cluster.Restart(node);
+    }
+    effect_.masked = masked_;
+    effect_.count = swapped_.size();
+    if (effect_.count == 0) return;
+    effect_.text = absl::StrCat("started with a copy of the disk of ",
+                                NodeName(fault.disk_of));
+  }
+
+  void End() override {
+    FaultTarget& cluster = *context_.cluster;
+    for (const auto& [node, own] : swapped_) {
+      context_.FaultsOn(node).Remove(&context_.fault->pinned);
+      const bool up = cluster.Up(node);
+      if (up) cluster.Kill(node, Death::kProcess, {});
+      cluster.Disk(node)->disk().Restore(own);
+      cluster.Disk(node)->TellLosses();
+      if (up) cluster.Restart(node);
+    }
+  }
+
+  FaultEffect effect() const override { return effect_; }
+
+ private:
+  // Null if the fault hits the node.
+  const char* WhyNotHit(NodeId node, const DurableImage& copy) const {
+    if (node == context_.fault->pinned.disk_of) return " has this disk already";
+    NodeDisk* const disk = context_.cluster->Disk(node);
+    if (disk == nullptr) return " has no disk";
+    if (!context_.cluster->Up(node)) return " was already down";
+    if (HasForeignDisk(context_, node)) return kHadForeignDisk;
+    // A replica that finds no files would start as after a wipe. That is a
+    // different kind of fault, so skip this node.
+    return disk->refuses(disk->disk().VisibleImage(), copy)
+               ? nullptr
+               : " would find no data of its groups on that disk";
+  }
+
+  InjectorContext context_;
+  std::vector<std::pair<NodeId, DurableImage>> swapped_;  // original disks
+  FaultEffect effect_;
+};
+
+}  // namespace
+
+std::unique_ptr<Injector> NewOldDiskInjector(const InjectorContext& context) {
+  if (context.fault->pinned.kind == FaultKind::kForeignDisk) {
+    return std::make_unique<ForeignDiskInjector>(context);
+  }
+  return std::make_unique<OldDiskInjector>(context);
+}
+
+}  // namespace wringer::sim

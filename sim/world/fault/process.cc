@@ -1,0 +1,229 @@
+// crash, power-loss, os-crash, wipe: kill the node, and restart it when the
+// fault ends. pause: the node runs nothing while time passes for the others.
+#include <algorithm>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
+#include "sim/world/fault/injector.h"
+
+namespace wringer::sim {
+namespace {
+
+// Appends text such as "3 unsynced writes lost", unless `count` is 0.
+void AppendPart(std::string* text, std::uint64_t count, Slice one, Slice many) {
+  if (count == 0) return;
+  absl::StrAppend(text, text->empty() ? "" : ", ", count, " ",
+                  count == 1 ? one : many);
+}
+
+Death DeathOf(FaultKind kind) {
+  if (kind == FaultKind::kPowerLoss) return Death::kPowerLoss;
+  if (kind == FaultKind::kOsCrash) return Death::kOsCrash;
+  return kind == FaultKind::kWipe ? Death::kWipe : Death::kProcess;
+}
+
+// Returns the worst of the states into which the faults put the node.
+NodeState StateOf(const NodeFaults& faults) {
+  NodeState state = NodeState::kRunning;
+  for (const FaultSpec* fault : faults.all()) {
+    state = std::max(state, InfoOf(fault->kind).causes);
+  }
+  return state;
+}
+
+class DeathInjector : public Injector {
+ public:
+  explicit DeathInjector(const InjectorContext& context) : context_(context) {}
+
+  void Begin() override {
+    FaultTarget& cluster = *context_.cluster;
+    const FaultSpec& fault = context_.fault->pinned;
+    for (const NodeId node : context_.fault->nodes) {
+      NodeFaults& faults = context_.FaultsOn(node);
+      if (wipes() && faults.Has(FaultKind::kForeignDisk)) {
+        Mask(node, " had the disk of another node");
+        continue;
+      }
+      const bool reaches = Reaches(node);
+      faults.Add(&fault);
+      down_.push_back(node);
+      if (!reaches) {
+        Mask(node, " was already down");
+        already_down_.push_back(node);
+        continue;
+      }
+      ended_process_ |= cluster.Up(node);
+      const DeathReport report = cluster.Kill(
+          node, DeathOf(fault.kind),
+          {.key = RandomKey(context_.key, Purpose("fault.death"), node.value()),
+           .keep = fault.keep,
+           .state = fault.state});
+      total_.fibers += report.fibers;
+      total_.messages += report.messages;
+      total_.log_entries_lost += report.log_entries_lost;
+      total_.units_lost += report.units_lost;
+      total_.bytes_lost += report.bytes_lost;
+      total_.sectors_torn += report.sectors_torn;
+      total_.crash_states += report.crash_states;
+      total_.files_erased += report.files_erased;
+      if (wipes() && report.files == 0) Mask(node, " had no files");
+      if (wipes() && cluster.NoteDiskReplaced(node, /*old_copy=*/false)) {
+        ++silent_losses_;
+      }
+    }
+  }
+
+  void End() override {
+    prolonged_ = Prolonged();
+    for (const NodeId node : down_) {
+      NodeFaults& faults = context_.FaultsOn(node);
+      if (IsOldestDeath(faults)) faults.oldest_death_ended = now();
+      faults.Remove(&context_.fault->pinned);
+      // Another fault may still keep the node down.
+      if (StateOf(faults) >= NodeState::kCrashed) continue;
+      if (!context_.cluster->Up(node)) context_.cluster->Restart(node);
+    }
+  }
+
+  FaultEffect effect() const override {
+    FaultEffect effect;
+    // Killing a node always counts as an effect. A wipe counts only if it
+    // erased at least one file.
+    const std::uint64_t killed = down_.size() - already_down_.size();
+    const std::uint64_t prolonged = prolonged_ + Prolonged();
+    effect.count = (wipes() ? total_.files_erased : killed) + prolonged;
+    effect.lost_on_disk = total_.units_lost + total_.sectors_torn;
+    effect.silent_losses = silent_losses_;
+    effect.crash_states = total_.crash_states;
+    effect.masked = masked_;
+    if (killed + prolonged == 0) return effect;
+    AppendPart(&effect.text, total_.files_erased, "file erased",
+               "files erased");
+    AppendPart(&effect.text, total_.log_entries_lost, "unsynced log entry lost",
+               "unsynced log entries lost");
+    if (context_.fault->pinned.kind != FaultKind::kCrash) {
+      AppendPart(&effect.text, total_.units_lost, "unsynced write lost",
+                 "unsynced writes lost");
+      if (total_.bytes_lost > 0) {
+        absl::StrAppend(&effect.text, " (", total_.bytes_lost, " bytes)");
+      }
+      AppendPart(&effect.text, total_.sectors_torn, "sector torn",
+                 "sectors torn");
+    }
+    AppendPart(&effect.text, total_.messages, "message lost", "messages lost");
+    AppendPart(&effect.text, total_.fibers, "fiber unwound", "fibers unwound");
+    if (effect.text.empty()) {
+      effect.text =
+          ended_process_ ? "the process ended" : "the node stayed down";
+    }
+    return effect;
+  }
+
+ private:
+  bool wipes() const { return context_.fault->pinned.kind == FaultKind::kWipe; }
+  Nanos now() const { return context_.cluster->world().now(); }
+  // True if the fault can destroy something on the node. A node that is down
+  // may still have a page cache or a disk to lose.
+  bool Reaches(NodeId node) const {
+    if (context_.cluster->Up(node)) return true;
+    const NodeState state =
+        std::max(StateOf(context_.FaultsOn(node)), NodeState::kCrashed);
+    return context_.cluster->Disk(node) != nullptr &&
+           InfoOf(context_.fault->pinned.kind).reaches >= state;
+  }
+  bool IsOldestDeath(const NodeFaults& faults) const {
+    for (const FaultSpec* fault : faults.all()) {
+      if (InfoOf(fault->kind).causes < NodeState::kCrashed) continue;
+      return fault == &context_.fault->pinned;
+    }
+    return false;
+  }
+  // How many nodes were already down, and are still down because of this fault.
+  std::uint64_t Prolonged() const {
+    return std::uint64_t(absl::c_count_if(already_down_, [&](NodeId node) {
+      const NodeFaults& faults = context_.FaultsOn(node);
+      return IsOldestDeath(faults) && faults.oldest_death_ended < now();
+    }));
+  }
+
+  InjectorContext context_;
+  std::vector<NodeId> down_;          // nodes that this fault keeps down
+  std::vector<NodeId> already_down_;  // those of them that had nothing to lose
+  std::uint64_t prolonged_ = 0;       // Prolonged() when the fault ended
+  bool ended_process_ = false;        // this fault killed a running node
+  std::uint64_t silent_losses_ = 0;   // wipes that forced a group to old data
+  DeathReport total_;
+};
+
+class PauseInjector : public Injector {
+ public:
+  explicit PauseInjector(const InjectorContext& context) : context_(context) {}
+
+  void Begin() override {
+    began_ = context_.cluster->world().now();
+    for (const NodeId node : context_.fault->nodes) {
+      if (!context_.cluster->Up(node)) {
+        Mask(node, " was not running");
+        continue;
+      }
+      if (!context_.cluster->Paused(node)) context_.cluster->Pause(node);
+      context_.FaultsOn(node).Add(&context_.fault->pinned);
+      paused_.push_back(node);
+    }
+  }
+
+  void End() override {
+    for (const NodeId node : paused_) {
+      NodeFaults& faults = context_.FaultsOn(node);
+      faults.Remove(&context_.fault->pinned);
+      if (context_.cluster->Paused(node) && !faults.Has(FaultKind::kPause)) {
+        waited_ += context_.cluster->Resume(node);
+      }
+    }
+    if (!paused_.empty()) ended_ = context_.cluster->world().now();
+    paused_.clear();
+  }
+
+  // A death ends the pause of its node.
+  void OnNodeDown(NodeId node) override {
+    if (std::erase(paused_, node) == 0) return;
+    context_.FaultsOn(node).Remove(&context_.fault->pinned);
+    ended_ = context_.cluster->world().now();
+    if (ended_ == began_) Mask(node, " died at once");
+  }
+
+  FaultEffect effect() const override {
+    FaultEffect effect{.count = 0, .text = {}, .masked = masked_};
+    if (paused_.empty() && ended_ < 0) return effect;
+    const Nanos until =
+        paused_.empty() ? ended_ : context_.cluster->world().now();
+    effect.count = static_cast<std::uint64_t>(until - began_);
+    effect.text = absl::StrCat("stood still for ",
+                               (until - began_) / kMillisecond, " ms");
+    if (waited_ > 0) {
+      absl::StrAppend(&effect.text, " while ", Counted(waited_, "message"),
+                      " waited");
+    }
+    return effect;
+  }
+
+ private:
+  InjectorContext context_;
+  std::vector<NodeId> paused_;  // nodes that this fault still holds
+  Nanos began_ = 0;
+  Nanos ended_ = -1;  // when the pause of a node last ended
+  std::uint64_t waited_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Injector> NewProcessInjector(const InjectorContext& context) {
+  if (context.fault->pinned.kind == FaultKind::kPause) {
+    return std::make_unique<PauseInjector>(context);
+  }
+  return std::make_unique<DeathInjector>(context);
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,131 @@
+#include "sim/world/machine/machine.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/check.h"
+#include "sim/world/disk/crash_states.h"
+#include "sim/world/disk/world_binding.h"
+#include "sim/world/machine/watched_files.h"
+
+namespace wringer::sim {
+
+Machine::Machine(MachineParts parts, NodeId id, const DiskOptions& disk)
+    : parts_(std::move(parts)),
+      runtime_(parts_.world, id),
+      disk_(MakeDisk(parts_.world, disk)),
+      node_disk_(disk_.get()) {}
+
+void Machine::Boot(absl::FunctionRef<void(env::Env*)> start) {
+  WR_CHECK(!up());
+  const WorldScope scope(parts_.world, id());
+  runtime_.Boot();
+  bus_ = std::make_unique<SimBus>(parts_.network, &runtime_);
+  files_ = MakeFileSystem(disk_.get(), &runtime_);
+  FileWatch watch{.hook = {}, .world = parts_.world};
+  if (parts_.on_disk_event) {
+    watch.hook = [this](FaultEvent event) {
+      parts_.on_disk_event(event, id());
+    };
+  }
+  if (parts_.trace->on(env::Component::kDisk)) watch.trace = parts_.trace;
+  if (watch.hook || watch.trace != nullptr) {
+    files_ = WatchFiles(std::move(files_), std::move(watch));
+  }
+  env_ = env::Env{.self = id(),
+                  .clock = &runtime_,
+                  .fibers = &runtime_,
+                  .files = files_.get(),
+                  .bus = bus_.get(),
+                  .cpu = &runtime_,
+                  .trace = parts_.trace,
+                  .random_seed = parts_.world->seed(),
+                  .entropy = runtime_.Entropy()};
+  start(&env_);
+  if (parts_.trace->on(env::Component::kNode)) {
+    parts_.trace->Log(env::Component::kNode, "node.boot", "");
+  }
+}
+
+DeathReport Machine::Kill(Death death, const PowerLossChoice& choice,
+                          absl::FunctionRef<void()> destroy) {
+  WR_CHECK(up());
+  DeathReport report;
+  report.fibers = runtime_.fibers().size();
+  const std::uint64_t lost_before = parts_.network->stats().lost;
+  runtime_.Fence();
+  bus_->Fence();
+  report.messages = parts_.network->stats().lost - lost_before;
+  HitDisk(death, choice, &report);
+  const WorldScope scope(parts_.world, id());
+  runtime_.UnwindFibers();
+  destroy();
+  files_.reset();
+  bus_.reset();
+  runtime_.CheckNothingLeft();
+  return report;
+}
+
+void Machine::HitDisk(Death death, const PowerLossChoice& choice,
+                      DeathReport* report) {
+  switch (death) {
+    case Death::kProcess:
+      disk_->ProcessKill();
+      node_disk_.NoteKill();
+      break;
+    case Death::kPowerLoss:
+    case Death::kOsCrash: {
+      const bool power = death == Death::kPowerLoss;
+      const CrashReport crash =
+          power ? LosePower(choice, report)
+                : disk_->OsCrash(
+                      {.keep_ppm = static_cast<std::int32_t>(choice.keep),
+                       .key = choice.key});
+      node_disk_.NoteCrash(crash);
+      report->units_lost = crash.units_lost;
+      report->bytes_lost = crash.bytes_lost;
+      report->sectors_torn = crash.sectors_torn + crash.sectors_ruined;
+      TraceCrash(power ? "disk.power_loss" : "disk.os_crash", crash);
+      break;
+    }
+    case Death::kWipe: {
+      const WipeReport wipe = disk_->Wipe();
+      report->files = wipe.files;
+      report->files_erased = wipe.files_erased;
+      parts_.trace->Log(
+          env::Component::kDisk, "disk.wipe",
+          absl::StrCat(wipe.files_erased, " of ", wipe.files, " files erased"));
+      break;
+    }
+  }
+}
+
+CrashReport Machine::LosePower(const PowerLossChoice& choice,
+                               DeathReport* report) {
+  if (choice.state == 0) {
+    return disk_->PowerLoss({.keep_ppm = static_cast<std::int32_t>(choice.keep),
+                             .key = choice.key});
+  }
+  std::vector<CrashUnit> units = disk_->PendingUnits();
+  const CrashStates states = LegalCrashStates(disk_->options().profile, units,
+                                              kMostCrashStates, choice.key);
+  report->crash_states = states.kept.size();
+  const std::uint64_t chosen = std::min(choice.state, report->crash_states);
+  KeepUnits(states.kept[chosen - 1], &units);
+  return disk_->PowerLossKeeping(units);
+}
+
+void Machine::TraceCrash(Slice event, const CrashReport& crash) const {
+  if (!parts_.trace->on(env::Component::kDisk)) return;
+  std::string text = absl::StrCat(crash.units_lost, " of ", crash.units,
+                                  " unsynced changes lost");
+  if (crash.units_lost > 0) {
+    absl::StrAppend(&text, ", ", crash.bytes_lost, " B, in ",
+                    absl::StrJoin(crash.files, " "));
+  }
+  parts_.trace->Log(env::Component::kDisk, event, text);
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,4 @@
+add_subdirectory(core)
+add_subdirectory(net)
+add_subdirectory(disk)
+add_subdirectory(fault)
