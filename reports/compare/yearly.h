@@ -46,7 +46,7 @@ struct FailureRates {
 // success.
 std::string ParseRates(Slice text, FailureRates* rates);
 
-// The behaviour of one design in one failure. The values come from sim/design,
+// The behaviour of one design in one failure. The values come from sim/kv/design,
 // and from runs with one failure each.
 struct OneFailure {
   std::uint32_t nodes = 1;

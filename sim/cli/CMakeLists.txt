@@ -52,7 +52,7 @@ wringer_library(
     sim_core
     sim_design
     sim_explain
-    sim_film
+    sim_scene
     sim_run
     sim_scenario
     sim_verdict
@@ -135,7 +135,7 @@ wringer_library(
     sim_core
     sim_crashcheck
     sim_design
-    sim_explore
+    sim_campaign
     sim_run
     sim_scenario
     sim_verdict)

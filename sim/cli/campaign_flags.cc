@@ -7,8 +7,8 @@
 #include "absl/strings/str_join.h"
 #include "engine/settings/units.h"
 #include "sim/cli/terminal.h"
-#include "sim/design/design.h"
-#include "sim/explore/swarm/features.h"
+#include "sim/kv/design/design.h"
+#include "sim/kv/swarm/features.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::cli {

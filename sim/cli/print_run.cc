@@ -10,7 +10,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
 #include "sim/cli/program.h"
-#include "sim/design/expectation.h"
+#include "sim/kv/design/expectation.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/verdict_words.h"

@@ -1,5 +1,5 @@
 // --swarm: the seed draws the design, the load and the faults of the scenario
-// (sim/explore/swarm). All other settings come from a base: a scenario file, or
+// (sim/kv/swarm). All other settings come from a base: a scenario file, or
 // the defaults.
 #ifndef WR_SIM_CLI_SWARM_FLAGS_H_
 #define WR_SIM_CLI_SWARM_FLAGS_H_
@@ -11,7 +11,7 @@
 
 #include "engine/base/slice.h"
 #include "sim/cli/commands.h"
-#include "sim/explore/swarm/swarm.h"
+#include "sim/kv/swarm/swarm.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/scenario.h"
 

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "sim/cli/errors.h"
-#include "sim/explore/worker_pool.h"
+#include "sim/campaign/worker_pool.h"
 
 namespace wringer::cli {
 namespace {

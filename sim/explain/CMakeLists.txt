@@ -5,5 +5,5 @@ wringer_library(
   SOURCES failure.cc liveness_words.cc remarks.cc run_and_judge.cc
           service_level_words.cc slow_spells.cc verdict_words.cc why_unserved.cc
   HEADERS judged_run.h
-  DEPS engine_base reports_report reports_stats sim_explore sim_verdict
+  DEPS engine_base reports_report reports_stats sim_campaign sim_verdict
   PRIVATE_DEPS sim_system sim_design sim_workload absl::strings)

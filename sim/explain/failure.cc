@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "sim/explain/verdict_words.h"
-#include "sim/explore/fingerprint.h"
+#include "sim/campaign/fingerprint.h"
 #include "sim/verdict/signature.h"
 
 namespace wringer::sim {

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "sim/explain/judged_run.h"
-#include "sim/explore/capsule.h"
-#include "sim/explore/shrink/prober.h"
-#include "sim/explore/worker_pool.h"
+#include "sim/campaign/capsule.h"
+#include "sim/campaign/shrink/prober.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::sim {

@@ -8,7 +8,7 @@
 #include "engine/base/marks.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/remarks.h"
-#include "sim/explore/fingerprint.h"
+#include "sim/campaign/fingerprint.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
 #include "sim/verdict/signature.h"

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "sim/explain/verdict_words.h"
-#include "sim/explore/run_record.h"
+#include "sim/campaign/run_record.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/judge.h"

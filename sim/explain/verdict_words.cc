@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
-#include "sim/design/expectation.h"
+#include "sim/kv/design/expectation.h"
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/service_level_words.h"

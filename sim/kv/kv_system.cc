@@ -2,8 +2,8 @@
 // as its default system.
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
-#include "sim/design/design.h"
-#include "sim/run/run_cluster.h"
+#include "sim/kv/design/design.h"
+#include "sim/kv/run/run_cluster.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/schema/schema.h"
 #include "sim/system/system.h"

@@ -5,7 +5,7 @@ wringer_library(
   SOURCES node.cc serve.cc simulated.cc wringer.cc
   HEADERS node_host.h
   DEPS engine_base engine_env
-  PRIVATE_DEPS engine_posix sim_black_box sim_cli_main sim_explain sim_explore
+  PRIVATE_DEPS engine_posix sim_black_box sim_cli_main sim_explain sim_campaign
                sim_scenario)
 
 # tests/sim/library builds them.

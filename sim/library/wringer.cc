@@ -11,7 +11,7 @@
 #include "sim/cli/command_line.h"
 #include "sim/cli/program.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/explore/swarm/world_swarm.h"
+#include "sim/campaign/world_swarm.h"
 #include "sim/library/serve.h"
 #include "sim/library/simulated.h"
 #include "sim/scenario/file/scenario_file.h"

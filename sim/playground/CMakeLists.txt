@@ -2,7 +2,7 @@
 # `wasm` builds it for browsers.
 add_executable(playground_program film.cc film.h main.cc)
 target_link_libraries(playground_program PRIVATE wringer_options sim_cli_report
-                                                 sim_film sim_kv)
+                                                 sim_scene sim_kv)
 if(NOT WASI)
   return()
 endif()

@@ -24,7 +24,7 @@
 #include "sim/cli/print_run.h"
 #include "sim/cli/program.h"
 #include "sim/cli/report/run_report_of.h"
-#include "sim/film/scene_recorder.h"
+#include "sim/kv/scene/scene_recorder.h"
 #include "sim/playground/film.h"
 #include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"

@@ -1,11 +1,8 @@
 wringer_library(
   sim_run
-  SOURCES background_work.cc curve_recorder.cc detector_agreement.cc final_look.cc
-          healthy_core.cc liveness.cc patient_client.cc recoverability.cc
-          required_service.cc run_cluster.cc run_parts.cc
-          run_loop.cc run_oracles.cc settling.cc
-          shadow_recovery.cc stream_calls.cc trouble.cc
-  HEADERS cluster_look.h group_events.h invariant.h liveness_facts.h node_curves.h run.h
+  SOURCES run_parts.cc
+          run_loop.cc stream_calls.cc
+  HEADERS invariant.h liveness_facts.h node_curves.h run.h
   DEPS engine_base engine_log_store engine_query engine_replica
        engine_replication
        reports_history reports_stats sim_cluster sim_core sim_design sim_disk sim_fault

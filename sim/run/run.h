@@ -22,20 +22,20 @@
 #include "engine/query/query.h"
 #include "engine/query/run.h"
 #include "reports/history/history.h"
-#include "sim/cluster/dated_table.h"
-#include "sim/cluster/halt.h"
+#include "sim/kv/cluster/dated_table.h"
+#include "sim/kv/cluster/halt.h"
 #include "sim/world/core/trace.h"
 #include "sim/world/core/world.h"
 #include "sim/world/fault/ledger.h"
 #include "sim/world/net/sim_network.h"
-#include "sim/oracle/leaderless/conflict_oracle.h"
-#include "sim/oracle/oracle.h"
-#include "sim/oracle/witness.h"
+#include "sim/kv/oracle/leaderless/conflict_oracle.h"
+#include "sim/kv/oracle/oracle.h"
+#include "sim/kv/oracle/witness.h"
 #include "sim/run/invariant.h"
 #include "sim/run/liveness_facts.h"
 #include "sim/run/node_curves.h"
 #include "sim/scenario/scenario.h"
-#include "sim/workload/recorder.h"
+#include "sim/kv/workload/recorder.h"
 
 namespace wringer::sim {
 
@@ -138,7 +138,7 @@ struct LogForks {
 };
 
 // How many answers of a leaderless group were checked against the copies that
-// existed; see sim/oracle/leaderless/overlap_oracle.h.
+// existed; see sim/kv/oracle/leaderless/overlap_oracle.h.
 struct CopyCoverage {
   std::uint64_t answers = 0;
   std::uint64_t judged = 0;

@@ -5,7 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
-#include "sim/cluster/translate.h"
+#include "sim/kv/cluster/translate.h"
 #include "sim/world/fault/fault_plan.h"
 #include "sim/world/machine/world_setup.h"
 #include "sim/scenario/names.h"

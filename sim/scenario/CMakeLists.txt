@@ -2,7 +2,7 @@ add_compile_options(${WR_RARE_FLAGS})
 
 # The plain data stands at the top; `schema/` is the table of the format, on top
 # of engine/settings. `file/` turns text into scenarios and back; what depends on
-# the replication model it asks sim/design, which rests on all the others.
+# the replication model it asks sim/kv/design, which rests on all the others.
 wringer_library(
   sim_scenario_format
   SOURCES

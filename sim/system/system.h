@@ -71,7 +71,7 @@ class System {
   // ---- its guarantees ----
   virtual SystemTraits TraitsOf(const Scenario& scenario) const = 0;
   // What it may violate under faults of these kinds, as bits of Hazard
-  // (sim/design/expectation.h). [expect] overrides it.
+  // (sim/kv/design/expectation.h). [expect] overrides it.
   virtual std::uint8_t MayViolate(const Scenario&,
                                   const std::vector<FaultKind>&) const {
     return 0;

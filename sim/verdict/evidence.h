@@ -31,7 +31,7 @@ struct LoadCounts {
 LoadCounts CountLoad(const RunResult& result);
 
 // The guarantees that the design may violate under the faults of the run, as
-// bits of Hazard (sim/design/expectation.h).
+// bits of Hazard (sim/kv/design/expectation.h).
 std::uint8_t HazardsFelt(const Scenario& scenario, const RunResult& result);
 // Some faults allow violations that the design must not show without faults.
 // Returns the time of the first such fault, or nullopt if there was none.

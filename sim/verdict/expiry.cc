@@ -12,7 +12,7 @@
 #include "engine/base/counted.h"
 #include "reports/history/describe.h"
 #include "reports/report/figures.h"
-#include "sim/run/settling.h"
+#include "sim/kv/run/settling.h"
 
 namespace wringer::sim {
 namespace {

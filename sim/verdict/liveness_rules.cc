@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "absl/algorithm/container.h"
-#include "sim/design/expectation.h"
+#include "sim/kv/design/expectation.h"
 #include "sim/scenario/synced_store.h"
 
 namespace wringer::sim {

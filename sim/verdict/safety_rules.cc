@@ -9,7 +9,7 @@
 #include "engine/base/check.h"
 #include "reports/check/check_history.h"
 #include "reports/transactions/transactions.h"
-#include "sim/design/design.h"
+#include "sim/kv/design/design.h"
 #include "sim/system/system.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/expiry.h"

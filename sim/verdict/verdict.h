@@ -74,7 +74,7 @@ struct Verdict {
   std::vector<reports::CheckResult> checks;
   ServiceLevel service_level;
   // The guarantees that the design may violate under the faults of the run, and
-  // without any fault, as bits of Hazard (sim/design/expectation.h).
+  // without any fault, as bits of Hazard (sim/kv/design/expectation.h).
   std::uint8_t may = 0;
   std::uint8_t may_always = 0;
   // Time of the first fault that can excuse a violation (excuses.h). Unset if

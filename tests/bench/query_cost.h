@@ -14,7 +14,7 @@
 #include "engine/base/check.h"
 #include "engine/query/parser.h"
 #include "reports/history/history.h"
-#include "sim/cluster/cluster.h"
+#include "sim/kv/cluster/cluster.h"
 #include "sim/world/core/trace.h"
 #include "sim/world/core/world.h"
 #include "sim/scenario/scenario.h"

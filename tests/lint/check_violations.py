@@ -23,14 +23,14 @@ ROW = re.compile(r'WR_RULE\((\w+), (\w+), "([^"]+)"')
 WAIVER = re.compile(r'WR_WAIVER\(\w+, "([^"]+)"')
 LISTED = re.compile(r'"((?:safety|engine|liveness|expectation|crash)/[a-z-]+)"')
 # These folders write whole ids, such as "safety/lost-ack".
-WHOLE_FOLDERS = ("sim/cli", "sim/explore", "sim/verdict")
+WHOLE_FOLDERS = ("sim/cli", "sim/campaign", "sim/verdict")
 # These name a rule by its enumerator.
 JUDGE_FOLDERS = ("sim/kv", "sim/library", "sim/run", "sim/verdict")
 # The text before an id that the code reports, and does not only compare with.
 MADE = re.compile(r"(?:\bAdd\(|[^=!<>]=|\?|:)\s*$")
 # Kinds of findings, to which sim/verdict/judge.cc puts "safety/": as
 # `.kind = "lost-ack"`, `return {"lost-ack", ...}`, or a row of a table.
-KIND_FOLDERS = ("reports/check", "reports/transactions", "sim/oracle", "sim/verdict")
+KIND_FOLDERS = ("reports/check", "reports/transactions", "sim/kv/oracle", "sim/verdict")
 KIND = re.compile(r'\bkind\s*=\s*"([a-z-]+)"|return\s*\{\s*"([a-z-]+)",'
                   r'|\bDamage\s+\w+\{\s*"([a-z-]+)"')
 KIND_TABLE = re.compile(r'\{"[^"]+",\s*"[a-z-]+",\s*"([a-z-]+)",\s*"Rule')

@@ -123,13 +123,13 @@ class Layers(LintTest):
     def test_only_sim_cli_looks_at_the_checkers(self):
         self.tree.write("reports/check/a.h", "")
         self.tree.write("sim/cli/a.cc", '#include "reports/check/a.h"\n')
-        self.plant("sim/explore/a.cc", '"reports/check/a.h"')
-        self.expect_finding("layers", "sim/explore/a.cc:1", "Judge")
+        self.plant("sim/campaign/a.cc", '"reports/check/a.h"')
+        self.expect_finding("layers", "sim/campaign/a.cc:1", "Judge")
 
     def test_explore_may_not_look_at_cli(self):
         self.tree.write("sim/cli/a.h", "")
-        self.plant("sim/explore/a.cc", '"sim/cli/a.h"')
-        self.expect_finding("layers", "sim/explore/a.cc:1")
+        self.plant("sim/campaign/a.cc", '"sim/cli/a.h"')
+        self.expect_finding("layers", "sim/campaign/a.cc:1")
 
     def test_storage_engines_do_not_see_each_other(self):
         self.tree.write("engine/storage/memory/a.h", "")
@@ -432,7 +432,7 @@ class Models(LintTest):
     def test_choosing_a_model_is_free(self):
         self.tree.write("sim/run/a.cc", "m = ReplicationModel::kRaft;\n"
                         "// if (m == ReplicationModel::kRaft)\n")
-        self.tree.write("sim/design/a.cc", self.SWITCH % "")
+        self.tree.write("sim/kv/design/a.cc", self.SWITCH % "")
         self.expect_clean("models")
 
     def test_a_model_that_is_told_apart_elsewhere_is_found(self):
@@ -443,12 +443,12 @@ class Models(LintTest):
             with self.subTest(code):
                 self.tree.write("sim/run/a.cc", f"\n{code}\n")
                 self.expect_finding("models", "sim/run/a.cc:2",
-                                    "sim/design/design.h")
+                                    "sim/kv/design/design.h")
 
     def test_a_default_for_a_model_is_found(self):
-        self.tree.write("sim/design/a.cc",
+        self.tree.write("sim/kv/design/a.cc",
                         self.SWITCH % "    default:\n      return;\n")
-        self.expect_finding("models", "sim/design/a.cc:2", "`default:`")
+        self.expect_finding("models", "sim/kv/design/a.cc:2", "`default:`")
 
     def test_a_storage_engine_that_is_told_apart_is_found(self):
         self.tree.write("sim/run/a.cc", 's.storage.engine = "lsm";\n'
@@ -472,7 +472,7 @@ class Violations(LintTest):
         self.tree.write("sim/scenario/names.cc", self.NAMES)
         self.tree.write("reports/check/lost.cc",
                         'Finding finding{.kind = "lost-ack", .key = 1};\n')
-        self.tree.write("sim/oracle/lease_oracle.cc",
+        self.tree.write("sim/kv/oracle/lease_oracle.cc",
                         'log_->Add(view.id,\n          "lease", "two");\n')
         self.tree.write("sim/verdict/judge.cc", 'Add("liveness/stuck", "why");\n')
 
@@ -489,7 +489,7 @@ class Violations(LintTest):
     def test_a_finding_that_no_scenario_can_expect_is_found(self):
         for path, text in (
                 ("reports/check/more.cc", 'finding.kind = "phantom";\n'),
-                ("sim/oracle/view_oracle.cc", 'log_->Add(node, "view", "x");\n'),
+                ("sim/kv/oracle/view_oracle.cc", 'log_->Add(node, "view", "x");\n'),
                 ("sim/cli/more.cc", 'id = "expectation/latency";\n')):
             with self.subTest(path):
                 self.tree.write(path, text)

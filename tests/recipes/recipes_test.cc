@@ -1,8 +1,8 @@
 // A cluster with the toy model on the toy engine, in the simulator. The suites
 // for all engines and all models are linked with this file.
-#include "sim/design/design.h"
+#include "sim/kv/design/design.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "tests/sim/run/scenarios.h"
+#include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
 namespace {

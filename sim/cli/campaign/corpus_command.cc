@@ -13,7 +13,7 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/explore/fingerprint.h"
+#include "sim/campaign/fingerprint.h"
 
 namespace wringer::cli {
 namespace {

@@ -12,9 +12,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/cli/commands.h"
-#include "sim/explore/run_record.h"
-#include "sim/explore/seed_corpus.h"
-#include "sim/explore/seed_plan.h"
+#include "sim/campaign/run_record.h"
+#include "sim/campaign/seed_corpus.h"
+#include "sim/campaign/seed_plan.h"
 
 namespace wringer::cli {
 

@@ -20,8 +20,8 @@
 #include "sim/cli/print_run.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/explore/self_test.h"
-#include "sim/explore/worker_pool.h"
+#include "sim/campaign/self_test.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
 

@@ -3,7 +3,7 @@
 //
 // Here a shard is one such process: `wringer sweep|compare ... --resume RESULTS
 // --shard K/N`. --runner only selects how the shards are started
-// (sim/explore/shards/shard_runner.h).
+// (sim/campaign/shards/shard_runner.h).
 #ifndef WR_SIM_CLI_CAMPAIGN_SHARDS_H_
 #define WR_SIM_CLI_CAMPAIGN_SHARDS_H_
 
@@ -14,9 +14,9 @@
 
 #include "absl/status/statusor.h"
 #include "sim/cli/commands.h"
-#include "sim/explore/campaign.h"
-#include "sim/explore/results_dir.h"
-#include "sim/explore/shards/shard_runner.h"
+#include "sim/campaign/campaign.h"
+#include "sim/campaign/results_dir.h"
+#include "sim/campaign/shards/shard_runner.h"
 
 namespace wringer::cli {
 

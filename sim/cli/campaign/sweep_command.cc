@@ -27,7 +27,7 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/explore/campaign.h"
+#include "sim/campaign/campaign.h"
 
 namespace wringer::cli {
 namespace {

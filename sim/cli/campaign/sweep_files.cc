@@ -15,7 +15,7 @@
 #include "sim/cli/report/finding_folder.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/explore/seed_corpus.h"
+#include "sim/campaign/seed_corpus.h"
 #include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/verdict/judge.h"

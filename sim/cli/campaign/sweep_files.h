@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/cli/campaign/sweep_outcome.h"
-#include "sim/explore/results_dir.h"
+#include "sim/campaign/results_dir.h"
 
 namespace wringer::cli {
 

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "sim/cli/commands.h"
-#include "sim/explore/campaign.h"
-#include "sim/explore/findings_file.h"
-#include "sim/explore/results_dir.h"
-#include "sim/explore/seed_plan.h"
-#include "sim/explore/tally.h"
+#include "sim/campaign/campaign.h"
+#include "sim/campaign/findings_file.h"
+#include "sim/campaign/results_dir.h"
+#include "sim/campaign/seed_plan.h"
+#include "sim/campaign/tally.h"
 
 namespace wringer::cli {
 

@@ -15,8 +15,8 @@
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/explore/run_record.h"
-#include "sim/explore/seed_corpus.h"
+#include "sim/campaign/run_record.h"
+#include "sim/campaign/seed_corpus.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/cli/commands.h"
-#include "sim/explore/seed_plan.h"
+#include "sim/campaign/seed_plan.h"
 
 namespace wringer::cli {
 

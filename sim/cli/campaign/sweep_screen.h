@@ -11,7 +11,7 @@
 
 #include "reports/render/style.h"
 #include "sim/cli/terminal.h"
-#include "sim/explore/tally.h"
+#include "sim/campaign/tally.h"
 
 namespace wringer::cli {
 

@@ -30,10 +30,10 @@
 #include "sim/cli/compare_designs.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
-#include "sim/design/design.h"
-#include "sim/design/risk.h"
-#include "sim/design/spare.h"
-#include "sim/explore/campaign.h"
+#include "sim/kv/design/design.h"
+#include "sim/kv/design/risk.h"
+#include "sim/kv/design/spare.h"
+#include "sim/campaign/campaign.h"
 
 namespace wringer::cli {
 namespace {
@@ -131,7 +131,7 @@ std::uint64_t KindsFired(const reports::Comparison& comparison) {
 }
 
 // Explains why a run has no measures. For the values of `violation`, see
-// DeathOf in sim/explore/fingerprint.cc.
+// DeathOf in sim/campaign/fingerprint.cc.
 std::string EndText(const std::string& violation) {
   if (violation == "engine/hang") {
     return "the run took longer than run.limits.wall";

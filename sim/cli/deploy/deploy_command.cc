@@ -22,7 +22,7 @@
 #include "sim/cli/deploy/show.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
-#include "sim/design/design.h"
+#include "sim/kv/design/design.h"
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/file/settings.h"

@@ -18,7 +18,7 @@
 #include "sim/crashcheck/verdict/program_check.h"
 #include "sim/crashcheck/verdict/real_file_system.h"
 #include "sim/world/disk/profile.h"
-#include "sim/explore/results_dir.h"
+#include "sim/campaign/results_dir.h"
 
 namespace wringer::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "sim/cli/query/query_text.h"
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/terminal.h"
-#include "sim/cluster/translate.h"
+#include "sim/kv/cluster/translate.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
 

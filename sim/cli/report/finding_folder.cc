@@ -12,8 +12,8 @@
 #include "sim/cli/report/run_report_of.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
-#include "sim/explore/capsule.h"
-#include "sim/explore/results_dir.h"
+#include "sim/campaign/capsule.h"
+#include "sim/campaign/results_dir.h"
 #include "sim/scenario/file/scenario_file.h"
 
 namespace wringer::cli {

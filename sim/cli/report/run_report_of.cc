@@ -23,7 +23,7 @@
 #include "sim/scenario/names.h"
 #include "sim/verdict/signature.h"
 #include "sim/verdict/streams.h"
-#include "sim/workload/load_curve.h"
+#include "sim/kv/workload/load_curve.h"
 
 namespace wringer::cli {
 namespace {

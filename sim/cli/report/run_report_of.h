@@ -10,7 +10,7 @@
 #include "reports/report/run_report.h"
 #include "sim/cli/print_run.h"
 #include "sim/cli/report/second_look.h"
-#include "sim/film/scene_recorder.h"
+#include "sim/kv/scene/scene_recorder.h"
 
 namespace wringer::cli {
 

@@ -15,7 +15,7 @@
 #include "engine/base/types.h"
 #include "reports/report/run_report.h"
 #include "sim/world/core/trace.h"
-#include "sim/oracle/witness.h"
+#include "sim/kv/oracle/witness.h"
 
 namespace wringer::cli {
 

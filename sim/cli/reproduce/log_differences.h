@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/oracle/log/term_runs.h"
-#include "sim/oracle/witness.h"
+#include "sim/kv/oracle/log/term_runs.h"
+#include "sim/kv/oracle/witness.h"
 
 namespace wringer::cli {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/oracle/witness.h"
+#include "sim/kv/oracle/witness.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {

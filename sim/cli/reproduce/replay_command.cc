@@ -20,8 +20,8 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
-#include "sim/explore/capsule.h"
-#include "sim/explore/worker_pool.h"
+#include "sim/campaign/capsule.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/run/run.h"
 #include "sim/verdict/judge.h"
 

@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "sim/cli/terminal.h"
-#include "sim/design/design.h"
+#include "sim/kv/design/design.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 

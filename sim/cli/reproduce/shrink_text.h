@@ -9,8 +9,8 @@
 
 #include "reports/render/style.h"
 #include "sim/explain/failure.h"
-#include "sim/explore/shrink/ranges.h"
-#include "sim/explore/shrink/shrinker.h"
+#include "sim/campaign/shrink/ranges.h"
+#include "sim/campaign/shrink/shrinker.h"
 
 namespace wringer::cli {
 

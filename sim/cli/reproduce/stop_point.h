@@ -18,7 +18,7 @@
 #include "sim/cli/reproduce/node_lines.h"
 #include "sim/world/core/node_fibers.h"
 #include "sim/world/core/world.h"
-#include "sim/oracle/witness.h"
+#include "sim/kv/oracle/witness.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {

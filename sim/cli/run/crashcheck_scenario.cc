@@ -40,7 +40,7 @@
 #include "sim/cli/terminal.h"
 #include "sim/world/disk/crash_states.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/explore/worker_pool.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/run/run.h"
 #include "sim/verdict/judge.h"
 

@@ -10,7 +10,7 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
-#include "sim/explore/worker_pool.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/run/run.h"
 #include "sim/verdict/judge.h"
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/suggest.h"
 #include "sim/cli/terminal.h"
-#include "sim/cluster/translate.h"
+#include "sim/kv/cluster/translate.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::cli {

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/terminal.h"
-#include "sim/explore/worker_pool.h"
+#include "sim/campaign/worker_pool.h"
 
 namespace wringer::cli {
 namespace {

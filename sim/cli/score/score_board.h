@@ -24,7 +24,7 @@
 
 #include "engine/base/run_context.h"
 #include "reports/render/style.h"
-#include "sim/explore/run_record.h"
+#include "sim/campaign/run_record.h"
 
 namespace wringer::cli {
 

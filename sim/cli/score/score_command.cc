@@ -21,8 +21,8 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/explore/fingerprint.h"
-#include "sim/explore/worker_pool.h"
+#include "sim/campaign/fingerprint.h"
+#include "sim/campaign/worker_pool.h"
 
 namespace wringer::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "sim/design/design.h"
+#include "sim/kv/design/design.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
 

@@ -5,7 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "sim/design/design.h"
+#include "sim/kv/design/design.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"

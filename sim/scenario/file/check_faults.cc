@@ -6,7 +6,7 @@
 #include "engine/base/group.h"
 #include "engine/base/suggest.h"
 #include "engine/settings/units.h"
-#include "sim/design/design.h"
+#include "sim/kv/design/design.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/settings/units.h"
-#include "sim/design/design.h"
+#include "sim/kv/design/design.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"

@@ -4,7 +4,7 @@
 // has a mistake, so it may rely on the types and bounds of those tables.
 // CheckFaults also runs when some faults have mistakes; its diagnostics about
 // those faults are dropped. Rules that depend on the replication model are in
-// the model's file in sim/design.
+// the model's file in sim/kv/design.
 #ifndef WR_SIM_SCENARIO_FILE_CHECKS_H_
 #define WR_SIM_SCENARIO_FILE_CHECKS_H_
 

@@ -82,6 +82,6 @@ wringer_test(
     sim_kv sim_cli
     sim_cli_compare
     sim_cli_deploy
-    sim_explore
+    sim_campaign
     sim_scenario
   LABEL sim)

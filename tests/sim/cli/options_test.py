@@ -180,7 +180,7 @@ class Help(unittest.TestCase):
 class Documents(unittest.TestCase):
     def test_commands_to_paste_name_scenarios_and_settings_that_exist(self):
         text = ""
-        for folder in ("", "reports", "sim/explore", "sim/crashcheck",
+        for folder in ("", "reports", "sim/campaign", "sim/crashcheck",
                        "scenarios/questions", "engine/query", "engine/server/daemon"):
             with open(os.path.join(house.SOURCE, folder, "README.md"),
                       encoding="utf-8") as file:

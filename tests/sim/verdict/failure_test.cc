@@ -5,7 +5,7 @@
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/explore/fingerprint.h"
+#include "sim/campaign/fingerprint.h"
 
 namespace wringer::sim {
 namespace {

@@ -1,8 +1,8 @@
 // "toy": one node, which knows strong reads only. See tests/recipes.
 #include <string>
 
-#include "sim/design/common.h"
-#include "sim/oracle/promises.h"
+#include "sim/kv/design/common.h"
+#include "sim/kv/oracle/promises.h"
 
 namespace wringer::sim {
 namespace {

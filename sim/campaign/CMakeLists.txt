@@ -1,0 +1,55 @@
+add_compile_options(${WR_RARE_FLAGS})
+
+if(WASI)
+  # The judge names the kind of a failure. Campaigns need processes.
+  wringer_library(sim_campaign SOURCES fingerprint.cc DEPS
+                  engine_base absl::str_format)
+  return()
+endif()
+
+wringer_library(
+  sim_campaign
+  SOURCES
+    campaign.cc
+    capsule.cc
+    causal_path.cc
+    findings_file.cc
+    fingerprint.cc
+    materialise.cc
+    record_log.cc
+    results_dir.cc
+    run_index.cc
+    run_record.cc
+    seed_corpus.cc
+    seed_plan.cc
+    self_test.cc
+    shards/shard_runner.cc
+    shrink/ddmin.cc
+    shrink/edits.cc
+    shrink/fault_edits.cc
+    shrink/parallel_prober.cc
+    shrink/ranges.cc
+    shrink/settings_list.cc
+    shrink/shrinker.cc
+    tally.cc
+    worker_pool.cc
+    world_swarm.cc
+  HEADERS
+    shrink/prober.h
+  DEPS
+    engine_base
+    engine_deploy
+    engine_replica
+    engine_replication
+    reports_history
+    sim_cluster
+    sim_core
+    sim_design
+    sim_fault
+    sim_oracle
+    sim_run
+    sim_scenario
+    sim_swarm
+    sim_workload
+  PRIVATE_DEPS
+    SQLite::SQLite3)

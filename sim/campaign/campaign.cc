@@ -1,0 +1,324 @@
+#include "sim/campaign/campaign.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "engine/base/status_macros.h"
+#include "sim/campaign/fingerprint.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr std::int64_t kCommitEvery = 1'000'000'000;
+constexpr int kKillsForLost = 2;
+constexpr int kNoDisk = 74;  // EX_IOERR: a worker could not write its record
+
+}  // namespace
+
+Campaign::Campaign(const CampaignOptions& options, const SeedPlan* plan,
+                   const ResultsDir* results, Judge judge)
+    : options_(options),
+      plan_(*plan),
+      results_(results),
+      judge_(std::move(judge)) {}
+
+RunRecord Campaign::Blank(const PlannedRun& run) const {
+  const PlannedScenario& scenario = plan_.scenarios()[run.scenario];
+  RunRecord record;
+  record.scenario = scenario.path;
+  record.identity = scenario.identity;
+  record.seed = run.seed;
+  record.build = options_.build;
+  return record;
+}
+
+absl::StatusOr<bool> Campaign::IsNew(const RunRecord& record) {
+  const auto place = places_.find(record.scenario);
+  const bool same =
+      place != places_.end() && record.build == options_.build &&
+      plan_.scenarios()[place->second].identity == record.identity;
+  if (!same && !force_) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the runs of ", record.scenario, " were made by build ", record.build,
+        " of a scenario that may have changed since"));
+  }
+  return place != places_.end() &&
+         completed_.insert({place->second, record.seed}).second;
+}
+
+absl::Status Campaign::Resume(bool force, const OnRecord& on_record) {
+  WR_CHECK(results_ != nullptr);
+  force_ = force;
+  for (std::size_t i = 0; i < plan_.scenarios().size(); ++i) {
+    places_[plan_.scenarios()[i].path] = i;
+  }
+  if (!options_.shard) {
+    WR_ASSIGN_OR_RETURN(index_,
+                        RunIndex::Create(results_->File("index.sqlite")));
+  }
+  WR_ASSIGN_OR_RETURN(torn_, ReadNew(on_record));
+  resumed_ = completed_.size();
+  return absl::OkStatus();
+}
+
+absl::Status Campaign::Collect(const OnRecord& on_record) {
+  return ReadNew(on_record).status();
+}
+
+absl::StatusOr<std::uint64_t> Campaign::ReadNew(const OnRecord& on_record) {
+  std::uint64_t torn = 0;
+  const auto take = [&](const RunRecord& record) {
+    if (!failure_.ok()) return;
+    const absl::StatusOr<bool> is_new = IsNew(record);
+    if (!is_new.ok()) return Fail(is_new.status());
+    if (*is_new) Take(record, on_record);
+  };
+  results_->Refresh();
+  for (const std::string& path : results_->RecordFiles()) {
+    std::uint64_t& read = read_[path];
+    WR_ASSIGN_OR_RETURN(const LogScan scan, ReadRecords(path, take, read));
+    read = scan.end;
+    torn += scan.torn;
+  }
+  if (index_ != nullptr) Fail(index_->Commit());
+  if (!failure_.ok()) return failure_;
+  return torn;
+}
+
+void Campaign::FindLost() {
+  if (options_.real_ns || (!options_.runs && !plan_.size())) return;
+  FindLostBefore(options_.runs.value_or(~std::uint64_t{0}), Shard());
+}
+
+void Campaign::FindLostOf(const Shard& shard) {
+  std::uint64_t end = 0;
+  std::size_t scenarios = 0;
+  std::ifstream(results_->EndPath(shard)) >> end >> scenarios;
+  // With other scenarios, the same numbers mean other runs.
+  if (scenarios == plan_.scenarios().size()) FindLostBefore(end, shard);
+}
+
+void Campaign::FindLostBefore(std::uint64_t end, const Shard& shard) {
+  std::set<PlannedRun> lost(lost_.begin(), lost_.end());
+  for (std::uint64_t n = 0; n < end; ++n) {
+    const std::optional<PlannedRun> run = plan_.At(n);
+    if (!run) break;
+    if (shard.Has(plan_.scenarios()[run->scenario].path, run->seed) &&
+        !completed_.contains(*run)) {
+      lost.insert(*run);
+    }
+  }
+  lost_.assign(lost.begin(), lost.end());
+}
+
+absl::Status Campaign::EndShard() const {
+  WR_CHECK(results_ != nullptr && options_.shard);
+  // Write the end file under a temporary name and rename it, so that it exists
+  // only when it is complete, on any file system.
+  const std::string fresh = results_->RecordPath(-1) + ".new";
+  std::error_code error;
+  if (!(std::ofstream(fresh)
+        << next_job_ << ' ' << plan_.scenarios().size() << std::endl)) {
+    return absl::UnavailableError(absl::StrCat("cannot write ", fresh));
+  }
+  std::filesystem::rename(fresh, results_->EndPath(*options_.shard), error);
+  if (!error) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat("cannot record the end of the shard: ", error.message()));
+}
+
+absl::Status Campaign::Run(const OnRecord& on_record,
+                           const WorkerPool::Tick& tick) {
+  if (results_ != nullptr && index_ == nullptr && !options_.shard) {
+    WR_ASSIGN_OR_RETURN(index_,
+                        RunIndex::Create(results_->File("index.sqlite")));
+  }
+  began_ns_ = HostNanos();
+  {
+    WorkerPool pool(
+        options_.pool, [this](std::uint64_t job) { return Work(job); },
+        [this](int worker) { Enter(worker); });
+    do {
+      pool.Run([this] { return Next(); },
+               [this, &on_record](const JobResult& result) {
+                 Done(result, on_record);
+               },
+               [this, &tick] { return Tick(tick); });
+    } while (Unfinished() && tick());
+  }
+  if (index_ != nullptr) Fail(index_->Commit());
+  return failure_;
+}
+
+bool Campaign::InTime() const {
+  return failure_.ok() &&
+         (!options_.real_ns || HostNanos() - began_ns_ < *options_.real_ns);
+}
+
+// True if runs were put back into the queue for a retry, or if the guide may
+// propose more seeds after the latest results.
+bool Campaign::Unfinished() const {
+  if (!failure_.ok()) return false;
+  const bool more = !options_.runs || next_job_ < *options_.runs;
+  return !again_.empty() || (options_.guide != nullptr && more && InTime());
+}
+
+std::optional<std::uint64_t> Campaign::NextGuided() {
+  SeedGuide& guide = *options_.guide;
+  while (InTime()) {
+    if (options_.runs && next_job_ >= *options_.runs) return std::nullopt;
+    if (in_round_ == guide.round().size()) {
+      if (!guide.Advance()) return std::nullopt;
+      in_round_ = 0;
+    }
+    ++next_job_;
+    const std::uint64_t job = plan_.NumberOf(guide.round()[in_round_++]);
+    if (completed_.count(*plan_.At(job)) == 0) return job;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> Campaign::Next() {
+  if (!again_.empty() && failure_.ok()) {
+    const std::uint64_t job = again_.front();
+    again_.pop_front();
+    return job;
+  }
+  if (options_.guide != nullptr) return NextGuided();
+  while (InTime()) {
+    if (options_.runs && next_job_ >= *options_.runs) return std::nullopt;
+    const std::optional<PlannedRun> run = plan_.At(next_job_);
+    if (!run) return std::nullopt;
+    const std::uint64_t job = next_job_++;
+    const std::string& path = plan_.scenarios()[run->scenario].path;
+    if (options_.shard && !options_.shard->Has(path, run->seed)) continue;
+    if (completed_.count(*run) == 0 && !plan_.Repeats(job)) return job;
+  }
+  return std::nullopt;
+}
+
+void Campaign::Enter(int worker) {
+  worker_ = worker;
+  writer_.reset();
+  if (results_ == nullptr) return;
+  auto writer = RecordWriter::Open(results_->RecordPath(worker));
+  if (!writer.ok()) ::_exit(kNoDisk);
+  writer_ = std::make_unique<RecordWriter>(std::move(*writer));
+}
+
+std::string Campaign::Work(std::uint64_t job) {
+  const PlannedRun run = *plan_.At(job);
+  const std::int64_t real = HostNanos();
+  const std::int64_t cpu = ProcessCpuNanos();
+  RunRecord record = judge_(plan_.scenarios()[run.scenario], run.seed);
+  const RunRecord blank = Blank(run);
+  record.scenario = blank.scenario;
+  record.identity = blank.identity;
+  record.seed = blank.seed;
+  record.build = blank.build;
+  record.real_ns = HostNanos() - real;
+  record.cpu_ns = ProcessCpuNanos() - cpu;
+  record.worker = worker_;
+  // Write the record before answering, so that every reported run is on disk.
+  if (writer_ != nullptr && !writer_->Append(record).ok()) ::_exit(kNoDisk);
+  return EncodeRecord(record);
+}
+
+void Campaign::Fail(const absl::Status& status) {
+  if (failure_.ok()) failure_ = status;
+}
+
+void Campaign::Take(const RunRecord& record, const OnRecord& on_record) {
+  const bool new_kind = tally_.Add(record);
+  if (index_ != nullptr) Fail(index_->Add(record));
+  if (on_record) on_record(record, new_kind);
+  if (options_.guide == nullptr) return;
+  std::vector<std::string> marks = {record.model};
+  for (const auto& [mark, count] : record.marks) marks.push_back(mark);
+  options_.guide->Learn(record.seed, std::move(marks));
+}
+
+void Campaign::Lose(const PlannedRun& run) {
+  lost_.push_back(run);
+  if (options_.guide != nullptr) options_.guide->Learn(run.seed, {});
+}
+
+std::optional<RunRecord> Campaign::Written(const JobResult& result) const {
+  std::optional<RunRecord> found;
+  if (results_ == nullptr) return found;
+  const PlannedRun run = *plan_.At(result.job);
+  const std::string& path = plan_.scenarios()[run.scenario].path;
+  const auto scan = ReadRecords(
+      results_->RecordPath(result.worker), [&](const RunRecord& record) {
+        if (record.seed == run.seed && record.scenario == path) found = record;
+      });
+  return scan.ok() ? found : std::nullopt;
+}
+
+RunRecord Campaign::RecordOfDeath(const JobResult& result) const {
+  RunRecord record = Blank(*plan_.At(result.job));
+  record.verdict = RunVerdict::kFailed;
+  record.real_ns = result.real_ns;
+  const WorkerFailure death = DeathOf(result);
+  record.violation = death.signature.violation;
+  record.rule = death.signature.rule;
+  record.fingerprint = FingerprintOf(death.signature);
+  record.summary = result.fate != JobFate::kOutOfMemory
+                       ? death.summary
+                       : absl::StrCat("used more memory than its ",
+                                      options_.pool.worker_bytes >> 20, " MiB");
+  return record;
+}
+
+void Campaign::HandleDeath(const JobResult& result, const OnRecord& on_record) {
+  if (const auto written = Written(result)) {
+    // The run was complete; only the answer got lost.
+    return Take(*written, on_record);
+  }
+  if (KilledFromOutside(result)) {
+    if (++kills_[result.job] < kKillsForLost) {
+      again_.push_back(result.job);
+    } else {
+      Lose(*plan_.At(result.job));
+    }
+    return;
+  }
+  if (result.exit_code == kNoDisk) {
+    return Fail(absl::UnavailableError("a worker could not write its records"));
+  }
+  const RunRecord record = RecordOfDeath(result);
+  if (results_ != nullptr) {
+    if (writer_ == nullptr) {
+      auto writer = RecordWriter::Open(results_->RecordPath(-1));
+      if (!writer.ok()) return Fail(writer.status());
+      writer_ = std::make_unique<RecordWriter>(std::move(*writer));
+    }
+    Fail(writer_->Append(record));
+  }
+  Take(record, on_record);
+}
+
+void Campaign::Done(const JobResult& result, const OnRecord& on_record) {
+  if (result.fate != JobFate::kAnswered) return HandleDeath(result, on_record);
+  const absl::StatusOr<RunRecord> record = DecodeRecord(result.output);
+  WR_CHECK(record.ok());
+  Take(*record, on_record);
+}
+
+bool Campaign::Tick(const WorkerPool::Tick& tick) {
+  const std::int64_t now = HostNanos();
+  if (index_ != nullptr && now - last_commit_ns_ > kCommitEvery) {
+    last_commit_ns_ = now;
+    Fail(index_->Commit());
+  }
+  return tick() && failure_.ok();
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,157 @@
+// A campaign executes the runs of a plan in worker processes. Each result is
+// written to disk before it is reported, so a campaign can be killed at any
+// moment and resumed.
+//
+// Each worker appends the records of its runs to its own file. The parent
+// process, called the collector, assigns the runs, sums up the results and
+// maintains the index. If a run crashes its worker, hangs or uses too much
+// memory, the collector writes the record. A worker that another program kills
+// is not a finding: its run goes to a second worker. If the second worker is
+// killed too, the run counts as lost.
+//
+// A campaign can be spread over several processes, on any machines that share
+// the results directory. Each of them executes a part of the runs, called a
+// shard (CampaignOptions::shard), and calls EndShard. One more process runs
+// nothing and only collects: it calls Resume once, then Collect while the
+// shards run. A shard that was killed can be started again, even if its first
+// process is still alive: recorded runs are not repeated, and a run with two
+// records counts once.
+#ifndef WR_SIM_CAMPAIGN_CAMPAIGN_H_
+#define WR_SIM_CAMPAIGN_CAMPAIGN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sim/campaign/record_log.h"
+#include "sim/campaign/results_dir.h"
+#include "sim/campaign/run_index.h"
+#include "sim/campaign/run_record.h"
+#include "sim/campaign/seed_plan.h"
+#include "sim/kv/swarm/seed_guide.h"
+#include "sim/campaign/tally.h"
+#include "sim/campaign/worker_pool.h"
+
+namespace wringer::sim {
+
+struct CampaignOptions {
+  WorkerPoolOptions pool;
+  std::optional<std::int64_t> real_ns;  // time budget for starting runs
+  std::optional<std::uint64_t> runs;    // execute at most this many runs
+  std::optional<Shard> shard;           // execute only this shard's runs
+  // Chooses the seeds. If null, all seeds run in order. A guide requires a plan
+  // that supports SeedPlan::NumberOf.
+  SeedGuide* guide = nullptr;
+  std::string build;  // written into each record
+};
+
+class Campaign {
+ public:
+  // Executes and judges one run, in a worker. Fills in all fields except
+  // scenario, identity, seed, build, real_ns, cpu_ns and worker.
+  using Judge = std::function<RunRecord(const PlannedScenario& scenario,
+                                        std::uint64_t seed)>;
+  // Called with every record. `new_kind`: the record shows a kind of failure
+  // for the first time.
+  using OnRecord = std::function<void(const RunRecord& record, bool new_kind)>;
+
+  // `results` may be null: then nothing is written. All pointers must outlive
+  // the campaign.
+  Campaign(const CampaignOptions& options, const SeedPlan* plan,
+           const ResultsDir* results, Judge judge);
+
+  // Loads the runs recorded in `results` and rebuilds the index from them. Call
+  // it before Run. `on_record` may be empty. Returns kUnavailable on an I/O
+  // error. Unless `force` is true, returns kFailedPrecondition if a record is
+  // from another build or from a scenario that has changed.
+  absl::Status Resume(bool force, const OnRecord& on_record = {});
+  // Returns when the plan or a budget is exhausted, or `tick` returned false.
+  // kUnavailable if a record or the index could not be written.
+  absl::Status Run(const OnRecord& on_record, const WorkerPool::Tick& tick);
+
+  // Call after Run. Records in the results directory that the shard is
+  // complete. kUnavailable if that cannot be written.
+  absl::Status EndShard() const;
+
+  // Loads the records that other processes have written since the last call.
+  // Returns the same errors as Resume.
+  absl::Status Collect(const OnRecord& on_record);
+  // Call after all shards have ended. If the plan is finite, marks every run
+  // without a record as lost.
+  void FindLost();
+  // Marks the runs as lost that an ended shard has made, but that have no
+  // record here. Works with a time budget too, because EndShard notes how far
+  // it came.
+  void FindLostOf(const Shard& shard);
+
+  const Tally& tally() const { return tally_; }
+  std::uint64_t resumed() const { return resumed_; }  // runs loaded by Resume
+  // Damaged lines that Resume skipped.
+  std::uint64_t torn() const { return torn_; }
+  // Runs without a record: their worker was killed from outside twice, or
+  // FindLost found them.
+  const std::vector<PlannedRun>& lost() const { return lost_; }
+
+ private:
+  std::optional<std::uint64_t> Next();
+  // Returns the next job that the guide chooses. Returns nullopt at the end,
+  // and also while the guide waits for results.
+  std::optional<std::uint64_t> NextGuided();
+  void FindLostBefore(std::uint64_t end, const Shard& shard);
+  bool Unfinished() const;
+  bool InTime() const;
+  absl::StatusOr<bool> IsNew(const RunRecord& record);
+  // Reads what was appended to the results. Returns the number of damaged
+  // lines.
+  absl::StatusOr<std::uint64_t> ReadNew(const OnRecord& on_record);
+  void Enter(int worker);
+  std::string Work(std::uint64_t job);
+  void Done(const JobResult& result, const OnRecord& on_record);
+  void Take(const RunRecord& record, const OnRecord& on_record);
+  void Lose(const PlannedRun& run);
+  // The record that the worker had written for a job before it died.
+  std::optional<RunRecord> Written(const JobResult& result) const;
+  RunRecord RecordOfDeath(const JobResult& result) const;
+  RunRecord Blank(const PlannedRun& run) const;
+  void HandleDeath(const JobResult& result, const OnRecord& on_record);
+  bool Tick(const WorkerPool::Tick& tick);
+  void Fail(const absl::Status& status);
+
+  const CampaignOptions options_;
+  const SeedPlan& plan_;
+  const ResultsDir* const results_;
+  const Judge judge_;
+  std::int64_t began_ns_ = 0;
+  std::uint64_t next_job_ = 0;
+  std::size_t in_round_ = 0;  // index in SeedGuide::round()
+  std::uint64_t resumed_ = 0;
+  std::uint64_t torn_ = 0;
+  // Runs loaded by Resume or Collect.
+  std::set<PlannedRun> completed_;
+  bool force_ = false;                         // argument of Resume
+  std::map<std::string, std::size_t> places_;  // index of each scenario
+  std::map<std::string, std::uint64_t> read_;  // bytes read of each file
+  // Jobs to repeat, because their worker was killed.
+  std::deque<std::uint64_t> again_;
+  std::map<std::uint64_t, int> kills_;  // by job
+  std::vector<PlannedRun> lost_;
+  std::unique_ptr<RunIndex> index_;
+  // The writer of this process, which is a worker or the collector.
+  std::unique_ptr<RecordWriter> writer_;
+  int worker_ = -1;  // the number of this worker; -1 in the collector
+  std::int64_t last_commit_ns_ = 0;
+  absl::Status failure_;
+  Tally tally_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_CAMPAIGN_CAMPAIGN_H_

@@ -1,0 +1,166 @@
+#include "sim/campaign/materialise.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+#include "engine/base/check.h"
+#include "sim/scenario/file/scenario_file.h"
+#include "sim/system/system.h"
+#include "sim/kv/workload/op_source.h"
+
+namespace wringer::sim {
+namespace {
+
+ScriptKind KindOf(const PlannedOp& op) {
+  if (op.merge) return ScriptKind::kMerge;
+  switch (op.kind) {
+    case wire::OpKind::kPut:
+      return ScriptKind::kPut;
+    case wire::OpKind::kDelete:
+      return ScriptKind::kDelete;
+    case wire::OpKind::kCas:
+      return ScriptKind::kCas;
+    case wire::OpKind::kQuery:
+      return ScriptKind::kScan;
+    case wire::OpKind::kTxn:
+      return op.txn.kind;
+    case wire::OpKind::kGet:
+    case wire::OpKind::kRegisterSession:
+    case wire::OpKind::kBatch:
+    case wire::OpKind::kRead:
+    case wire::OpKind::kShard:
+    case wire::OpKind::kFormat:
+    case wire::OpKind::kMeasure:
+    case wire::OpKind::kExpire:
+    case wire::OpKind::kPurge:
+    case wire::OpKind::kUsers:
+      break;
+  }
+  return ScriptKind::kGet;
+}
+
+ScriptedOp RowOf(const PlannedOp& op, std::uint32_t client, Nanos at) {
+  ScriptedOp row;
+  row.id = op.id.value();
+  row.client = client;
+  row.at = at;
+  row.kind = KindOf(op);
+  row.key = op.key_number;
+  if (!op.value.empty() && !op.merge) row.value = op.size;
+  return row;
+}
+
+// True if `matches` holds for the role of a target of the fault.
+template <typename Matches>
+bool HasRole(const FaultSpec& fault, const Matches& matches) {
+  const auto holds = [&matches](const Target& target) {
+    return target.kind == Target::Kind::kRole && matches(target.role);
+  };
+  const PartitionParams& partition = fault.partition;
+  const LinkParams& link = fault.link;
+  std::vector<const std::vector<Target>*> lists = {
+      &fault.nodes,  &partition.isolate, &partition.except, &partition.from,
+      &partition.to, &link.between,      &link.from,        &link.to};
+  for (const auto& side : partition.sides) lists.push_back(&side);
+  return (partition.bridge && holds(*partition.bridge)) ||
+         absl::c_any_of(lists, [&holds](const auto* list) {
+           return absl::c_any_of(*list, holds);
+         });
+}
+
+bool IsDrawn(Role role) {
+  return role == Role::kAny || role == Role::kMinority;
+}
+
+// True if the fault uses the role "old-leader". This role means the node that
+// an earlier fault hit as "leader". So if one fault uses it, all faults must
+// keep their roles instead of node names.
+bool NeedsOldLeader(const FaultSpec& fault) {
+  const auto is_old_leader = [](Role role) { return role == Role::kOldLeader; };
+  return HasRole(fault, is_old_leader) ||
+         fault.trigger.node == Target::Of(Role::kOldLeader);
+}
+
+// Whether the scenario file may name the actual victims of the fault. It may
+// not if:
+// - the fault hit nothing ("n2 is already down");
+// - one of its targets stays random. Naming the other targets would change
+//   which nodes are drawn for that one;
+// - the fault hits a config service other than raft, which has no named
+//   members;
+// - there are several groups, and the fault waits for an election and hits
+//   "leader". It then ignores the elections of all groups but the first
+//   (FaultDriver::Occurred). With a node name it would not ignore them.
+bool CanBePinned(const Scenario& scenario, const FaultSpec& planned,
+                 const LedgerEntry& entry) {
+  const auto is_config = [](Role role) { return role == Role::kConfig; };
+  const bool after_election =
+      scenario.cluster.groups > 1 && WaitsForAnyElection(planned.trigger) &&
+      HasRole(planned, [](Role role) { return role == Role::kLeader; });
+  return entry.verdict() == FaultVerdict::kEffective && !after_election &&
+         !HasRole(entry.fault, IsDrawn) &&
+         (scenario.cluster.config_service == ConfigServiceKind::kRaft ||
+          !HasRole(planned, is_config));
+}
+
+// Returns every fault, with the nodes that it actually hit where possible.
+std::vector<FaultSpec> FaultsOf(const Scenario& scenario,
+                                const RunResult& result) {
+  const std::vector<FaultSpec> plan = PlanFaults(scenario, result.seed);
+  std::vector<FaultSpec> faults;
+  for (const FaultSpec& planned : plan) {
+    const LedgerEntry* entry = result.ledger.Find(planned.id);
+    WR_CHECK(entry != nullptr);
+    faults.push_back(CanBePinned(scenario, planned, *entry) ? entry->fault
+                                                            : planned);
+  }
+  const bool keep = absl::c_any_of(faults, NeedsOldLeader);
+  return keep ? plan : faults;
+}
+
+}  // namespace
+
+std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
+                                     const RunResult& result) {
+  const WorkloadSpec& spec = scenario.workload;
+  if (!spec.script.empty()) return spec.script;
+  const OpSource source(spec, result.seed);
+  std::vector<ScriptedOp> rows;
+  for (std::uint32_t client = 1; client <= spec.clients; ++client) {
+    const std::vector<Nanos>& due = result.schedule[client];
+    for (std::size_t i = 0; i < due.size(); ++i) {
+      rows.push_back(RowOf(source.Make(client, i), client, due[i]));
+    }
+  }
+  absl::c_stable_sort(rows, [](const ScriptedOp& a, const ScriptedOp& b) {
+    return std::tie(a.at, a.client) < std::tie(b.at, b.client);
+  });
+  return rows;
+}
+
+Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed) {
+  Scenario listed = scenario;
+  listed.seed = seed;
+  listed.faults.timeline = PlanFaults(scenario, seed);
+  listed.faults.random.reset();
+  return listed;
+}
+
+Scenario Materialise(const Scenario& scenario, const RunResult& result) {
+  Scenario listed = WithPlannedFaults(scenario, result.seed);
+  Scenario named = listed;
+  named.faults.timeline = FaultsOf(scenario, result);
+  // With names in place of roles, a node may be on both sides of a partition.
+  if (ParseScenario(DumpScenario(named), "named").ok()) listed = named;
+  WorkloadSpec& workload = listed.workload;
+  const bool scripts = SystemOf(scenario).HasKey("workload.script");
+  if (!scripts || !workload.script.empty()) return listed;
+  workload.script = OperationsOf(scenario, result);
+  if (workload.script.empty()) return listed;  // the clients never started
+  workload.script_of = workload.clients;
+  workload.operations.reset();
+  return listed;
+}
+
+}  // namespace wringer::sim

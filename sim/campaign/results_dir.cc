@@ -1,0 +1,326 @@
+#include "sim/campaign/results_dir.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/hash.h"
+#include "engine/base/status_macros.h"
+#include "sim/campaign/record_log.h"
+
+namespace wringer::sim {
+namespace {
+
+namespace fs = std::filesystem;
+
+// After a campaign was killed, its workers hold the lock for a few moments
+// longer.
+constexpr int kLockTries = 30;
+constexpr timespec kLockPause = {0, 100'000'000};
+
+std::string DateTime() {
+  const time_t now = ::time(nullptr);
+  tm parts{};
+  ::localtime_r(&now, &parts);
+  char text[32];
+  ::strftime(text, sizeof(text), "%Y-%m-%d-%H%M%S", &parts);
+  return text;
+}
+
+// The form of the names that MakeDatedFolder creates: "2026-11-22-071502-...".
+constexpr Slice kDateShape = "0000-00-00-000000-";
+
+bool IsDated(const std::string& name) {
+  if (name.size() <= kDateShape.size()) return false;
+  for (std::size_t i = 0; i < kDateShape.size(); ++i) {
+    const bool fits = kDateShape[i] == '0' ? std::isdigit(name[i]) != 0
+                                           : name[i] == kDateShape[i];
+    if (!fits) return false;
+  }
+  return true;
+}
+
+// Replaces the link atomically: readers see the old target or the new one.
+absl::Status PointLatest(const fs::path& root, const std::string& name) {
+  std::error_code error;
+  const fs::path fresh = root / absl::StrCat(".latest.", ::getpid());
+  fs::remove(fresh, error);
+  fs::create_symlink(name, fresh, error);
+  if (!error) fs::rename(fresh, root / "latest", error);
+  if (!error) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat("cannot make \"", (root / "latest").string(), "\" point to ",
+                   name, ": ", error.message()));
+}
+
+// Whether no campaign holds the lock of the directory.
+bool IsIdle(const std::string& path) {
+  const int fd = ::open((path + "/.lock").c_str(), O_RDWR | O_CLOEXEC);
+  if (fd < 0) return true;
+  const bool idle = ::flock(fd, LOCK_EX | LOCK_NB) == 0;
+  ::close(fd);
+  return idle;
+}
+
+// Whether a sweep recorded a failure after it last wrote its findings. This
+// happens if it was killed, or if its shards were never collected.
+bool HasUnreportedFailure(const fs::path& folder) {
+  std::error_code error;
+  if (!fs::exists(folder / "invocation.json", error)) return false;
+  // If findings.json does not exist, `reported` is the earliest possible time.
+  const auto reported = fs::last_write_time(folder / "findings.json", error);
+  bool failed = false;
+  const auto note = [&failed](const RunRecord& record) {
+    failed |= record.verdict == RunVerdict::kFailed;
+  };
+  for (const auto& entry : fs::directory_iterator(folder / "shards", error)) {
+    if (entry.path().extension() != ".jsonl") continue;
+    if (entry.last_write_time(error) <= reported) continue;
+    if (!ReadRecords(entry.path().string(), note).ok() || failed) return true;
+  }
+  return false;
+}
+
+// Removes the records of the runs. If the folder has no findings, also removes
+// the summaries. Removes the folder itself if it is then empty. Returns true if
+// anything was removed.
+bool RemoveRecords(const fs::path& folder) {
+  std::error_code error;
+  const fs::path findings = folder / "findings";
+  const bool found =
+      fs::is_directory(findings, error) && !fs::is_empty(findings, error);
+  std::vector<const char*> names = {"shards", "logs", "index.sqlite",
+                                    "index.sqlite-journal", ".lock"};
+  if (!found) {
+    names.insert(names.end(),
+                 {"findings", "findings.json", "invocation.json", "junit.xml",
+                  "report.html", "summary.json", "summary.md"});
+  }
+  std::uintmax_t removed = 0;
+  for (const char* name : names) {
+    const std::uintmax_t files = fs::remove_all(folder / name, error);
+    if (!error) removed += files;
+  }
+  return fs::remove(folder, error) || removed > 0;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> MakeDatedFolder(const std::string& root,
+                                            Slice label) {
+  std::error_code error;
+  fs::create_directories(root, error);
+  std::string stem = absl::StrCat(DateTime(), "-", label);
+  std::replace_if(
+      stem.begin(), stem.end(), [](char c) { return c == '/' || c == '+'; },
+      '-');
+  // Two campaigns may start in the same second.
+  for (int i = 1; i <= 100; ++i) {
+    const std::string name = i == 1 ? stem : absl::StrCat(stem, "-", i);
+    const fs::path path = fs::path(root) / name;
+    if (fs::create_directory(path, error)) {
+      WR_RETURN_IF_ERROR(PointLatest(root, name));
+      return path.string();
+    }
+    if (error) break;
+  }
+  return absl::UnavailableError(absl::StrCat(
+      "cannot make a directory below \"", root, "\": ",
+      error ? error.message() : "too many directories of the same second"));
+}
+
+absl::StatusOr<ResultsDir> ResultsDir::Create(const std::string& root,
+                                              Slice label) {
+  WR_ASSIGN_OR_RETURN(std::string path, MakeDatedFolder(root, label));
+  std::error_code error;
+  fs::create_directory(fs::path(path) / "shards", error);
+  if (error) {
+    return absl::UnavailableError(
+        absl::StrCat("cannot make \"", path, "/shards\": ", error.message()));
+  }
+  ResultsDir dir(std::move(path));
+  WR_RETURN_IF_ERROR(dir.Lock());
+  return dir;
+}
+
+bool Shard::Has(Slice scenario, std::uint64_t seed) const {
+  return (Hash64(scenario) % count + seed % count) % count == number - 1;
+}
+
+std::string Shard::Name() const { return absl::StrCat(number, "-of-", count); }
+
+absl::StatusOr<Shard> ParseShard(Slice text) {
+  Shard shard;
+  const std::size_t slash = text.find('/');
+  if (slash != Slice::npos &&
+      absl::SimpleAtoi(text.substr(0, slash), &shard.number) &&
+      absl::SimpleAtoi(text.substr(slash + 1), &shard.count) &&
+      shard.number >= 1 && shard.number <= shard.count) {
+    return shard;
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "\"", text,
+      "\" is not a shard: give K/N, such as 3/8, with K from 1 to N"));
+}
+
+std::string ResolvedResults(const std::string& path) {
+  std::error_code error;
+  fs::path link = path;
+  // "latest/" and "latest/." name the link, too.
+  while (link.has_parent_path() && link.has_relative_path() &&
+         (!link.has_filename() || link.filename() == ".")) {
+    link = link.parent_path();
+  }
+  // Follow only links whose target exists, because links may form a loop.
+  if (!fs::is_symlink(link, error) || !fs::exists(link, error)) return path;
+  return ResolvedResults(
+      (link.parent_path() / fs::read_symlink(link, error)).string());
+}
+
+namespace {
+
+absl::StatusOr<std::string> FindResults(const std::string& path) {
+  std::error_code error;
+  const std::string real = ResolvedResults(path);
+  if (fs::is_directory(fs::path(real) / "shards", error)) return real;
+  std::string message =
+      absl::StrCat("\"", path, "\" holds no results of a campaign");
+  // "latest" may point to the folder of a single failed run, so tell the user
+  // where the newest campaign is.
+  for (const std::string& other : ListResults(fs::path(real).parent_path())) {
+    if (!fs::is_directory(fs::path(other) / "shards", error)) continue;
+    absl::StrAppend(&message, "; the newest campaign is in \"", other, "\"");
+    break;
+  }
+  return absl::NotFoundError(message);
+}
+
+}  // namespace
+
+absl::StatusOr<ResultsDir> ResultsDir::Open(const std::string& path) {
+  WR_ASSIGN_OR_RETURN(const std::string real, FindResults(path));
+  ResultsDir dir(real);
+  WR_RETURN_IF_ERROR(dir.Lock());
+  return dir;
+}
+
+absl::StatusOr<ResultsDir> ResultsDir::Join(const std::string& path,
+                                            const Shard& shard) {
+  WR_ASSIGN_OR_RETURN(const std::string real, FindResults(path));
+  ResultsDir dir(real);
+  dir.shard_ = shard;
+  char host[65] = "host";
+  ::gethostname(host, sizeof(host) - 1);
+  dir.prefix_ = absl::StrCat(shard.Name(), ".", host, "-", ::getpid(), ".");
+  return dir;
+}
+
+absl::Status ResultsDir::Lock() {
+  lock_fd_ = ::open(File(".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+  if (lock_fd_ < 0) {
+    return absl::UnavailableError(absl::StrCat("cannot write in \"", path_,
+                                               "\": ", std::strerror(errno)));
+  }
+  for (int i = 0; i < kLockTries; ++i) {
+    if (::flock(lock_fd_, LOCK_EX | LOCK_NB) == 0) return absl::OkStatus();
+    ::nanosleep(&kLockPause, nullptr);
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat("a campaign is still running in \"", path_, "\""));
+}
+
+ResultsDir::ResultsDir(ResultsDir&& other) noexcept
+    : path_(std::move(other.path_)),
+      lock_fd_(other.lock_fd_),
+      shard_(other.shard_),
+      prefix_(std::move(other.prefix_)) {
+  other.lock_fd_ = -1;
+}
+
+ResultsDir::~ResultsDir() {
+  if (lock_fd_ >= 0) ::close(lock_fd_);
+}
+
+std::string ResultsDir::File(Slice name) const {
+  return absl::StrCat(path_, "/", name);
+}
+
+std::string ResultsDir::RecordPath(int worker) const {
+  const std::string writer = worker < 0 ? "collector" : absl::StrCat(worker);
+  return File(absl::StrCat("shards/", prefix_, writer, ".jsonl"));
+}
+
+std::vector<std::string> ResultsDir::RecordFiles() const {
+  std::vector<std::string> files;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(File("shards"), error)) {
+    if (entry.path().extension() != ".jsonl") continue;
+    const std::string name = entry.path().filename().string();
+    const Slice writer = Slice(name).substr(0, name.find('.'));
+    const bool other =
+        shard_ && writer != shard_->Name() &&
+        absl::EndsWith(writer, absl::StrCat("-of-", shard_->count));
+    if (!other) files.push_back(entry.path().string());
+  }
+  std::sort(files.begin(), files.end());
+  return files;
+}
+
+std::string ResultsDir::EndPath(const Shard& shard) const {
+  return File(absl::StrCat("shards/", shard.Name(), ".end"));
+}
+
+void ResultsDir::Refresh() const {
+  std::error_code error;
+  const std::string path = File(absl::StrCat("shards/.refresh.", ::getpid()));
+  const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+  if (fd >= 0) ::close(fd);
+  fs::remove(path, error);
+}
+
+std::vector<std::string> ListResults(const std::string& root) {
+  std::vector<std::string> found;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(root, error)) {
+    if (!entry.is_symlink() && entry.is_directory() &&
+        IsDated(entry.path().filename().string())) {
+      found.push_back(entry.path().string());
+    }
+  }
+  std::sort(found.begin(), found.end(), std::greater<>());
+  return found;
+}
+
+std::size_t PruneResults(const std::string& root, Slice command,
+                         std::size_t keep, const std::string& baseline) {
+  std::error_code error;
+  const fs::path latest = fs::read_symlink(fs::path(root) / "latest", error);
+  std::size_t seen = 0;
+  std::size_t gone = 0;
+  for (const std::string& path : ListResults(root)) {
+    const std::string name = fs::path(path).filename().string();
+    const Slice label = Slice(name).substr(kDateShape.size());
+    if (!absl::StartsWith(label, absl::StrCat(command, "-"))) continue;
+    if (++seen <= keep || name == latest || !IsIdle(path)) continue;
+    const bool is_baseline =
+        fs::equivalent(path, baseline, error) ||
+        fs::equivalent(path + "/findings.json", baseline, error);
+    if (is_baseline || HasUnreportedFailure(path)) continue;
+    if (RemoveRecords(path)) ++gone;
+  }
+  return gone;
+}
+
+}  // namespace wringer::sim

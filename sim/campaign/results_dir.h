@@ -1,0 +1,120 @@
+// The directory in which a campaign stores its results.
+//
+//   results/
+//     latest -> 2026-11-22-071502-sweep-1a2b3c4
+//     2026-11-22-071502-sweep-1a2b3c4/
+//       invocation.json   the command line and the build
+//       shards/0.jsonl    one line per run of worker 0; collector.jsonl: runs
+//                         during which the worker died
+//       shards/3-of-8.HOST-PID.0.jsonl
+//                         the same for a process that runs shard 3 of 8
+//       shards/3-of-8.end exists when that shard is complete
+//       logs/             output of the shards
+//       index.sqlite      built from the .jsonl files
+//       findings/         one folder per kind of failure
+//       findings.json     the kinds; the next campaign is compared with them
+//
+// A campaign holds a lock on its directory. Its workers inherit the lock, so it
+// is released when the last of these processes ends. A process that runs one
+// shard takes no lock, because it writes only to its own files.
+#ifndef WR_SIM_CAMPAIGN_RESULTS_DIR_H_
+#define WR_SIM_CAMPAIGN_RESULTS_DIR_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/slice.h"
+
+namespace wringer::sim {
+
+// Creates the directory `root`/DATE-TIME-`label` and points the link
+// `root`/latest to it. Each '/' and '+' in the label becomes a dash. Returns
+// kUnavailable on an I/O error.
+absl::StatusOr<std::string> MakeDatedFolder(const std::string& root,
+                                            Slice label);
+
+// Resolves a link such as `root`/latest; returns any other path unchanged.
+std::string ResolvedResults(const std::string& path);
+
+// A part of a campaign that runs in its own process, usually on its own
+// machine. (This is not a shard of the database's keys.)
+struct Shard {
+  std::uint64_t number = 1;  // from 1 to count
+  std::uint64_t count = 1;
+
+  // Whether the run belongs to this shard. Depends only on the arguments, so
+  // all processes of a campaign agree. Each shard gets an equal part of the
+  // seeds of each scenario.
+  bool Has(Slice scenario, std::uint64_t seed) const;
+  // For file names: "3-of-8".
+  std::string Name() const;
+};
+
+// Parses "3/8". Returns kInvalidArgument if the text is malformed.
+absl::StatusOr<Shard> ParseShard(Slice text);
+
+class ResultsDir {
+ public:
+  // Creates and locks a dated folder with an empty shards folder. Returns
+  // kUnavailable on an I/O error.
+  static absl::StatusOr<ResultsDir> Create(const std::string& root,
+                                           Slice label);
+  // Opens and locks an existing directory, given by its path or by "latest".
+  // Returns kNotFound if it has no results, kFailedPrecondition if a campaign
+  // is running in it, kUnavailable if the lock file cannot be opened.
+  static absl::StatusOr<ResultsDir> Open(const std::string& path);
+  // Opens an existing directory to add the records of a shard. Another process
+  // may be the collector, and an earlier process of this shard may still be
+  // alive. Returns kNotFound if the directory has no results.
+  static absl::StatusOr<ResultsDir> Join(const std::string& path,
+                                         const Shard& shard);
+  ~ResultsDir();
+  ResultsDir(ResultsDir&& other) noexcept;
+  ResultsDir& operator=(ResultsDir&&) = delete;
+  ResultsDir(const ResultsDir&) = delete;
+  ResultsDir& operator=(const ResultsDir&) = delete;
+
+  const std::string& path() const { return path_; }
+  std::string File(Slice name) const;
+  // `worker`: 0, 1, ...; -1 for the collector.
+  std::string RecordPath(int worker) const;
+  // The paths of all record files, sorted by name. After Join, files that
+  // cannot contain a run of this shard are left out.
+  std::vector<std::string> RecordFiles() const;
+  // The file that says that a shard is complete.
+  std::string EndPath(const Shard& shard) const;
+  // Makes a network file system show the files that other machines have just
+  // created. It creates and removes a file, which invalidates the cached
+  // listing of the folder.
+  void Refresh() const;
+
+ private:
+  explicit ResultsDir(std::string path) : path_(std::move(path)) {}
+  absl::Status Lock();
+
+  std::string path_;
+  int lock_fd_ = -1;
+  std::optional<Shard> shard_;  // after Join
+  std::string prefix_;          // prefix of the names of record files
+};
+
+// Removes the run records from the dated folders below `root` whose label
+// begins with `command`, except from the newest `keep` folders. Findings stay,
+// because users may have noted their paths. If a folder has no findings,
+// removes all files that the campaign wrote, and then the folder if it is
+// empty. Never touches the target of `latest`, a folder in use, a sweep with
+// unreported failures, or `baseline` (a folder or its findings.json). Returns
+// the number of folders from which something was removed.
+std::size_t PruneResults(const std::string& root, Slice command,
+                         std::size_t keep, const std::string& baseline = "");
+// Dated folders below `root`, newest first.
+std::vector<std::string> ListResults(const std::string& root);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_CAMPAIGN_RESULTS_DIR_H_

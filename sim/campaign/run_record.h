@@ -1,0 +1,121 @@
+// A campaign executes many runs. It saves the result of each run as a
+// RunRecord, which is written as one line of JSON:
+//
+//   {"format":"wringer-record-1","scenario":...,"seed":"0x5eed", ...
+//   ,"crc":"9f3c5b02"}
+//
+// The field "crc" is a checksum (CRC-32C) of all bytes before it. With it, a
+// reader can detect and skip a line that is incomplete or damaged.
+//
+// Some values depend on the computer, for example how long the run took. They
+// are in the JSON object "environment". All other values are the same whenever
+// the same build runs the same scenario with the same seed, unless the run
+// hangs or uses too much memory.
+#ifndef WR_SIM_CAMPAIGN_RUN_RECORD_H_
+#define WR_SIM_CAMPAIGN_RUN_RECORD_H_
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "engine/base/slice.h"
+
+namespace wringer::sim {
+
+enum class RunVerdict : std::uint8_t { kPassed, kFailed, kInconclusive };
+Slice RunVerdictName(RunVerdict verdict);  // "passed", ...
+
+// The effects of faults of one kind, in one run or summed over a campaign.
+struct FaultCounts {
+  std::uint64_t planned = 0;
+  std::uint64_t fired = 0;
+  std::uint64_t effective = 0;
+  std::uint64_t masked = 0;
+  void Add(const FaultCounts& more);
+  // A fault that fired (was started) is effective if it changed something. It
+  // is masked if there was nothing to change, such as a crash of a node that
+  // was already down. All other fired faults are idle: they changed nothing,
+  // for no known reason.
+  std::uint64_t idle() const { return fired - effective - masked; }
+  bool operator==(const FaultCounts&) const = default;
+};
+
+using NamedCounts = std::vector<std::pair<std::string, std::uint64_t>>;
+
+// How many answers of a run were checked; see sim/verdict/excuses.h.
+struct RunCoverage {
+  std::uint64_t answers = 0;
+  std::uint64_t judged = 0;
+  bool operator==(const RunCoverage&) const = default;
+};
+
+struct RunRecord {
+  std::string scenario;  // path, as given to the campaign
+  std::string identity;  // hash of the resolved scenario, settings included
+  std::uint64_t seed = 0;
+  std::string build;  // "0.1.0 1a2b3c4"
+
+  RunVerdict verdict = RunVerdict::kPassed;
+  std::string violation;          // "safety/lost-ack"; empty unless failed
+  std::vector<std::string> also;  // further violations that fail the run
+  std::string fingerprint;        // six hex digits; empty unless failed
+  // The fingerprint is a hash of `violation` and the next three fields. `rule`
+  // names what was broken first. If an oracle blames a node, `role` (such as
+  // "leader") and `phase` ("recovering" or "serving") say what that node was
+  // doing then.
+  std::string rule;
+  std::string role;
+  std::string phase;
+  std::string summary;
+
+  // Why the run tested nothing although it did not fail, for example "none of 2
+  // planned faults fired". Other runs of the campaign may still test the
+  // scenario.
+  std::string untested;
+  // The rules that applied to the run, by id (sim/rules). The count is 1 if the
+  // run really tested the rule, and 0 otherwise.
+  NamedCounts checks;
+  NamedCounts waivers;  // those that the verdict used, each with the count 1
+
+  std::string model;  // replication model: "raft"
+  // How many answers the clients got, and how many of them were checked. Both
+  // are 0 if the scenario sets expect.violation, expect.consistency or
+  // expect.lost_acks, or if no check had anything to test.
+  RunCoverage coverage;
+
+  std::uint64_t digest = 0;
+  std::uint64_t events = 0;
+  std::uint64_t operations = 0;
+  std::uint64_t operations_ok = 0;
+  std::int64_t simulated_ns = 0;
+  std::vector<std::pair<std::string, FaultCounts>> faults;  // by kind
+  // The ids of the faults that the scenario lists in [[faults.timeline]], but
+  // that were never started in this run.
+  std::vector<std::string> unfired;
+  NamedCounts marks;    // marks that were reached
+  NamedCounts mutants;  // active mutants, with their number of executions
+
+  std::int64_t real_ns = 0;  // environment: depends on the host
+  std::int64_t cpu_ns = 0;
+  // The number of the worker process that executed the run and wrote this
+  // record. -1 if the parent process (the "collector") wrote the record, for
+  // example because the run crashed its worker.
+  std::int64_t worker = -1;
+
+  bool operator==(const RunRecord&) const = default;
+};
+
+// One line, without the line break.
+std::string EncodeRecord(const RunRecord& record);
+// kDataLoss if the line is incomplete or damaged, kInvalidArgument if it is
+// valid but in another format.
+absl::StatusOr<RunRecord> DecodeRecord(Slice line);
+
+// The usual form of seeds in output: "0x5eed".
+std::string SeedName(std::uint64_t seed);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_CAMPAIGN_RUN_RECORD_H_

@@ -1,0 +1,130 @@
+// The totals of a campaign: runs, speed, kinds of failure, effects of faults
+// and reached marks.
+//
+// The totals do not depend on the order of the run records, so resuming a
+// campaign does not change them. Only the example run of a FailureKind may
+// differ, if several runs have the same number of events.
+#ifndef WR_SIM_CAMPAIGN_TALLY_H_
+#define WR_SIM_CAMPAIGN_TALLY_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sim/campaign/run_record.h"
+
+namespace wringer::sim {
+
+// Failures of one kind: they have the same violation, rule, role and phase.
+struct FailureKind {
+  std::string violation;
+  std::string fingerprint;
+  std::string rule;
+  std::string role;
+  std::string phase;
+  std::uint64_t count = 0;
+  // The run with the fewest events that shows the failure.
+  std::string scenario;
+  std::uint64_t seed = 0;
+  std::uint64_t digest = 0;
+  std::uint64_t events = 0;
+  std::string summary;
+  // Further violations of these runs, each with the lowest seed that shows it.
+  std::map<std::string, std::uint64_t> also;
+  bool lists_also = true;  // false in a baseline that an older build wrote
+  // One entry for each scenario that shows the failure. The `places` of these
+  // entries are empty.
+  std::vector<FailureKind> places;
+
+  // A name for people and for files: "lost-ack-7f3a9c".
+  std::string Name() const;
+};
+
+// A run that neither passed nor failed.
+struct UndecidedRun {
+  std::string scenario;
+  std::uint64_t seed = 0;
+  std::string summary;  // why
+  auto operator<=>(const UndecidedRun&) const = default;
+};
+
+struct ScenarioTally {
+  std::uint64_t runs = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t inconclusive = 0;
+  // Runs that did not fail but tested nothing, and one of the reasons.
+  std::uint64_t untested = 0;
+  std::string untested_because;
+  std::int64_t real_ns = 0;
+  // Number of runs that reached the mark.
+  std::map<std::string, std::uint64_t> marks;
+  // Number of runs in which the fault did not fire.
+  std::map<std::string, std::uint64_t> unfired;
+  // Number of runs that executed the planted bug.
+  std::map<std::string, std::uint64_t> mutants;
+};
+
+// To how many runs a rule applied, and how many really tested it.
+struct CheckTally {
+  std::uint64_t runs = 0;
+  std::uint64_t tested = 0;
+};
+
+// How many of the answers were checked in the runs of one model.
+struct JudgedTally {
+  std::uint64_t runs = 0;  // runs that have answers
+  // Sum over the runs of the share of judged answers, in parts per million.
+  std::uint64_t shares = 0;
+  // The probability, in parts per million, that a run fails if one of its
+  // answers is wrong and no fault explains that.
+  std::uint64_t share() const { return runs == 0 ? 0 : shares / runs; }
+};
+
+class Tally {
+ public:
+  // True if the record shows a kind of failure for the first time.
+  bool Add(const RunRecord& record);
+
+  std::uint64_t runs = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t inconclusive = 0;
+  std::uint64_t untested = 0;  // runs that did not fail but tested nothing
+  std::uint64_t events = 0;
+  std::uint64_t operations = 0;
+  std::int64_t simulated_ns = 0;
+  std::int64_t real_ns = 0;  // summed over workers
+  std::int64_t cpu_ns = 0;
+  std::map<std::string, FailureKind> kinds;  // by Name()
+  std::vector<UndecidedRun> undecided;  // the first few, by scenario and seed
+  std::map<std::string, FaultCounts> faults;
+  // Number of runs that reached the mark.
+  std::map<std::string, std::uint64_t> marks;
+  // Number of runs that executed the mutant.
+  std::map<std::string, std::uint64_t> mutants;
+  std::map<std::string, ScenarioTally> scenarios;
+  std::map<std::string, JudgedTally> judged;  // by replication model
+  std::map<std::string, CheckTally> checks;   // by the id of the rule
+  // Number of runs whose verdict used the waiver.
+  std::map<std::string, std::uint64_t> waivers;
+
+  std::uint64_t passed() const {
+    return runs - failed - inconclusive - untested;
+  }
+  // Checks for which no run had anything to check.
+  std::vector<std::string> NeverChecked() const;
+  // Scenarios that had runs, but none of the runs tested anything.
+  std::vector<std::string> Untested() const;
+  // Lists, as "PATH: name", the mutants that no run of their scenario executed.
+  std::vector<std::string> UnreachedMutants() const;
+  // Kinds of fault that never had an effect, although they were idle (see
+  // FaultCounts::idle) at least `fired` times.
+  std::vector<std::string> WithoutEffect(std::uint64_t fired) const;
+  // Lists, as "PATH: id", the timeline faults that fired in no run of their
+  // scenario.
+  std::vector<std::string> NeverFired() const;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_CAMPAIGN_TALLY_H_

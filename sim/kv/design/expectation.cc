@@ -1,0 +1,45 @@
+#include "sim/kv/design/expectation.h"
+
+#include "absl/strings/str_cat.h"
+#include "sim/kv/design/design.h"
+
+namespace wringer::sim {
+
+std::string ExpectationNames(const Scenario& scenario) {
+  std::string text;
+  for (const Expectation* row : DesignOf(scenario).ExpectationsOf(scenario)) {
+    absl::StrAppend(&text, text.empty() ? "" : "; ", row->design);
+  }
+  return text;
+}
+
+std::uint8_t MayViolate(const Scenario& scenario,
+                        const std::vector<FaultKind>& kinds) {
+  std::uint8_t may = kNothing;
+  for (const Expectation* row : DesignOf(scenario).ExpectationsOf(scenario)) {
+    may |= row->may[std::size_t(FaultClass::kNone)];
+    for (const FaultKind kind : kinds) {
+      const FaultClass fault_class = InfoOf(kind).breaks;
+      const bool withstood = fault_class == FaultClass::kClocks &&
+                             row->withstands != nullptr &&
+                             row->withstands(scenario, kind);
+      if (!withstood) may |= row->may[std::size_t(fault_class)];
+    }
+  }
+  return may;
+}
+
+std::string HazardText(std::uint8_t hazards) {
+  std::string out;
+  const auto add = [&](std::uint8_t bit, const char* text) {
+    if ((hazards & bit) == 0) return;
+    absl::StrAppend(&out, out.empty() ? "" : ", ", text);
+  };
+  add(kLin, "linearizability");
+  add(kDur, "acknowledged writes");
+  add(kSessions, "session guarantees of weak reads");
+  add(kConv, "convergence");
+  return out.empty() ? "nothing" : out;
+}
+
+}  // namespace wringer::sim

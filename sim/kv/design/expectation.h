@@ -1,0 +1,67 @@
+// What a design promises under each class of faults, as data.
+//
+// Each file of sim/kv/design has one or more rows for its model, with one cell per
+// FaultClass. (The column "orders" is kConfig: the commands of an operator.) A
+// cell lists the properties that MAY be violated under faults of that class.
+// If a scenario does not say what must hold, the cells decide it. The report
+// prints them. A cell with kNothing is a guarantee that every sweep checks. For
+// every other cell, a stored scenario shows the violation.
+#ifndef WR_SIM_KV_DESIGN_EXPECTATION_H_
+#define WR_SIM_KV_DESIGN_EXPECTATION_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/scenario/scenario.h"
+
+namespace wringer::sim {
+
+inline constexpr std::size_t kFaultClassCount =
+    std::size_t(FaultClass::kConfig) + 1;
+
+// What may be violated, as bits.
+enum Hazard : std::uint8_t {
+  kNothing = 0,
+  kLin = 1,       // linearizability of reads that claim it
+  kDur = 2,       // acknowledged writes
+  kSessions = 4,  // the session guarantees of weak reads
+  kConv = 8,      // convergence: replicas may stay different
+};
+// An acknowledged write may be lost, which violates these three properties.
+inline constexpr std::uint8_t kLose = kLin | kDur | kSessions;
+
+// Any design may violate these properties if nodes lose acknowledged state and
+// cannot notice it:
+// - A disk loses the synced end of a log. No checksum detects this, because it
+//   looks like a write that a crash interrupted.
+// - A whole group is restored from old disks. If this group runs the config
+//   service, the service may appoint a primary that lacks acknowledged writes.
+inline constexpr std::uint8_t kAnyHazard = kLose | kConv;
+
+struct Expectation {
+  const char* design;                              // "raft, lease reads"
+  std::array<std::uint8_t, kFaultClassCount> may;  // bits of Hazard
+  // Returns true for a fault kind of the class kClocks that this design
+  // tolerates despite the cell. Null: the cell applies to all kinds of the
+  // class.
+  bool (*withstands)(const Scenario&, FaultKind) = nullptr;
+};
+
+// The names of the rows that apply to a scenario. Several rows apply if it
+// combines independent choices, such as unsynced copies and leader reads.
+std::string ExpectationNames(const Scenario& scenario);
+
+// What may be violated in a run of `scenario` in which faults of these kinds
+// may happen: the union over the rows that apply.
+std::uint8_t MayViolate(const Scenario& scenario,
+                        const std::vector<FaultKind>& kinds);
+
+// "linearizability, acknowledged writes"; "nothing".
+std::string HazardText(std::uint8_t hazards);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_KV_DESIGN_EXPECTATION_H_

@@ -1,0 +1,175 @@
+#include "sim/kv/run/required_service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "sim/kv/design/design.h"
+#include "sim/kv/run/background_work.h"
+#include "sim/kv/run/cluster_look.h"
+#include "sim/kv/run/healthy_core.h"
+#include "sim/kv/run/settling.h"
+
+namespace wringer::sim {
+namespace {
+
+// How often the state of the nodes is read while the faults stay the same.
+constexpr Nanos kReadEvery = 100 * kMillisecond;
+
+std::optional<Waiver> WaiverIn(const std::optional<Waived>& waived) {
+  return waived ? std::optional(waived->waiver) : std::nullopt;
+}
+
+}  // namespace
+
+void RequiredService::Look() {
+  const Nanos now = cluster_->world().scenario_now();
+  if (!periods_.empty()) periods_.back().time.to_ns = now;
+  const bool changed =
+      std::exchange(changes_, driver_->changes()) != driver_->changes();
+  if (changed) ReadLedger(now);
+  if (!changed && now < next_look_) return;
+  next_look_ = now + kReadEvery;
+  Period period = PeriodAt(now);
+  if (changed || periods_.empty() ||
+      period.waivers != periods_.back().waivers) {
+    periods_.push_back(std::move(period));
+    return;
+  }
+  Nanos& recovery_time = periods_.back().recovery_time;
+  recovery_time = std::max(recovery_time, period.recovery_time);
+}
+
+void RequiredService::NoteRestart() {
+  const Nanos now = cluster_->world().scenario_now();
+  calm_since_ = std::max(calm_since_, now);
+  periods_.back().time.to_ns = now;
+  periods_.push_back(PeriodAt(now));
+}
+
+void RequiredService::ReadLedger(Nanos now) {
+  const Ledger& ledger = driver_->Audit();
+  core_->NoteFaults(ledger);
+  calm_since_ = std::max(calm_since_, now);
+  for (const LedgerEntry& entry : ledger.entries()) {
+    silent_loss_ |= entry.effect.silent_losses > 0;
+    if (entry.ended_at < 0) continue;
+    calm_since_ =
+        std::max(calm_since_, entry.ended_at + entry.effect.lasted_longer);
+  }
+}
+
+std::optional<Waiver> RequiredService::CommonWaiver(Nanos now) const {
+  if (core_->OnlyCopyIsDamaged()) return Waiver::kDamagedDisk;
+  if (silent_loss_) return Waiver::kSilentLoss;
+  if (now < calm_since_) return Waiver::kGrayFailure;
+  // After the load, a burst is a part of what the control run must carry, too.
+  if (now < scenario_.run.length && load_.InBurst(now)) return Waiver::kBurst;
+  return std::nullopt;
+}
+
+Trouble RequiredService::TroubleOf(const client::GroupNodes& group) const {
+  std::vector<NodeId> servers;
+  std::set<NodeId> down;
+  NodeId leader;
+  for (const NodeId id : group.nodes) {
+    if (!cluster_->KeepsReplica(id, group.group)) continue;
+    servers.push_back(id);
+    const SimNode& node = *cluster_->FindNode(id);
+    const replica::Replica* const replica = node.Find(group.group);
+    if (cluster_->Paused(id) || !node.Serves(group.group) ||
+        replica->status()->forgot) {
+      down.insert(id);
+    } else if (replica->leads()) {
+      leader = id;
+    }
+  }
+  if (DesignOf(scenario_).TakesEpochsOf(scenario_)) {
+    for (const NodeId id : cluster_->ConfigNodes()) {
+      servers.push_back(id);
+      const SimNode* const node = cluster_->FindProcess(id);
+      if (!cluster_->Up(id) || cluster_->Paused(id) ||
+          (node != nullptr && !node->serving())) {
+        down.insert(id);
+      }
+    }
+  }
+  return FindTrouble(servers, down, leader, driver_->InForce());
+}
+
+auto RequiredService::WaiversOf(const client::GroupNodes& group,
+                                const Trouble& trouble) const -> GroupWaivers {
+  const auto both = [](Waiver waiver) { return GroupWaivers{waiver, waiver}; };
+  if (trouble.clients) return both(Waiver::kClientsCutOff);
+  const ClusterWithout state(cluster_, &group, &trouble.nodes);
+  const bool slow_leader = absl::c_any_of(trouble.slow, [&](NodeId node) {
+    const replication::Status* const status = state.StatusOf(node);
+    return status != nullptr && status->role == replication::Role::kLeader;
+  });
+  if (slow_leader || (!trouble.gray.empty() &&
+                      !DesignOf(scenario_).WithstandsOneWayLinks(scenario_))) {
+    return both(Waiver::kGrayFailure);
+  }
+  if (auto why = WhyGroupCannotAnswer(scenario_, state, /*reads=*/false)) {
+    return both(why->waiver);
+  }
+  if (!trouble.nodes.empty() &&
+      !CanServeWithoutLost(scenario_, *cluster_, state)) {
+    return both(Waiver::kNeedsNodes);
+  }
+  return {std::nullopt,
+          WaiverIn(WhyGroupCannotAnswer(scenario_, state, /*reads=*/true))};
+}
+
+bool RequiredService::WaitsForUpgrade() const {
+  if (!scenario_.cluster.upgrade || !scenario_.workload.newest) return false;
+  const auto waived_upgrade = [](const BackgroundWork& work) {
+    return work.rule == Rule::kUpgradeEnds && work.waiver;
+  };
+  return absl::c_any_of(PendingWork(scenario_, *cluster_, *core_),
+                        waived_upgrade) ||
+         !driver_->InForce().empty();
+}
+
+Period RequiredService::PeriodAt(Nanos now) const {
+  std::map<GroupId, GroupWaivers> groups;
+  std::set<NodeId> silent;
+  const std::optional<Waiver> common = CommonWaiver(now);
+  for (const client::GroupNodes& group : cluster_->all_groups()) {
+    const Trouble trouble = TroubleOf(group);
+    silent.insert(trouble.nodes.begin(), trouble.nodes.end());
+    const GroupWaivers own = WaiversOf(group, trouble);
+    groups[group.group] = {own.writes ? own.writes : common,
+                           own.reads ? own.reads : common};
+  }
+  std::optional<Waiver> any;
+  for (const auto& [id, group] : groups) any = any ? any : group.reads;
+  // A shard is frozen while it moves, and clients need the directory.
+  const bool moves =
+      cluster_->MovesShards() && (any || !driver_->InForce().empty());
+  const bool lost_way = cluster_->sharded() && groups[kClusterGroup].reads;
+  std::optional<Waiver> other;
+  if (moves || lost_way) other = Waiver::kNeedsOtherGroup;
+  std::optional<Waiver> spanning = any ? any : other;
+  Period period{{now, now}, RecoveryTimeOf(scenario_, silent.size())};
+  const auto waive = [&](std::uint32_t group, Request request,
+                         std::optional<Waiver> waiver) {
+    if (waiver) period.waivers.emplace(Stream{group, request}, *waiver);
+  };
+  waive(0, Request::kScan, spanning);
+  if (!spanning && WaitsForUpgrade()) spanning = Waiver::kOldNodes;
+  waive(0, Request::kTransaction, spanning);
+  for (const client::GroupNodes& group : cluster_->groups()) {
+    const std::uint32_t number = cluster_->sharded() ? group.group.value() : 0;
+    const GroupWaivers& own = groups[group.group];
+    // A client that merges by itself reads before it writes.
+    const auto writes =
+        scenario_.workload.mix.merge > 0 ? own.reads : own.writes;
+    waive(number, Request::kPut, writes ? writes : other);
+    waive(number, Request::kGet, own.reads ? own.reads : other);
+    waive(number, Request::kTransaction, spanning);
+  }
+  return period;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,729 @@
+#include "sim/kv/run/run_cluster.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/container/flat_hash_map.h"
+#include "engine/base/marks.h"
+#include "engine/base/planted.h"
+#include "engine/base/status_macros.h"
+#include "sim/kv/cluster/cluster.h"
+#include "sim/kv/cluster/translate.h"
+#include "sim/world/fault/fault_plan.h"
+#include "sim/kv/run/background_work.h"
+#include "sim/kv/run/curve_recorder.h"
+#include "sim/kv/run/detector_agreement.h"
+#include "sim/kv/run/final_look.h"
+#include "sim/kv/run/healthy_core.h"
+#include "sim/kv/run/liveness.h"
+#include "sim/kv/run/recoverability.h"
+#include "sim/run/run_loop.h"
+#include "sim/kv/run/run_oracles.h"
+#include "sim/run/run_parts.h"
+#include "sim/kv/run/settling.h"
+#include "sim/scenario/names.h"
+#include "sim/scenario/synced_store.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr Nanos kBootLookEvery = 1 * kMillisecond;
+constexpr Nanos kBootLimit = 1 * kSecond;
+constexpr Nanos kPreloadLimit = 60 * kSecond;
+// How long disk calls may still fail after the faults ended.
+constexpr Nanos kLastFailures = 2 * kSecond;
+constexpr Nanos kLastLookLimit = 30 * kSecond;
+// Capacity reserved for the history; enough for a run of a minute. Unused
+// reserved memory costs nothing, but a growing vector copies its elements.
+constexpr std::size_t kRoomForOperations = 1 << 17;
+
+// Measures how long the replicas need to agree after the load. They may agree
+// early and then differ again, because the write of a client that still waits
+// arrives late. The time between must not count. So the result is the longest
+// single period in which they differed.
+class AgreementTimer {
+ public:
+  explicit AgreementTimer(std::optional<Nanos> limit) : limit_(limit) {}
+
+  // `now` counts from the end of the load.
+  void Look(Nanos now, bool agree) {
+    if (agree && differed_) {
+      const Nanos length = now - agreed_at_;
+      // If the limit is exceeded, record the time since the end of the load:
+      // the report shows it as the moment at which the replicas agreed.
+      took_ = std::max(took_, limit_ && length > *limit_ ? now : length);
+    }
+    if (agree) agreed_at_ = now;
+    differed_ = !agree;
+  }
+  Nanos took() const { return took_; }
+
+ private:
+  const std::optional<Nanos> limit_;
+  Nanos agreed_at_ = 0;
+  Nanos took_ = 0;
+  bool differed_ = true;
+};
+
+class Runner {
+ public:
+  Runner(const Scenario& scenario, const RunOptions& options)
+      : scenario_(scenario),
+        options_(options),
+        world_(WorldOptionsOf(scenario, options, &stacks_)),
+        trace_(&world_),
+        loop_(&world_, &options),
+        patient_(&scenario, &world_, &loop_) {
+    result_.history.Reserve(kRoomForOperations);
+  }
+
+  absl::StatusOr<RunResult> Run() {
+    WR_RETURN_IF_ERROR(SetUp());
+    Boot();
+    if (!over()) Load();
+    if (!over()) TestLiveness();
+    if (!over()) Settle();
+    if (!over()) options_.query ? AskQuery() : LastLook();
+    CollectCopies();
+    if (!over() && !options_.query) Probe();
+    if (!over() && !options_.query) Purge();
+    Collect();
+    return std::move(result_);
+  }
+
+ private:
+  absl::Status SetUp();
+  void AddWitness(RunWitness* witness);
+  void Boot();
+  void Preload();
+  void Load();
+  void TestLiveness();
+  void Settle();
+  bool AwaitAgreement();
+  void HealCore();
+  void AwaitDetectors();
+  void FindWhyStuck();
+  bool LossBlocksMove();
+  bool TermWasReused() const {
+    return absl::c_any_of(oracles_, [](const auto& oracles) {
+      return oracles->states().term_reused() ||
+             oracles->configs().before_regrant().has_value();
+    });
+  }
+  void ReadReplicas(FinalLook* look);
+  void CountLost(const std::vector<const SimNode*>& core);
+  absl::flat_hash_map<OpId, bool> KeptByLogs(
+      const std::vector<const SimNode*>& core);
+  bool StartCore();
+  std::vector<NodeId> HealedNodes() const;
+  Nanos LastFailures() const;
+  Nanos LinksFreeAt() const;
+  NodeId ReferenceReplica(const std::vector<const SimNode*>& core) const;
+  void AskQuery();
+  void LastLook();
+  void Probe();
+  void Purge();
+  void CollectCopies();
+  void CollectOracles();
+  void Collect();
+  LoadWork WorkSoFar() const;
+  void MeasureLoad(const LoadWork& before);
+  void CollectMetrics();
+
+  bool over() const { return loop_.over(); }
+  // Waits until the cluster is ready, because a client's request to a booting
+  // node would time out.
+  void AwaitReady(Nanos deadline) {
+    loop_.RunUntil(
+        deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
+  }
+  // Runs the world until `done` returns true, while a client reads or writes
+  // all keys. Gives up after a `period` in which only few operations succeeded.
+  template <typename Done>
+  bool RunScript(Nanos period, Done done) {
+    constexpr std::uint64_t kMany = 500;
+    for (;;) {
+      const std::uint64_t before = cluster_->recorder().counts().ok;
+      if (loop_.RunUntil(world_.now() + period, done)) return true;
+      if (over() || cluster_->recorder().counts().ok < before + kMany)
+        return false;
+    }
+  }
+  std::optional<replica::ReplicaView> Look(NodeId id) const {
+    const SimNode* node = cluster_->FindProcess(id);
+    if (node == nullptr || !node->up()) return std::nullopt;
+    return node->Inspect();
+  }
+
+  const Scenario& scenario_;
+  const RunOptions& options_;
+  fiber::StackReserve stacks_;
+  RunResult result_;
+  World world_;
+  TraceHub trace_;
+  RunLoop loop_;
+  PatientClient patient_;
+  // One for each group; empty if oracles are off. Declared before the cluster,
+  // because the destructors of nodes still report to the oracles.
+  std::vector<std::unique_ptr<RunOracles>> oracles_;
+  GroupEvents events_;  // for the oracles
+  std::unique_ptr<Cluster> cluster_;
+  std::unique_ptr<FaultDriver> driver_;
+  std::unique_ptr<Recoverability> core_;
+  std::optional<CurveRecorder> curves_;
+  std::optional<Liveness> liveness_;  // from the start of the load on
+  Nanos last_failures_ = 0;  // until then, healed faults may halt a node
+  std::vector<std::uint64_t> unread_;  // keys whose final read failed
+};
+
+absl::Status Runner::SetUp() {
+  result_.seed = options_.seed;
+  Watch(options_, &world_);
+  for (const Mutant mutant : scenario_.mutants) {
+    world_.mutant_on[std::size_t(mutant)] = true;
+  }
+  if (options_.trace_sink) {
+    trace_.Listen(options_.trace_filter, [this](TraceLine line) {
+      line.in_preload = scenario_.workload.preload && result_.load_began == 0;
+      options_.trace_sink(line);
+    });
+  }
+  std::vector<FaultSpec> plan = PlanFaults(scenario_, options_.seed);
+  WR_ASSIGN_OR_RETURN(
+      cluster_,
+      Cluster::Create(scenario_,
+                      {.watch_files = WantsDiskEvents(plan),
+                       .links_duplicate = LinksMayDuplicate(scenario_, plan)},
+                      &world_, &trace_, &result_.history));
+  if (options_.oracles) {
+    for (const client::GroupNodes& group : cluster_->all_groups()) {
+      oracles_.push_back(std::make_unique<RunOracles>(
+          scenario_, cluster_.get(), &world_, &events_, group));
+    }
+    world_.AddObserver(&events_);
+  }
+  for (RunWitness* witness : options_.witnesses) AddWitness(witness);
+  driver_ = std::make_unique<FaultDriver>(
+      cluster_.get(), std::move(plan),
+      FaultDriverOptions{.inert = options_.inert,
+                         .trace = trace_.ForNode(kNoNode)});
+  cluster_->set_driver(driver_.get());
+  core_ = std::make_unique<Recoverability>(&scenario_, cluster_.get());
+  curves_.emplace(cluster_.get(), scenario_.expect.lag.max);
+  loop_.set_on_look([this] {
+    curves_->Look(world_.now());
+    if (liveness_) liveness_->Look();
+  });
+  return absl::OkStatus();
+}
+
+void Runner::AddWitness(RunWitness* witness) {
+  witness->Attach(&world_, [this](NodeId id) { return Look(id); });
+  witness->AttachDisks([this](NodeId id) {
+    SimNode* const node = cluster_->FindProcess(id);
+    return node == nullptr ? nullptr : &node->disk();
+  });
+  cluster_->AddObserver(witness);
+  const shard::Table table = TableOf(scenario_);
+  for (const client::GroupNodes& group : GroupsOf(scenario_)) {
+    Oracle* const observer = witness->AttachGroup(
+        {group.group, group.nodes, KeysOf(table, group.group)});
+    if (observer != nullptr) cluster_->AddObserver(observer, group.group);
+  }
+  world_.AddObserver(witness);
+  cluster_->network().AddWatcher(witness);
+}
+
+void Runner::Boot() {
+  cluster_->BootAll();
+  if (scenario_.workload.preload) Preload();
+}
+
+// Writes every key before the clock of the scenario starts, which happens at a
+// whole second. If the cluster is very slow, preloading stops early.
+void Runner::Preload() {
+  AwaitReady(world_.now() + kBootLimit);
+  OpSource& source = cluster_->source();
+  std::vector<PlannedOp> puts;
+  for (std::uint64_t key = 0; key < source.key_count(); ++key) {
+    puts.push_back(source.MakePut(key, ScriptOpId(kPreloadIds, key)));
+  }
+  // Shared with the callback, which may still run after this function returns.
+  const auto done = std::make_shared<bool>(false);
+  SimClient& client = cluster_->NewScriptClient();
+  client.StartScript(std::move(puts), 16, [done] { *done = true; });
+  if (!RunScript(kPreloadLimit, [&done] { return *done; })) client.Stop();
+  if (over()) return;
+  const Nanos second = (world_.now() + kSecond - 1) / kSecond * kSecond;
+  loop_.RunTo(second);
+}
+
+LoadWork Runner::WorkSoFar() const {
+  LoadWork work;
+  const WorkloadCounts& counts = cluster_->recorder().counts();
+  work.operations = counts.ok;
+  work.writes = counts.writes_ok;
+  work.value_bytes_written = counts.bytes_written;
+  const NetworkStats& network = cluster_->network().stats();
+  work.messages = network.messages;
+  work.message_bytes = network.bytes;
+  for (const auto& node : cluster_->nodes()) {
+    const DiskStats& disk = node->disk().stats();
+    work.syncs += disk.syncs;
+    work.file_bytes_written += disk.bytes_written;
+    work.device_bytes_written += disk.device_bytes_written;
+    work.device_bytes_read += disk.device_bytes_read;
+  }
+  return work;
+}
+
+void Runner::MeasureLoad(const LoadWork& before) {
+  LoadWork work = WorkSoFar();
+  work.operations -= before.operations;
+  work.writes -= before.writes;
+  work.value_bytes_written -= before.value_bytes_written;
+  work.messages -= before.messages;
+  work.message_bytes -= before.message_bytes;
+  work.syncs -= before.syncs;
+  work.file_bytes_written -= before.file_bytes_written;
+  work.device_bytes_written -= before.device_bytes_written;
+  work.device_bytes_read -= before.device_bytes_read;
+  result_.metrics.load = work;
+  for (const auto& node : cluster_->nodes()) {
+    result_.metrics.disk_bytes_used += node->disk().used_bytes();
+  }
+}
+
+void Runner::Load() {
+  result_.load_began = world_.now();
+  world_.StartScenarioClock();
+  curves_->Start(world_.now());
+  result_.history.CountTimesFrom(result_.load_began);
+  const LoadWork before = WorkSoFar();
+  const Nanos end = world_.now() + scenario_.run.length;
+  driver_->Start();
+  loop_.StartLoad();
+  liveness_.emplace(
+      Liveness::Parts{&scenario_, cluster_.get(), driver_.get(), core_.get(),
+                      &loop_, &patient_, &result_.history},
+      &result_.liveness);
+  liveness_->Look();
+  AwaitReady(world_.now() + kBootLimit);
+  if (world_.now() < end && !over()) {
+    cluster_->StartClients(world_.now() - result_.load_began);
+    loop_.RunTo(end);
+  }
+  MeasureLoad(before);
+  result_.load_ended = world_.scenario_now();
+  result_.liveness.healed = result_.load_ended;
+  result_.liveness.clients_stopped = result_.load_ended;
+}
+
+void Runner::TestLiveness() {
+  liveness_->RunUnderPermanentFaults();
+  if (over()) return;
+  cluster_->StopSupervisor();
+  HealCore();
+  last_failures_ = std::max(LastFailures(), LinksFreeAt());
+  liveness_->RunHealed([this] { return StartCore(); }, last_failures_);
+}
+
+void Runner::HealCore() {
+  core_->NoteFaults(driver_->Audit());
+  std::set<NodeId> lost;
+  if (scenario_.run.core == CoreRule::kSmallest) {
+    lost = DrawLost(scenario_, *cluster_, core_->damaged(), options_.seed);
+  }
+  FailForGood(scenario_, *cluster_, lost, options_.seed, driver_.get());
+  result_.lost.assign(lost.begin(), lost.end());
+  core_->GiveUp(std::move(lost));
+}
+
+// All nodes except those that failed permanently.
+std::vector<NodeId> Runner::HealedNodes() const {
+  std::vector<NodeId> all = cluster_->Replicas();
+  const std::vector<NodeId>& configs = cluster_->ConfigNodes();
+  all.insert(all.end(), configs.begin(), configs.end());
+  for (const NodeId node : result_.lost) std::erase(all, node);
+  return all;
+}
+
+// Disk calls that began before the faults ended may still fail and halt their
+// nodes. Returns the time until which that can happen; it is later for a slow
+// disk.
+Nanos Runner::LastFailures() const {
+  Nanos until = world_.now() + kLastFailures;
+  for (const NodeId node : HealedNodes()) {
+    const SimNode* process = cluster_->FindProcess(node);
+    if (process == nullptr) continue;
+    until = std::max(until, process->disk().device().done_at() + kSecond);
+  }
+  return until;
+}
+
+// A delayed message blocks a fifo link until it arrives, even if its fault has
+// ended. Returns the time of the last such arrival.
+Nanos Runner::LinksFreeAt() const {
+  Nanos at = 0;
+  for (const LedgerEntry& entry : driver_->Audit().entries()) {
+    if (entry.fault.kind != FaultKind::kLink) continue;
+    at = std::max(at, entry.ended_at + entry.effect.lasted_longer);
+  }
+  return result_.load_began + at;
+}
+
+// Starts all nodes except those that failed permanently. Nodes that halted
+// after a disk error are started too: the disk works again, and an operator
+// would restart them. A node whose data is damaged halts again.
+// Returns true if it started a node.
+bool Runner::StartCore() {
+  bool started = false;
+  for (const NodeId node : HealedNodes()) {
+    if (cluster_->Paused(node)) cluster_->Resume(node);
+    const SimNode* process = cluster_->FindProcess(node);
+    if (process != nullptr && process->halted()) {
+      cluster_->Kill(node, Death::kProcess, {});
+    }
+    if (cluster_->Up(node)) continue;
+    cluster_->Restart(node);
+    started = true;
+  }
+  return started;
+}
+
+// Sets `converged_after`, or else the facts about a stuck cluster. A cluster
+// that makes progress is not stuck: a slow disk needs a long time to sync
+// thousands of log entries one by one.
+bool Runner::AwaitAgreement() {
+  const Nanos began = world_.now();
+  AgreementTimer timer(scenario_.expect.converges);
+  const auto settled = [&] {
+    const bool agree = cluster_->ShardsRest() && !HasLocks(*cluster_, *core_) &&
+                       core_->CoreConverged();
+    timer.Look(world_.now() - began, agree);
+    return agree && cluster_->ClientsIdle();
+  };
+  loop_.RunUntil(last_failures_, settled);
+  if (!over()) StartCore();
+  Backlog backlog;
+  for (int i = 0; i < kMostSettles && !over(); ++i) {
+    const Backlog before = std::exchange(backlog, BacklogOf(*core_, *cluster_));
+    if (i > 0 && !MadeProgress(before, backlog)) break;
+    if (!loop_.RunFor(PatienceOf(scenario_), settled)) continue;
+    result_.converged_after = timer.took();
+    return true;
+  }
+  const Backlog now = BacklogOf(*core_, *cluster_);
+  result_.waited = world_.now() - began;
+  result_.stuck_on = WhatIsMissing(*core_, *cluster_);
+  result_.still_busy = IsBusy(backlog, now);
+  result_.only_work_left = core_->CoreConverged();
+  if (loop_.stop() == StopReason::kDeadlock) {
+    result_.stuck_on += ", and no event is left: a deadlock";
+  }
+  if (DisksWereBusy(backlog, now)) {
+    result_.stuck_on += "; the disks are busy all the time";
+  }
+  return false;
+}
+
+void Runner::Settle() {
+  if (AwaitAgreement()) {
+    // The checks that follow send messages, so wait until no delayed message
+    // blocks a link.
+    loop_.RunTo(LinksFreeAt());
+    liveness_->AwaitBackgroundWork();
+    AwaitDetectors();
+  } else if (!over()) {
+    result_.end = RunEnd::kStuck;
+    FindWhyStuck();
+  }
+  if (!over()) liveness_->NoteUnfinishedWork();
+}
+
+// True if a group may have forgotten a move, and a step of the current move is
+// still being refused.
+bool Runner::LossBlocksMove() {
+  if (oracles_.empty() || !oracles_.front()->OwnersMayDisagree()) return false;
+  const auto& refusals =
+      world_.mark_counts[std::size_t(Mark::kShardMoveBegunAnew)];
+  return loop_.RunFor(scenario_.run.settle, [&refusals, before = refusals] {
+    return refusals > before;
+  });
+}
+
+void Runner::FindWhyStuck() {
+  std::optional<Waived>& waived = result_.stuck_waived;
+  waived = core_->WhyNoRecovery();
+  if (!waived && TermWasReused()) {
+    waived = {Waiver::kSilentLoss,
+              "a term began twice after a disk had lost data unnoticed, so "
+              "replicas cannot tell its old entries from the new ones"};
+  }
+  if (!waived && LossBlocksMove()) {
+    waived = {Waiver::kSilentLoss,
+              "disks lost data unnoticed, so a group and the directory "
+              "disagree about who owns a shard, and the group refuses to move "
+              "it"};
+  }
+}
+
+void Runner::AwaitDetectors() {
+  DetectorAgreement agreement(scenario_, core_->Core());
+  result_.detectors_checked = RunsDetector(scenario_);
+  const auto agree = [&agreement] { return agreement.Reached(); };
+  if (loop_.RunFor(agreement.patience(), agree) || over()) return;
+  result_.false_suspicion = agreement.Accusation();
+}
+
+// The replica whose data counts as the data of the cluster: the leader, or a
+// replica of the core if the leader failed permanently.
+NodeId Runner::ReferenceReplica(const std::vector<const SimNode*>& core) const {
+  if (cluster_->sharded()) return kNoNode;  // it depends on the key
+  const NodeId leader = cluster_->Leader();
+  const std::vector<NodeId>& lost = result_.lost;
+  const bool is_lost = absl::c_linear_search(lost, leader);
+  return is_lost && !core.empty() ? core.front()->id() : leader;
+}
+
+void Runner::AskQuery() {
+  const Nanos began = world_.now();
+  SimClient& client = cluster_->NewScriptClient();
+  client.StartScript({}, 1, nullptr);
+  client.Ask(*options_.query, ScriptOpId(kQueryIds, 0),
+             [this](absl::StatusOr<query::Answer> answer, wire::ReadLevel) {
+               result_.answer = std::move(answer);
+             });
+  const Nanos limit = std::max(kLastLookLimit, options_.query->within);
+  loop_.RunUntil(
+      began + limit, [this] { return result_.answer.has_value(); },
+      kBootLookEvery);
+  result_.answer_took = world_.now() - began;
+}
+
+void Runner::LastLook() {
+  if (scenario_.workload.ttl > 0 && result_.converged_after) {
+    loop_.RunTo(world_.now() + ExpiryTimeOf(scenario_, world_.now()));
+    if (over()) return;
+  }
+  result_.refusing = core_->Refusing();
+  const std::vector<const SimNode*> core = core_->Core();
+  // The final reads are skipped only if the run is stuck and a node does not
+  // serve or has failed permanently.
+  const bool serving = result_.end != RunEnd::kStuck ||
+                       (result_.lost.empty() && cluster_->AllServing());
+  FinalLook look(cluster_.get(), core_.get(), &result_.history);
+  if (scenario_.workload.final_reads && serving) {
+    look.StartReads();
+    RunScript(kLastLookLimit, [&look] { return look.reads_done(); });
+    unread_ = look.UnreadKeys();
+  }
+  if (!over()) ReadReplicas(&look);
+  if (over()) return;
+  if (!oracles_.empty()) look.Audit(oracles_.front().get());
+  look.Write(result_.liveness.clients_stopped, result_.converged_after,
+             scenario_.expect.converges, ReferenceReplica(core));
+  const bool log = cluster_->capabilities().has_log;
+  // Leaderless stores may agree even in a stuck run, in which some nodes wait
+  // forever for the rebuild of their data.
+  const bool agree = result_.converged_after ||
+                     (!log && result_.stuck_waived && cluster_->Converged());
+  if (agree && !oracles_.empty()) CountLost(core);
+  if (result_.converged_after) {
+    result_.txn_versions = look.TxnVersions(&result_.txn_expired);
+  }
+  // In a stuck run, replicas with different data do not prove a loss. With a
+  // log, StateOracle has already compared them entry by entry.
+  if ((log || result_.stuck_waived) && result_.end == RunEnd::kStuck) {
+    result_.history.final_state().at_rest = false;
+  }
+}
+
+void Runner::Probe() {
+  // A cluster that is still busy with the load cannot show that it is alive.
+  if (result_.still_busy && !result_.stuck_waived) return;
+  const bool owners_differ =
+      !oracles_.empty() && oracles_.front()->OwnersMayDisagree();
+  liveness_->Probe(unread_, TermWasReused() || owners_differ);
+}
+
+void Runner::Purge() {
+  if (scenario_.workload.ttl == 0 || !result_.converged_after ||
+      result_.end != RunEnd::kCompleted || !cluster_->capabilities().has_log) {
+    return;
+  }
+  FinalLook look(cluster_.get(), core_.get(), &result_.history);
+  const auto dump_after = [&](Nanos pause) {
+    loop_.RunTo(world_.now() + pause);
+    if (!over()) ReadReplicas(&look);
+    return !over();
+  };
+  result_.purge = AwaitPurge(scenario_, *cluster_, *core_, look, dump_after);
+  if (!oracles_.empty()) look.Audit(oracles_.front().get());
+}
+
+// Reads all data of each replica (a "dump"). An unanswered write may be
+// executed meanwhile, so that the dumps differ. So they are repeated until
+// nothing was executed during them. Without a log, the write may have reached
+// only one replica, and repair must first copy it to the others.
+void Runner::ReadReplicas(FinalLook* look) {
+  const Nanos deadline =
+      world_.now() + std::max(kLastLookLimit, RepairTimeOf(scenario_));
+  const bool at_rest = result_.end != RunEnd::kStuck;
+  const bool has_log = cluster_->capabilities().has_log;
+  std::uint64_t before = 0;
+  const auto moved = [&] {
+    return has_log ? core_->Progress() != before : !core_->CoreAgrees();
+  };
+  do {
+    if (at_rest)
+      loop_.RunUntil(deadline, [this] { return core_->CoreAgrees(); });
+    before = core_->Progress();
+    look->StartDumps();
+    const bool read = loop_.RunUntil(world_.now() + kLastLookLimit,
+                                     [look] { return look->dumps_done(); });
+    if (!read) return;
+  } while (at_rest && moved() && !over() && world_.now() < deadline);
+}
+
+void Runner::CountLost(const std::vector<const SimNode*>& core) {
+  absl::flat_hash_map<OpId, bool> kept;
+  if (cluster_->capabilities().has_log) {
+    kept = KeptByLogs(core);
+  } else {
+    std::set<NodeId> nodes;
+    for (const SimNode* node : core) nodes.insert(node->id());
+    for (const OpId op : cluster_->stores()->LostWrites(nodes)) {
+      kept[op] = false;
+    }
+  }
+  std::vector<reports::OpIndex>& lost = result_.lost_by_logs.emplace();
+  const reports::History& history = result_.history;
+  for (reports::OpIndex i = 0; i < history.size(); ++i) {
+    const reports::Operation& op = history.op(i);
+    if (!op.WriteAcknowledged()) continue;
+    const auto entry = kept.find(OpId(op.op_id));
+    if (entry != kept.end() && !entry->second) lost.push_back(i);
+  }
+}
+
+// For each answered write whose log entry is known: whether a replica has it. A
+// write that was sent to several groups is kept if one of them has it.
+absl::flat_hash_map<OpId, bool> Runner::KeptByLogs(
+    const std::vector<const SimNode*>& core) {
+  absl::flat_hash_map<OpId, bool> kept;
+  for (const auto& oracles : oracles_) {
+    LineageOracle::Survivors survivors;
+    for (const SimNode* node : core) {
+      const replica::Replica* replica = node->Find(oracles->group());
+      if (replica == nullptr || !node->Serves(oracles->group())) continue;
+      if (!core_->IsMember(node->id(), oracles->group())) continue;
+      if (node->id() == cluster_->Witness()) continue;
+      survivors.emplace_back(node->id(), replica->Inspect().applied.index);
+    }
+    if (!cluster_->sharded()) result_.forks = oracles->ForksFrom(survivors);
+    for (const auto& [op, has] : oracles->lineage().Kept(survivors)) {
+      kept[op] |= has;
+    }
+  }
+  return kept;
+}
+
+void Runner::CollectMetrics() {
+  RunMetrics& metrics = result_.metrics;
+  metrics.operations = cluster_->recorder().counts();
+  // The run is over, so operations without an answer have an unknown outcome.
+  metrics.operations.unknown += cluster_->recorder().open();
+  metrics.network = cluster_->network().stats();
+  for (const auto& oracles : oracles_) {
+    metrics.promises_checked += oracles->promises().checked();
+    metrics.shadows_checked += oracles->promises().shadows_checked();
+    metrics.entries_checked += oracles->states().checked();
+  }
+  for (const auto& node : cluster_->nodes()) {
+    NodeMetrics one;
+    one.node = node->id();
+    if (node->up()) {
+      for (const auto& replica : node->replicas()) {
+        // A replica that does not serve may have no open storage engine.
+        if (replica->Inspect().state == replica::ReplicaState::kServing) {
+          one.stalled += replica->engine_stats().stalled;
+        }
+      }
+    }
+    metrics.nodes.push_back(one);
+  }
+}
+
+// Comes before the patient client's writes, which the history lacks.
+void Runner::CollectCopies() {
+  if (oracles_.empty()) return;
+  oracles_.front()->CheckShards();
+  result_.copies = oracles_.front()->CheckCopies(result_.history);
+  result_.conflicts = oracles_.front()->CountConflicts(result_.history);
+}
+
+void Runner::CollectOracles() {
+  result_.term_reused = TermWasReused();
+  for (const auto& oracles : oracles_) {
+    std::vector<Finding> found = oracles->findings().findings();
+    // No oracle can judge what follows an epoch that was granted twice.
+    const auto regrant = oracles->configs().before_regrant();
+    found.resize(regrant.value_or(found.size()));
+    for (Finding& finding : found) finding.group = oracles->group();
+    result_.findings.insert(result_.findings.end(), found.begin(), found.end());
+    const std::vector<NodeId> losers = oracles->SilentLosers();
+    result_.silent_losers.insert(result_.silent_losers.end(), losers.begin(),
+                                 losers.end());
+    for (std::size_t i = 0; i < kRuleCount; ++i) {
+      const OracleUse& use = oracles->findings().uses()[i];
+      OracleUse& all = result_.oracle_uses[i];
+      all.checked |= use.checked;
+      if (!all.off) all.off = use.off;
+      if (regrant && use.checked) all.off = Waiver::kSilentLoss;
+    }
+  }
+}
+
+void Runner::Collect() {
+  result_.end = loop_.cut_short().value_or(result_.end);
+  CollectFaults(driver_->Audit(), &result_);
+  CollectMetrics();
+  CollectOracles();
+  result_.schedule = cluster_->source().schedule();
+  result_.curves = curves_->Curves();
+  CollectWorld(world_, &result_);
+  result_.halts = cluster_->halts();
+  result_.shards = cluster_->Tables();
+  if (cluster_->sharded()) result_.members = cluster_->MembersOverTime();
+  cluster_->set_driver(nullptr);
+  driver_.reset();
+  // Destructors of nodes may still make forbidden calls, which count as
+  // defects. So all nodes are destroyed before the defects are collected.
+  for (const auto& node : cluster_->nodes()) {
+    if (node->up()) node->Kill(Death::kProcess, {});
+  }
+  for (const auto& node : cluster_->config_members()) {
+    if (node->up()) node->Kill(Death::kProcess, {});
+  }
+  result_.defects = cluster_->Defects();
+  result_.history.Seal();
+}
+
+}  // namespace
+
+absl::StatusOr<RunResult> RunCluster(const Scenario& scenario,
+                                     const RunOptions& options) {
+  absl::StatusOr<RunResult> result = Runner(scenario, options).Run();
+  if (result.ok() && NeedsControlRun(*result)) {
+    result->liveness.served_without_faults =
+        IsServedWithoutFaults(scenario, options, *result);
+  }
+  return result;
+}
+
+}  // namespace wringer::sim

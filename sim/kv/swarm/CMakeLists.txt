@@ -1,0 +1,22 @@
+add_compile_options(${WR_RARE_FLAGS})
+
+wringer_library(
+  sim_swarm
+  SOURCES
+    draw_design.cc
+    draw_faults.cc
+    draw_moments.cc
+    draw_shards.cc
+    draw_situations.cc
+    draw_world.cc
+    features.cc
+    fit_load.cc
+    reconcile.cc
+    reconcile_faults.cc
+    seed_guide.cc
+    stage_long_faults.cc
+    stage_races.cc
+    swarm.cc
+  HEADERS draws.h
+  DEPS engine_base sim_design sim_scenario
+  PRIVATE_DEPS absl::strings)

@@ -1,0 +1,75 @@
+// The swarm: draws the whole design, load and faults of a run from its seed.
+//
+// Tests that leave out features at random find more bugs than tests that always
+// use all features (Groce, Zhang, Eide, Chen, Regehr: Swarm Testing, ISSTA
+// 2012). So each seed draws nodes, model and options, consistency levels, load,
+// network, disks and clocks, and turns each family of faults on or off. Each
+// seed is also given to one feature, whose options it gets (features.h).
+//
+//   Scenario s = DrawSwarm(base, seed, options);   // plain data, seed set
+//
+// Every group of options has its own random stream, keyed by (seed, group), and
+// always draws all its values. So the random values of a group stay the same if
+// the base scenario sets another group. Reconcile then makes the groups fit
+// together (for example, no more owners than nodes); it draws nothing.
+//
+// Pure functions: equal arguments give an equal scenario.
+#ifndef WR_SIM_KV_SWARM_SWARM_H_
+#define WR_SIM_KV_SWARM_SWARM_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "sim/scenario/scenario.h"
+
+namespace wringer::sim {
+
+enum class SwarmGroup : std::uint8_t {
+  kRun,          // duration of the load and of the recovery time
+  kCluster,      // nodes, config service
+  kModel,        // which replication model
+  kReplication,  // options of all models, detector
+  kStorage,
+  kWal,
+  kWorkload,  // all workload options except the levels
+  kLevels,
+  kNetwork,
+  kDisk,
+  kClocks,
+  // Families of faults.
+  kProcessFaults,  // crash, power-loss, os-crash, pause
+  kNetworkFaults,  // partition, link
+  kClockFaults,    // clock-step, clock-drift, clock-freeze
+  kDiskFaults,     // slow-disk, io-error, io-hang, disk-full
+  kDamage,         // wipe, damaged bytes, lost writes, old disks
+  kMembership,     // nodes leave and come back; operators grant epochs
+  kCore,           // nodes that fail permanently after the load
+  kMoments,        // faults triggered by events; power loss of all nodes
+  kFeature,        // the feature of the run, its options and its faults
+};
+
+struct Feature;
+
+struct SwarmOptions {
+  // Also draw faults that the design does not promise to survive: a majority
+  // down, clocks beyond the assumed drift, damage on several nodes.
+  bool beyond = false;
+  std::optional<ReplicationModel> model;  // if set, always use this model
+  const Feature* feature = nullptr;       // if set, always use this feature
+  // Overrides drawn values before they are made to fit together. It is called
+  // several times for one scenario. May be empty.
+  std::function<void(Scenario*)> adjust;
+};
+
+// Draws the scenario of `seed`, with the seed set. Tables of `base` that differ
+// from the format's defaults are kept, although single values may be changed to
+// fit the drawn design; all other tables are drawn. So an empty base gives the
+// full swarm, and a base that sets only its faults is run with many designs.
+// The script and the mutants of `base` stay, but its expectations are cleared.
+Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
+                   const SwarmOptions& options = {});
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_KV_SWARM_SWARM_H_

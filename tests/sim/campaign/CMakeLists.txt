@@ -1,0 +1,27 @@
+wringer_test(
+  sim_campaign_test
+  SOURCES
+    campaign_test.cc
+    capsule_test.cc
+    ddmin_test.cc
+    findings_test.cc
+    materialise_test.cc
+    record_test.cc
+    results_dir_test.cc
+    seed_guide_test.cc
+    seed_plan_test.cc
+    self_test_test.cc
+    shard_test.cc
+    shrinker_test.cc
+    situations_test.cc
+    stream_stability_test.cc
+    swarm_test.cc
+  ALONE
+    materialise_test.cc
+    situations_test.cc
+    swarm_test.cc
+  DEPS
+    sim_kv sim_campaign
+    sim_scenario
+    SQLite::SQLite3
+  LABEL sim)

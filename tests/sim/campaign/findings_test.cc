@@ -1,0 +1,141 @@
+// Tests how kinds of failure are named, counted and compared.
+#include <fstream>
+
+#include "sim/campaign/findings_file.h"
+#include "sim/campaign/fingerprint.h"
+#include "tests/sim/campaign/campaign_fixture.h"
+
+namespace wringer::sim {
+namespace {
+
+TEST(Fingerprint, OfACrashIgnoresLinesAndFigures) {
+  const std::string rule = CrashRule(
+      "engine/wal/writer.cc:88: check failed: std::size_t(a) <= b: 7 > 5 at 3");
+  EXPECT_EQ(rule, "engine/wal/writer.cc std::size_t(a) <= b");
+  EXPECT_EQ(rule, CrashRule("engine/wal/writer.cc:91: check failed: "
+                            "std::size_t(a) <= b: 9 > 8 at 2"));
+  EXPECT_EQ(CrashRule("==17==ERROR: address 0x60"),
+            CrashRule("==99==ERROR: address 3x11"));
+}
+
+TEST(Fingerprint, TellsRuleRoleAndPhaseApart) {
+  const FailureSignature base{"safety/promise", "oracle promise", "leader",
+                              "serving"};
+  EXPECT_EQ(FingerprintOf(base), FingerprintOf(base));
+  for (std::string FailureSignature::* part :
+       {&FailureSignature::violation, &FailureSignature::rule,
+        &FailureSignature::role, &FailureSignature::phase}) {
+    FailureSignature other = base;
+    other.*part += "x";
+    EXPECT_NE(FingerprintOf(other), FingerprintOf(base));
+  }
+}
+
+TEST(Tally, TheCheapestRunStandsForItsKind) {
+  Tally tally;
+  RunRecord record = SampleRecord(1);
+  EXPECT_TRUE(tally.Add(record));
+  record.seed = 2;
+  record.events = 10;
+  EXPECT_FALSE(tally.Add(record));
+  record.seed = 3;
+  record.events = 5000;
+  EXPECT_FALSE(tally.Add(record));
+  ASSERT_EQ(tally.kinds.size(), 1u);
+  const FailureKind& kind = tally.kinds.at("lost-ack-7f3a9c");
+  EXPECT_EQ(kind.count, 3u);
+  EXPECT_EQ(kind.seed, 2u);
+}
+
+TEST(Tally, AKindOfFaultThatOftenFiredAndNeverBitIsToothless) {
+  Tally tally;
+  RunRecord record = SampleRecord(1);
+  record.faults = {{"crash", {10, 10, 1, 0}},
+                   {"link", {10, 10, 0, 0}},
+                   {"pause", {10, 10, 0, 10}}};
+  tally.Add(record);
+  EXPECT_TRUE(tally.WithoutEffect(11).empty());
+  tally.Add(record);
+  EXPECT_EQ(tally.WithoutEffect(20), std::vector<std::string>{"link"});
+}
+
+FailureKind Kind(const std::string& fingerprint) {
+  FailureKind kind;
+  kind.violation = "safety/lost-ack";
+  kind.fingerprint = fingerprint;
+  kind.count = 1;
+  return kind;
+}
+
+TEST(Findings, AreNewOngoingOrGone) {
+  const std::vector<ComparedKind> kinds = CompareKinds(
+      {{Kind("2").Name(), Kind("2")}, {Kind("3").Name(), Kind("3")}},
+      {{Kind("1").Name(), Kind("1")}, {Kind("2").Name(), Kind("2")}});
+  ASSERT_EQ(kinds.size(), 3u);
+  EXPECT_EQ(kinds[0].status, KindStatus::kNew);
+  EXPECT_EQ(kinds[0].kind.fingerprint, "3");
+  EXPECT_EQ(kinds[1].status, KindStatus::kOngoing);
+  EXPECT_EQ(kinds[2].status, KindStatus::kGone);
+  EXPECT_EQ(kinds[2].kind.fingerprint, "1");
+}
+
+// A kind of failure that was seen in these scenarios. The count of each is the
+// length of its name, so that the counts differ.
+FailureKind KindIn(const std::vector<std::string>& scenarios) {
+  FailureKind kind = Kind("1");
+  kind.count = 0;
+  for (const std::string& scenario : scenarios) {
+    FailureKind place = Kind("1");
+    place.scenario = scenario;
+    place.count = scenario.size();
+    kind.count += place.count;
+    kind.places.push_back(place);
+  }
+  kind.scenario = scenarios[0];
+  return kind;
+}
+
+TEST(Findings, AKindMayBeNewInOneScenarioAndOngoingInAnother) {
+  const std::string name = Kind("1").Name();
+  const auto compared = CompareKinds({{name, KindIn({"a", "bb", "ccc"})}},
+                                     {{name, KindIn({"a", "ccc"})}});
+  ASSERT_EQ(compared.size(), 2u);
+  EXPECT_EQ(compared[0].status, KindStatus::kNew);
+  EXPECT_EQ(compared[0].kind.scenario, "bb");
+  EXPECT_EQ(compared[0].kind.count, 2u);
+  EXPECT_EQ(compared[1].status, KindStatus::kOngoing);
+  EXPECT_EQ(compared[1].kind.scenario, "a");
+  EXPECT_EQ(compared[1].kind.count, 4u);
+  EXPECT_NE(compared[0].Id(), compared[1].Id());
+  // The next baseline has both parts.
+  const Scratch scratch;
+  std::ofstream(scratch.path("findings.json")) << FindingsJson(compared, 9);
+  const auto before = ReadFindings(scratch.path());
+  ASSERT_TRUE(before.ok()) << before.status();
+  const auto again =
+      CompareKinds({{name, KindIn({"a", "bb", "ccc"})}}, *before);
+  ASSERT_EQ(again.size(), 1u);
+  EXPECT_EQ(again[0].status, KindStatus::kOngoing);
+}
+
+TEST(Findings, AKindThatIsGoneIsNotInTheNextBaseline) {
+  const Scratch scratch;
+  std::ofstream(scratch.path("findings.json")) << FindingsJson(
+      {{KindStatus::kNew, Kind("2")}, {KindStatus::kGone, Kind("1")}}, 9);
+  const auto before = ReadFindings(scratch.path());
+  ASSERT_TRUE(before.ok()) << before.status();
+  EXPECT_EQ(before->size(), 1u);
+  EXPECT_EQ(before->count("lost-ack-2"), 1u);
+}
+
+TEST(Findings, AFileOfAnotherKindIsRefused) {
+  const Scratch scratch;
+  std::ofstream(scratch.path("findings.json")) << "{\"format\":\"other\"}";
+  EXPECT_EQ(ReadFindings(scratch.path("findings.json")).status().code(),
+            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(ReadFindings(scratch.path("none.json")).status().code(),
+            absl::StatusCode::kNotFound);
+}
+
+}  // namespace
+}  // namespace wringer::sim

@@ -1,0 +1,42 @@
+// Tests the checks of `wringer doctor`: every fault has an effect, and a
+// disabled one is noticed.
+#include "sim/campaign/self_test.h"
+
+#include "gtest/gtest.h"
+#include "sim/scenario/file/scenario_file.h"
+#include "sim/scenario/names.h"
+
+namespace wringer::sim {
+namespace {
+
+TEST(SelfTest, EveryKindOfFaultHasAnEffectUnlessDisabled) {
+  for (const FaultKind kind : CheckedKinds()) {
+    const FaultCheck bite = CheckFault(kind);
+    EXPECT_TRUE(bite.bit) << NameOf(kind) << ": " << bite.effect;
+    EXPECT_TRUE(bite.inert_noticed) << NameOf(kind);
+    EXPECT_NE(bite.effect, "") << NameOf(kind);
+  }
+}
+
+// New kinds of fault must be tested, too.
+TEST(SelfTest, NoKindIsLeftOutButTheOneThatEndsOthers) {
+  EXPECT_EQ(CheckedKinds().size(), kFaultKindCount - 1);
+}
+
+// The doctor's scenarios can be written to a file, checked and replayed like
+// any others.
+TEST(SelfTest, ItsScenariosAreValidFiles) {
+  std::vector<Scenario> all = {CanaryScenario()};
+  for (const FaultKind kind : CheckedKinds()) {
+    all.push_back(ScenarioForCheck(kind));
+  }
+  for (const Scenario& scenario : all) {
+    const std::string text = DumpScenario(scenario);
+    const ParseResult parsed = ParseScenario(text, "x");
+    ASSERT_TRUE(parsed.ok()) << Render(parsed.diagnostics);
+    EXPECT_EQ(DumpScenario(*parsed.scenario), text);
+  }
+}
+
+}  // namespace
+}  // namespace wringer::sim

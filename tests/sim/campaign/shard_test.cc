@@ -1,0 +1,93 @@
+// Tests campaigns whose runs are made by several shards.
+#include <filesystem>
+#include <map>
+
+#include "tests/sim/campaign/campaign_fixture.h"
+
+namespace wringer::sim {
+namespace {
+
+TEST(Shard, EachRunBelongsToOneAndAllHaveEqualWork) {
+  for (const std::uint64_t count : {1u, 2u, 3u, 64u}) {
+    std::map<std::uint64_t, int> sizes;
+    for (const char* scenario : {"a.toml", "b.toml"}) {
+      for (std::uint64_t seed = 1; seed <= 10 * count; ++seed) {
+        int owners = 0;
+        for (std::uint64_t k = 1; k <= count; ++k) {
+          if (!Shard{k, count}.Has(scenario, seed)) continue;
+          ++owners;
+          ++sizes[k];
+        }
+        EXPECT_EQ(owners, 1) << scenario << " " << seed << " of " << count;
+      }
+    }
+    for (const auto& [k, size] : sizes) EXPECT_EQ(size, 20) << k;
+  }
+}
+
+TEST(Shard, IsReadFromText) {
+  const auto shard = ParseShard("3/8");
+  ASSERT_TRUE(shard.ok()) << shard.status();
+  EXPECT_EQ(shard->Name(), "3-of-8");
+  for (const char* wrong :
+       {"", "3", "0/8", "9/8", "-1/8", "1/0", "a/b", "1/2/3"}) {
+    EXPECT_FALSE(ParseShard(wrong).ok()) << wrong;
+  }
+}
+
+class ShardedCampaign : public testing::Test {
+ protected:
+  ShardedCampaign() : results_(*ResultsDir::Create(scratch_.path(), "t")) {}
+
+  // Makes a shard, or its first runs, as a process of its own would.
+  void Make(const Shard& shard, std::uint64_t runs = 60) {
+    const auto joined = ResultsDir::Join(results_.path(), shard);
+    ASSERT_TRUE(joined.ok()) << joined.status();
+    CampaignOptions options = TwoWorkers();
+    options.shard = shard;
+    options.runs = runs;
+    Campaign campaign(options, &plan_, &*joined, Passes);
+    ASSERT_TRUE(campaign.Resume(false).ok());
+    ASSERT_TRUE(campaign.Run(kIgnore, kGoOn).ok());
+    if (runs < 60) return;
+    ASSERT_TRUE(campaign.EndShard().ok());
+  }
+
+  const Scratch scratch_;
+  const ResultsDir results_;
+  const SeedPlan plan_ = OneScenario(1, 60);
+};
+
+TEST_F(ShardedCampaign, TheCollectorCountsEachRunOnce) {
+  Campaign collector(TwoWorkers(), &plan_, &results_, Passes);
+  ASSERT_TRUE(collector.Resume(false).ok());
+  Make({1, 3});
+  ASSERT_TRUE(collector.Collect(kIgnore).ok());
+  EXPECT_EQ(collector.tally().runs, 20u);
+  Make({2, 3}, 30);  // killed after half of its runs
+  Make({2, 3});
+  Make({3, 3});
+  // A process that was believed to be dead has made the third shard as well.
+  for (const std::string& path : results_.RecordFiles()) {
+    const std::string copy =
+        std::filesystem::path(path).filename().string() + ".again.jsonl";
+    std::filesystem::copy_file(path, results_.File("shards/" + copy));
+  }
+  ASSERT_TRUE(collector.Collect(kIgnore).ok());
+  collector.FindLost();
+  EXPECT_EQ(collector.tally().runs, 60u);
+  EXPECT_EQ(collector.resumed(), 0u);
+  EXPECT_TRUE(collector.lost().empty());
+  EXPECT_TRUE(std::filesystem::exists(results_.EndPath({3, 3})));
+}
+
+TEST_F(ShardedCampaign, ARunWithoutARecordIsLost) {
+  Make({1, 2});
+  Campaign collector(TwoWorkers(), &plan_, &results_, Passes);
+  ASSERT_TRUE(collector.Resume(false).ok());
+  collector.FindLost();
+  EXPECT_EQ(collector.lost().size(), 30u);
+}
+
+}  // namespace
+}  // namespace wringer::sim

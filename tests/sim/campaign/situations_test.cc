@@ -1,0 +1,180 @@
+// Tests the situations that the swarm creates with several faults, and options
+// with times that pass within a run: each is drawn, and each really happens.
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "engine/base/marks.h"
+#include "gtest/gtest.h"
+#include "sim/kv/swarm/swarm.h"
+#include "sim/run/run.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr std::uint64_t kPlans = 1'000;
+constexpr int kMostRuns = 60;
+
+using Drawn = std::function<bool(const Scenario&)>;
+using Seen = std::function<bool(const RunResult&)>;
+
+Drawn Has(std::string fault) {
+  return [fault = "swarm-moment-" + fault](const Scenario& s) {
+    const auto& timeline = s.faults.timeline;
+    return std::any_of(timeline.begin(), timeline.end(),
+                       [&](const FaultSpec& f) { return f.id == fault; });
+  };
+}
+
+Seen Reached(Mark mark) {
+  return [mark](const RunResult& result) {
+    return std::any_of(result.marks.begin(), result.marks.end(),
+                       [mark](const auto& m) { return m.first == mark; });
+  };
+}
+
+const LedgerEntry* Effective(const RunResult& result, const std::string& id) {
+  const LedgerEntry* entry = result.ledger.Find("swarm-moment-" + id);
+  const bool effective =
+      entry != nullptr && entry->verdict() == FaultVerdict::kEffective;
+  return effective ? entry : nullptr;
+}
+
+bool ClientsStoodStill(const RunResult& result, const std::string& id) {
+  const LedgerEntry* entry = Effective(result, id);
+  return entry != nullptr &&
+         std::all_of(entry->nodes.begin(), entry->nodes.end(),
+                     [](NodeId node) { return IsClient(node); });
+}
+
+bool BridgeRestarted(const RunResult& result) {
+  const LedgerEntry* cut = Effective(result, "bridge");
+  const LedgerEntry* restart = Effective(result, "bridge-restart");
+  return cut != nullptr && restart != nullptr && restart->ended_at >= 0 &&
+         restart->ended_at < cut->ended_at;
+}
+
+bool NextFellWhenLastReturned(const RunResult& result) {
+  const LedgerEntry* first = Effective(result, "rolling-1");
+  const LedgerEntry* next = Effective(result, "rolling-2");
+  return first != nullptr && next != nullptr && first->nodes != next->nodes &&
+         next->fired_at >= first->ended_at;
+}
+
+// Runs seeds that draw the situation until it happens in one of the runs.
+void ExpectSeen(const Drawn& drawn, const Seen& seen, std::size_t least,
+                const SwarmOptions& options = {}) {
+  std::size_t count = 0;
+  int runs = 0;
+  bool found = false;
+  for (std::uint64_t seed = 1; seed <= kPlans; ++seed) {
+    const Scenario scenario = DrawSwarm(Scenario{}, seed, options);
+    if (!drawn(scenario)) continue;
+    ++count;
+    if (found || runs == kMostRuns) continue;
+    ++runs;
+    RunOptions run;
+    run.seed = seed;
+    run.oracles = false;
+    const auto result = Run(scenario, run);
+    ASSERT_TRUE(result.ok()) << seed << ": " << result.status();
+    found = seen(*result);
+  }
+  EXPECT_GE(count, least) << "drawn too rarely";
+  EXPECT_TRUE(found) << "drawn, and not seen in " << runs << " runs";
+}
+
+TEST(Situations, AnswersArriveWhenTheLeaderLeadsAgain) {
+  SwarmOptions options;
+  options.model = ReplicationModel::kRaft;
+  ExpectSeen(Has("late-back"), Reached(Mark::kRaftLateAnswer), 100, options);
+}
+
+TEST(Situations, ClientsStandStillForSeconds) {
+  ExpectSeen(
+      Has("client-1"),
+      [](const auto& r) { return ClientsStoodStill(r, "client-1"); }, 100);
+}
+
+TEST(Situations, NothingIsWrittenForAWhile) {
+  ExpectSeen(
+      Has("quiet"), [](const auto& r) { return ClientsStoodStill(r, "quiet"); },
+      50);
+}
+
+TEST(Situations, TheOnlyBridgeRestarts) {
+  ExpectSeen(Has("bridge-restart"), BridgeRestarted, 50);
+}
+
+TEST(Situations, OneNodeFallsWhenTheLastReturns) {
+  ExpectSeen(Has("rolling-2"), NextFellWhenLastReturned, 50);
+}
+
+TEST(Situations, NodesAreUpgradedOneByOne) {
+  ExpectSeen([](const Scenario& s) { return s.cluster.upgrade; },
+             Reached(Mark::kFormatRaised), 50);
+}
+
+TEST(Situations, ALeaderReturnsWhileItsSuccessorFails) {
+  ExpectSeen(
+      Has("return-fails"),
+      [](const RunResult& result) {
+        const LedgerEntry* cut = Effective(result, "return");
+        const LedgerEntry* fails = Effective(result, "return-fails");
+        return cut != nullptr && fails != nullptr && cut->nodes != fails->nodes;
+      },
+      50);
+}
+
+TEST(Situations, PartsOfTransactionsArriveWhenOthersHaveEndedThem) {
+  ExpectSeen(Has("parts"), Reached(Mark::kTxnRefusedLate), 3);
+}
+
+TEST(Situations, FaultsAroundALeaderOrAMovingRangeHaveEffects) {
+  for (const std::string fault :
+       {"outrun-fails", "amnesia-dark", "deaf", "deaf-move-1", "copies",
+        "orders", "frozen", "tables-restart"}) {
+    SCOPED_TRACE(fault);
+    ExpectSeen(
+        Has(fault),
+        [&fault](const auto& r) { return Effective(r, fault) != nullptr; }, 20);
+  }
+}
+
+TEST(Situations, ACheckpointOfALargeStateIsInterrupted) {
+  ExpectSeen(Has("slow-dies-1"), Reached(Mark::kCheckpointInterrupted), 20);
+}
+
+TEST(Situations, ASnapshotIsInterrupted) {
+  SwarmOptions options;
+  options.model = ReplicationModel::kRaft;
+  ExpectSeen([](const Scenario&) { return true; },
+             Reached(Mark::kSnapshotInterrupted), 1, options);
+}
+
+TEST(Situations, AScrubFindsOldDataThatHaveRotted) {
+  ExpectSeen(Has("old-rot-1"), Reached(Mark::kScrubFoundDamage), 10);
+}
+
+TEST(Situations, SessionsAreEvicted) {
+  ExpectSeen(
+      [](const Scenario& s) {
+        return s.cluster.sessions < s.workload.clients &&
+               s.replication.model != ReplicationModel::kQuorum;
+      },
+      Reached(Mark::kSessionEvicted), 10);
+}
+
+TEST(Situations, HintsAndTombstonesExpire) {
+  SwarmOptions options;
+  options.model = ReplicationModel::kQuorum;
+  const Drawn expires = [](const Scenario& s) {
+    return s.replication.quorum.gc_grace < s.run.length;
+  };
+  ExpectSeen(expires, Reached(Mark::kQuorumHintExpired), 100, options);
+  ExpectSeen(expires, Reached(Mark::kQuorumTombstoneCollected), 100, options);
+}
+
+}  // namespace
+}  // namespace wringer::sim

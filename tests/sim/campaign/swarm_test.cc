@@ -1,0 +1,456 @@
+#include "sim/kv/swarm/swarm.h"
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "gtest/gtest.h"
+#include "sim/kv/design/design.h"
+#include "sim/kv/design/expectation.h"
+#include "sim/kv/swarm/features.h"
+#include "sim/run/run.h"
+#include "sim/kv/run/settling.h"
+#include "sim/scenario/file/scenario_file.h"
+#include "sim/scenario/random_kinds.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr std::uint64_t kDraws = 1'000;
+
+Scenario Drawn(std::uint64_t seed) { return DrawSwarm(Scenario{}, seed); }
+
+TEST(Swarm, TheSameSeedDrawsTheSameScenario) {
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    EXPECT_EQ(Drawn(seed), Drawn(seed));
+  }
+}
+
+TEST(Swarm, EveryDrawnScenarioPassesTheChecks) {
+  for (const bool beyond : {false, true}) {
+    SwarmOptions options;
+    options.beyond = beyond;
+    for (std::uint64_t seed = 1; seed <= 2 * kDraws; ++seed) {
+      const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
+      const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
+      ASSERT_TRUE(parsed.ok())
+          << seed << "\n"
+          << DumpScenario(drawn)
+          << (parsed.diagnostics.empty() ? "" : parsed.diagnostics[0].message);
+      ASSERT_EQ(*parsed.scenario, drawn) << seed;
+    }
+  }
+}
+
+// With fewer sessions, the clients evict each other so often that a correct
+// cluster serves hardly any write.
+TEST(Swarm, MoreThanHalfOfTheClientsCanHaveASession) {
+  int scarce = 0;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario drawn = Drawn(seed);
+    EXPECT_GT(2 * drawn.cluster.sessions, drawn.workload.clients) << seed;
+    scarce += drawn.cluster.sessions < drawn.workload.clients;
+  }
+  EXPECT_GT(scarce, 0) << "no scenario evicts sessions";
+}
+
+// As by `--set cluster.groups=2`. The drawn orders may name other groups, and
+// not every drawn design can have several.
+TEST(Swarm, ADrawnScenarioWithOtherGroupsPassesTheChecks) {
+  SwarmOptions options;
+  options.model = ReplicationModel::kRaft;
+  options.adjust = [](Scenario* s) { s->cluster.groups = 2; };
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
+    const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
+    ASSERT_TRUE(parsed.ok()) << seed << parsed.diagnostics.back().message;
+    EXPECT_TRUE(drawn.cluster.groups == 1 || SyncsBeforeAck(drawn.wal)) << seed;
+  }
+}
+
+// Expects that a base whose `part` is `value` changes only that part, and the
+// load, which must fit it.
+template <typename Part>
+void ExpectNoOtherChange(Part Scenario::* part, const Part& value) {
+  Scenario base;
+  base.*part = value;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario all = Drawn(seed);
+    Scenario rest = DrawSwarm(base, seed);
+    ASSERT_NE(rest, all) << seed;
+    rest.*part = all.*part;
+    rest.workload.pace = all.workload.pace;
+    rest.workload.timeout = all.workload.timeout;
+    ASSERT_EQ(rest, all) << seed;
+  }
+}
+
+TEST(Swarm, APartThatTheBaseSetsChangesNoOtherDraw) {
+  Scenario set;
+  set.network.quality.loss = 1;
+  ExpectNoOtherChange(&Scenario::network, set.network);
+  set.storage.scrub = 77 * kSecond;
+  ExpectNoOtherChange(&Scenario::storage, set.storage);
+  set.disk.torn_garbage = 1;
+  ExpectNoOtherChange(&Scenario::disk, set.disk);
+}
+
+// "table.key" with all its values in `kDraws` scenarios, for the tables that
+// describe the design and its world.
+std::map<std::string, std::set<std::string>> DrawnValues() {
+  const std::set<Slice> kDrawn = {"cluster", "storage", "wal",    "replication",
+                                  "network", "disk",    "clocks", "workload"};
+  std::map<std::string, std::set<std::string>> values;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const std::string text = DumpScenario(Drawn(seed));
+    Slice table;
+    for (const Slice line : absl::StrSplit(text, '\n')) {
+      if (absl::StartsWith(line, "[")) table = line.substr(1, line.size() - 2);
+      const std::size_t equals = line.find(" = ");
+      if (equals == Slice::npos) continue;
+      if (!kDrawn.contains(table.substr(0, table.find('.')))) continue;
+      values[absl::StrCat(table, ".", line.substr(0, line.find(' ')))].emplace(
+          line.substr(equals));
+    }
+  }
+  return values;
+}
+
+// A draw that is overwritten later fails no other test: for six days every run
+// had the default WAL. A new key must be drawn, or be listed here.
+TEST(Swarm, EveryKeyIsDrawnOrListed) {
+  std::set<std::string> constant;
+  for (const auto& [key, values] : DrawnValues()) {
+    if (values.size() == 1) constant.insert(key);
+  }
+  const std::set<std::string> kNotDrawn = {
+      // Names and scripts.
+      "cluster.zones", "network.links", "replication.primary_backup.primary",
+      "workload.script", "workload.script_of",
+      // Bursts may overload a correct cluster for good.
+      "workload.changes", "workload.day",
+      // The checks need these values.
+      "cluster.restart_halted", "workload.fencing", "workload.final_reads",
+      // Faults fill disks and delay messages.
+      "disk.capacity", "replication.quorum.request_timeout",
+      "workload.backoff"};
+  EXPECT_EQ(constant, kNotDrawn);
+}
+
+TEST(Swarm, AStatedWalStays) {
+  Scenario base;
+  base.wal = WalOptions{};
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_EQ(DrawSwarm(base, seed).wal, base.wal) << seed;
+  }
+}
+
+TEST(Swarm, DirectIoIsDrawnOnlyWithoutAHardDisk) {
+  std::set<DiskDevice> direct;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario s = Drawn(seed);
+    if (s.storage.lsm.direct_io || s.storage.btree.direct_io) {
+      direct.insert(s.disk.device);
+    }
+  }
+  EXPECT_FALSE(direct.contains(DiskDevice::kHdd7200));
+  EXPECT_TRUE(direct.contains(DiskDevice::kCloudVolume));
+}
+
+TEST(Swarm, DirectIoOfTheBaseStaysOnAHardDisk) {
+  Scenario base;
+  base.storage.lsm.direct_io = true;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_TRUE(DrawSwarm(base, seed).storage.lsm.direct_io) << seed;
+  }
+}
+
+TEST(Swarm, EveryModelWithReplicasLosesDisks) {
+  std::set<ReplicationModel> models;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario drawn = Drawn(seed);
+    for (const FaultSpec& fault : drawn.faults.timeline) {
+      if (fault.kind != FaultKind::kWipe) continue;
+      models.insert(drawn.replication.model);
+    }
+  }
+  EXPECT_EQ(models,
+            (std::set{ReplicationModel::kPrimaryBackup, ReplicationModel::kRaft,
+                      ReplicationModel::kQuorum}));
+}
+
+TEST(Swarm, EveryKindOfTriggerIsDrawn) {
+  std::set<FaultTrigger::Kind> kinds;
+  std::set<FaultEvent> events;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    for (const FaultSpec& fault : Drawn(seed).faults.timeline) {
+      kinds.insert(fault.trigger.kind);
+      events.insert(fault.trigger.event);
+    }
+  }
+  using Kind = FaultTrigger::Kind;
+  EXPECT_EQ(kinds, (std::set{Kind::kAt, Kind::kMark, Kind::kEvent, Kind::kFault,
+                             Kind::kEnd}));
+  EXPECT_EQ(events,
+            (std::set{FaultEvent::kWriteAcked, FaultEvent::kLeaderChanged,
+                      FaultEvent::kDiskWrite, FaultEvent::kDiskSync,
+                      FaultEvent::kShardFrozen, FaultEvent::kShardGranted}));
+}
+
+TEST(Swarm, FaultsAfterAnElectionAimAtTheLeaderWithSeveralGroupsToo) {
+  const Target leader = Target::Of(Role::kLeader);
+  int aimed = 0;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    for (const FaultSpec& fault : Drawn(seed).faults.timeline) {
+      aimed +=
+          fault.trigger.node == leader && fault.nodes == std::vector{leader};
+    }
+  }
+  EXPECT_GT(aimed, 0);
+}
+
+// Without syncs nothing tells damage from a torn tail.
+TEST(Swarm, PlacesAreDamagedOnlyWhereTheWalSyncs) {
+  std::size_t rot = 0;
+  std::size_t unreadable = 0;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario drawn = Drawn(seed);
+    for (const FaultSpec& fault : drawn.faults.timeline) {
+      rot += fault.kind == FaultKind::kBitRot;
+      unreadable += fault.kind == FaultKind::kBadSector;
+      if (fault.kind != FaultKind::kBitRot &&
+          fault.kind != FaultKind::kBadSector) {
+        continue;
+      }
+      EXPECT_TRUE(drawn.wal.sync == SyncPolicy::kEvery ||
+                  drawn.wal.sync == SyncPolicy::kGroup)
+          << seed;
+    }
+  }
+  EXPECT_GT(rot, 0u);
+  EXPECT_GT(unreadable, 0u);
+}
+
+TEST(Swarm, MarkersAreWrittenWhereBitsOfALogRot) {
+  std::size_t rotten = 0;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario drawn = Drawn(seed);
+    bool rots = false;
+    bool freezes = drawn.faults.random.has_value() &&
+                   drawn.faults.random->clock_freeze.weight +
+                           drawn.faults.random->io_error.weight >
+                       0;
+    for (const FaultSpec& fault : drawn.faults.timeline) {
+      freezes |= fault.kind == FaultKind::kClockFreeze ||
+                 fault.kind == FaultKind::kIoError;
+      rots |=
+          fault.kind == FaultKind::kBitRot && fault.files == FileClass::kWal;
+    }
+    rotten += rots;
+    ASSERT_FALSE(rots && freezes) << seed;
+  }
+  EXPECT_GT(rotten, 0u);
+}
+
+TEST(Swarm, LostWritesGoBeyondTheContractAndShowAfterAPowerLoss) {
+  SwarmOptions options;
+  options.beyond = true;
+  std::size_t lost = 0;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    Nanos end = 0;
+    Nanos unplugged = 0;
+    const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
+    for (const FaultSpec& fault : drawn.faults.timeline) {
+      const bool loses = fault.kind == FaultKind::kLostWrite;
+      if (loses) end = fault.trigger.at + fault.duration->high;
+      if (fault.id == "swarm-unplugged") unplugged = fault.trigger.at;
+    }
+    if (end == 0) continue;
+    ++lost;
+    EXPECT_GT(unplugged, end) << seed;
+    for (const FaultSpec& fault : Drawn(seed).faults.timeline) {
+      EXPECT_NE(fault.kind, FaultKind::kLostWrite) << seed;
+    }
+  }
+  EXPECT_GT(lost, kDraws / 50);
+}
+
+TEST(Swarm, WhatTheBaseStatesStays) {
+  Scenario base;
+  base.cluster.nodes = 5;
+  base.workload.clients = 3;
+  base.faults.random.emplace().crash.weight = 7;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    SwarmOptions options;
+    options.model = ReplicationModel::kQuorum;
+    const Scenario drawn = DrawSwarm(base, seed, options);
+    EXPECT_EQ(drawn.cluster.nodes, 5u);
+    EXPECT_EQ(drawn.workload.clients, 3u);
+    EXPECT_EQ(drawn.replication.model, ReplicationModel::kQuorum);
+    EXPECT_EQ(drawn.faults.random->crash.weight, 7u);
+  }
+}
+
+TEST(Swarm, FaultsAndLinksOfTheBaseFitEveryDrawnDesign) {
+  for (
+      const Slice tables : {
+          R"(cluster.config_service = "raft"
+           faults.timeline = [
+             { id = "config", at = "1s", do = "crash", node = "m1" },
+             { id = "h", at = "2s", do = "heal", faults = ["config"] }])",
+          R"(faults.timeline = [
+             { id = "a", at = "1s", do = "link", between = ["c8", "n3"], hold = true },
+             { id = "b", at = "8s", do = "partition", from = "n1", to = "n3" }])",
+          R"(faults.timeline = [
+             { id = "a", at = "1s", do = "link", from = "c7", to = "c8", hold = true },
+             { id = "b", at = "2s", do = "partition", isolate = "leader" }])",
+          R"(network.links = [{ from = ["n1", "n2"], to = ["n1", "n3"], loss = "1%" }])",
+          R"(network.regions = "three-continents")",
+          R"(cluster.zones = { east = ["n1"], west = ["n3"] }
+           network.links = [{ between = ["zone:east", "zone:west"], loss = "1%" }])",
+          R"(network.links = [{ between = ["n1", "n3"], loss = "1%" }])",
+      }) {
+    const ParseResult base = ParseScenario(
+        absl::StrCat("format = 1\nname = \"base\"\n", tables), "base");
+    ASSERT_TRUE(base.ok()) << Render(base.diagnostics);
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+      const Scenario drawn = DrawSwarm(*base.scenario, seed);
+      const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
+      ASSERT_TRUE(parsed.ok()) << seed << Render(parsed.diagnostics);
+      for (const FaultSpec& fault : drawn.faults.timeline) {
+        EXPECT_TRUE(fault.id != "config" || !IsReplica(fault.nodes[0].node));
+      }
+    }
+  }
+}
+
+TEST(Swarm, AShortRunHasItsFaultsWithinIt) {
+  Scenario base;
+  base.expect.converges = kMillisecond;  // must not apply to the drawn design
+  ExpectSpec own;
+  own.survives = false;
+  for (const Nanos length : {kMillisecond, 200 * kMillisecond}) {
+    base.run.length = length;
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+      const Scenario drawn = DrawSwarm(base, seed, SwarmOptions{});
+      EXPECT_EQ(drawn.expect, own);
+      for (const FaultSpec& fault : drawn.faults.timeline) {
+        if (fault.trigger.kind != FaultTrigger::Kind::kAt) continue;
+        EXPECT_GE(fault.trigger.at, 0) << seed << " " << fault.id;
+        EXPECT_LT(fault.trigger.at, length) << seed << " " << fault.id;
+      }
+    }
+  }
+}
+
+bool HasDeadlyKind(Scenario s) {
+  if (!s.faults.random) return false;
+  for (const auto& [kind, fault] : RandomKindsOf(&*s.faults.random)) {
+    if (fault->weight > 0 && (MayViolate(s, {kind}) & kConv) != 0) return true;
+  }
+  return false;
+}
+
+TEST(Swarm, AKindTheDesignDoesNotSurviveIsLeftOutUnlessBeyond) {
+  SwarmOptions options;
+  options.beyond = true;
+  bool beyond_has_one = false;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    EXPECT_FALSE(HasDeadlyKind(Drawn(seed))) << seed;
+    beyond_has_one |= HasDeadlyKind(DrawSwarm(Scenario{}, seed, options));
+  }
+  EXPECT_TRUE(beyond_has_one);
+}
+
+// Counts the final scenarios, because fitting may take a feature away again.
+TEST(Swarm, FeaturesThatNeedManyOptionsGetTheirShare) {
+  std::map<std::string, std::uint64_t> runs;
+  for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
+    const Scenario s = Drawn(seed);
+    const WorkloadSpec& load = s.workload;
+    const bool transactions = load.mix.has_transactions();
+    ++runs[s.tags.back()];
+    runs["merges of sets"] +=
+        load.mix.merge > 0 &&
+        s.replication.quorum.versions == VersionScheme::kMerge;
+    runs["transactions over groups"] += transactions && s.cluster.groups > 1;
+    runs["transactions on snapshots"] +=
+        transactions && load.levels.isolation == txn::Isolation::kSnapshot;
+    runs["values that expire"] += load.ttl > 0;
+    runs["an index in many steps"] +=
+        load.index_at > 0 && load.keys.count > 500;
+  }
+  for (const Feature& feature : AllFeatures()) {
+    EXPECT_TRUE(runs.contains(std::string(feature.name))) << feature.name;
+  }
+  for (const auto& [name, count] : runs) EXPECT_GE(count, kDraws / 100) << name;
+}
+
+TEST(Swarm, EveryFeatureIsValidWithEveryModel) {
+  for (const Feature& feature : AllFeatures()) {
+    for (const ReplicationModel model : AllModels()) {
+      SwarmOptions options;
+      options.model = model;
+      options.feature = &feature;
+      for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
+        const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
+        ASSERT_TRUE(parsed.ok()) << feature.name << Render(parsed.diagnostics);
+      }
+    }
+  }
+}
+
+TEST(Swarm, ALongFaultOutlastsTheRecoveryTime) {
+  SwarmOptions options;
+  options.feature = FindFeature("long-fault");
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    const Scenario s = DrawSwarm(Scenario{}, seed, options);
+    ASSERT_EQ(s.faults.timeline.size(), 1u) << seed;
+    const FaultSpec& fault = s.faults.timeline.front();
+    EXPECT_GT(fault.duration->low, RecoveryTimeOf(s, /*silent=*/2) + kSecond);
+    EXPECT_LT(fault.trigger.at + fault.duration->high, s.run.length);
+  }
+}
+
+TEST(Swarm, AnOpenLoadFitsAHardDisk) {
+  Scenario base;
+  base.disk.device = DiskDevice::kHdd7200;
+  base.wal.sync = SyncPolicy::kEvery;
+  base.wal.segment = 1 * kMiB;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_LT(DrawSwarm(base, seed).workload.pace.per_second, 60u) << seed;
+  }
+}
+
+TEST(Swarm, EveryModelIsDrawn) {
+  std::set<ReplicationModel> models;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    models.insert(Drawn(seed).replication.model);
+  }
+  EXPECT_EQ(models.size(), 4u);
+}
+
+// Written out, with every fault the nemesis drew, it is the same run.
+TEST(Swarm, TheDumpedScenarioHasTheSameDigest) {
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    Scenario drawn = Drawn(seed);
+    RunOptions options;
+    options.seed = seed;
+    const auto straight = sim::Run(drawn, options);
+    ASSERT_TRUE(straight.ok());
+    drawn.faults.timeline = PlanFaults(drawn, seed);
+    drawn.faults.random.reset();
+    const ParseResult parsed = ParseScenario(DumpScenario(drawn), "dumped");
+    ASSERT_TRUE(parsed.ok()) << seed;
+    const auto dumped = sim::Run(*parsed.scenario, options);
+    ASSERT_TRUE(dumped.ok());
+    EXPECT_EQ(straight->digest, dumped->digest) << seed;
+  }
+}
+
+}  // namespace
+}  // namespace wringer::sim

@@ -1,0 +1,5 @@
+add_subdirectory(design)
+add_subdirectory(workload)
+add_subdirectory(oracle)
+add_subdirectory(cluster)
+add_subdirectory(run)

@@ -1,0 +1,233 @@
+// A film shows what happened: every message, and the log of each node.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "sim/kv/scene/message_reader.h"
+#include "sim/kv/scene/scene_recorder.h"
+#include "tests/sim/kv/run/scenarios.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::Scene;
+using reports::SceneEvent;
+using reports::SceneMessage;
+
+struct Filmed {
+  RunResult result;
+  Scene scene;
+};
+
+Filmed FilmOf(const Scenario& scenario,
+              SceneRecorder::Options options = {.most_messages = 1'000'000}) {
+  SceneRecorder recorder(scenario, options);
+  RunOptions run;
+  run.witnesses.push_back(&recorder);
+  Filmed filmed{MustRun(scenario, std::move(run)), {}};
+  filmed.scene = recorder.Take(filmed.result.load_began);
+  return filmed;
+}
+
+Scenario With(ReplicationModel model) {
+  Scenario scenario = Small();
+  scenario.replication.model = model;
+  return scenario;
+}
+
+std::size_t Count(const Scene& scene, SceneMessage::Kind kind) {
+  return static_cast<std::size_t>(std::count_if(
+      scene.messages.begin(), scene.messages.end(),
+      [kind](const SceneMessage& message) { return message.kind == kind; }));
+}
+
+// What each log holds at the end, as the events say it.
+std::map<std::int32_t, std::vector<std::uint64_t>> LogsOf(const Scene& scene) {
+  std::map<std::int32_t, std::vector<std::uint64_t>> logs;
+  for (const SceneEvent& event : scene.events) {
+    std::vector<std::uint64_t>& log = logs[event.node];
+    if (event.kind == SceneEvent::kAppend) {
+      log.resize(event.a - 1);
+      log.push_back(event.b);
+    } else if (event.kind == SceneEvent::kEnd) {
+      log.resize(event.a);
+    }
+  }
+  return logs;
+}
+
+class Film : public testing::TestWithParam<ReplicationModel> {};
+
+TEST_P(Film, ARecordedRunIsTheSameRun) {
+  const Scenario scenario = With(GetParam());
+  EXPECT_EQ(FilmOf(scenario).result.digest, MustRun(scenario).digest);
+}
+
+TEST_P(Film, EveryMessageEndsAfterItWasSent) {
+  const Filmed filmed = FilmOf(With(GetParam()));
+  ASSERT_FALSE(filmed.scene.messages.empty());
+  std::int64_t before = filmed.scene.messages.front().sent_ns;
+  for (const SceneMessage& message : filmed.scene.messages) {
+    EXPECT_LE(before, message.sent_ns);
+    EXPECT_LE(message.sent_ns, message.end_ns);
+    before = message.sent_ns;
+  }
+}
+
+TEST_P(Film, RequestsAndAnswersNameTheirOperations) {
+  const Filmed filmed = FilmOf(With(GetParam()));
+  std::set<std::uint64_t> called;
+  for (const reports::Operation& op : filmed.result.history.ops()) {
+    called.insert(op.op_id);
+  }
+  std::set<std::uint64_t> answered;
+  for (const SceneMessage& message : filmed.scene.messages) {
+    if (message.kind == SceneMessage::kAnswer) answered.insert(message.first);
+  }
+  for (const reports::Operation& op : filmed.result.history.ops()) {
+    if (op.outcome != reports::Outcome::kOk) continue;
+    EXPECT_TRUE(answered.contains(op.op_id)) << op.op_id;
+  }
+  EXPECT_GT(called.size(), 10u);
+}
+
+INSTANTIATE_TEST_SUITE_P(Models, Film,
+                         testing::Values(ReplicationModel::kPrimaryBackup,
+                                         ReplicationModel::kRaft,
+                                         ReplicationModel::kQuorum),
+                         [](const auto& instance) {
+                           return std::string(NameOf(instance.param));
+                         });
+
+class FilmOfLogs : public testing::TestWithParam<ReplicationModel> {};
+
+TEST_P(FilmOfLogs, EveryConfirmedWriteIsInTheLogOfEachNode) {
+  const Filmed filmed = FilmOf(With(GetParam()));
+  const auto logs = LogsOf(filmed.scene);
+  ASSERT_EQ(logs.size(), 3u);
+  for (const reports::Operation& op : filmed.result.history.ops()) {
+    if (!op.WriteAcknowledged()) continue;
+    for (const auto& [node, log] : logs) {
+      EXPECT_EQ(std::count(log.begin(), log.end(), op.op_id), 1)
+          << op.op_id << " at " << filmed.scene.parties[std::size_t(node)];
+    }
+  }
+  EXPECT_GT(Count(filmed.scene, SceneMessage::kEntries), 0u);
+  EXPECT_GT(Count(filmed.scene, SceneMessage::kHas), 0u);
+}
+
+TEST_P(FilmOfLogs, APowerFailureIsSeenWithItsEnd) {
+  Scenario scenario = With(GetParam());
+  scenario.faults.timeline = {At("off", FaultKind::kPowerLoss,
+                                 300 * kMillisecond, {Target::Node(NodeId(2))},
+                                 200 * kMillisecond)};
+  const Scene scene = FilmOf(scenario).scene;
+  const auto down = std::find_if(
+      scene.events.begin(), scene.events.end(),
+      [](const SceneEvent& event) { return event.kind == SceneEvent::kDown; });
+  ASSERT_NE(down, scene.events.end());
+  EXPECT_EQ(down->a, 1u);
+  EXPECT_EQ(scene.parties[std::size_t(down->node)], "n2");
+  EXPECT_EQ(down->at_ns, 300 * kMillisecond);
+  EXPECT_TRUE(std::any_of(down, scene.events.end(), [&](const auto& event) {
+    return event.kind == SceneEvent::kUp && event.node == down->node;
+  }));
+}
+
+INSTANTIATE_TEST_SUITE_P(Models, FilmOfLogs,
+                         testing::Values(ReplicationModel::kPrimaryBackup,
+                                         ReplicationModel::kRaft),
+                         [](const auto& instance) {
+                           return std::string(NameOf(instance.param));
+                         });
+
+TEST(SceneRecorder, AFilmThatBeginsLaterKnowsTheLogsOfThen) {
+  const Scenario scenario = With(ReplicationModel::kRaft);
+  const Filmed whole = FilmOf(scenario);
+  const Nanos from = whole.result.load_began + whole.result.load_ended / 2;
+  const Filmed late = FilmOf(scenario, {.from = from});
+  EXPECT_LT(late.scene.messages.size(), whole.scene.messages.size());
+  EXPECT_GE(late.scene.events.front().at_ns, whole.result.load_ended / 2);
+  const auto logs = LogsOf(whole.scene);
+  for (const auto& [node, log] : LogsOf(late.scene)) {
+    const std::string& name = late.scene.parties[std::size_t(node)];
+    const auto& all = whole.scene.parties;
+    const auto place = std::find(all.begin(), all.end(), name) - all.begin();
+    const std::vector<std::uint64_t>& same =
+        logs.at(static_cast<std::int32_t>(place));
+    ASSERT_EQ(log.size(), same.size()) << name;
+    const auto last = std::ptrdiff_t(std::min<std::size_t>(40, log.size()));
+    EXPECT_TRUE(std::equal(log.end() - last, log.end(), same.end() - last))
+        << name;
+  }
+}
+
+TEST(SceneRecorder, SaysThatMessagesWereLeftOut) {
+  const Scene scene =
+      FilmOf(With(ReplicationModel::kRaft), {.most_messages = 10}).scene;
+  EXPECT_EQ(scene.messages.size(), 10u);
+  EXPECT_TRUE(scene.cut);
+}
+
+TEST(SceneRecorder, KnowsWhatOfAFileAPowerFailureCannotTake) {
+  Scenario scenario = With(ReplicationModel::kRaft);
+  EXPECT_TRUE(FilmOf(scenario).scene.files.empty());
+  const Filmed filmed = FilmOf(scenario, {.files = true});
+  EXPECT_EQ(filmed.result.digest, MustRun(scenario).digest);
+  std::map<std::pair<std::int32_t, std::string>, reports::SceneFile> last;
+  bool waited = false;
+  for (const reports::SceneFile& file : filmed.scene.files) {
+    EXPECT_LE(file.on_disk, std::max<std::int64_t>(0, file.bytes));
+    waited |= file.on_disk < file.bytes;
+    last[{file.node, file.path}] = file;
+  }
+  EXPECT_TRUE(waited);
+  EXPECT_GE(last.size(), 3u);  // each node has a log
+}
+
+TEST(SceneRecorder, SeesAShardMoveBetweenGroups) {
+  Scenario scenario = With(ReplicationModel::kRaft);
+  scenario.cluster.nodes = 6;
+  scenario.cluster.groups = 2;
+  scenario.cluster.config_service = ConfigServiceKind::kNone;
+  FaultSpec move = At("move", FaultKind::kMoveShard, 300 * kMillisecond, {});
+  move.key = "k0";
+  move.group = 3;
+  scenario.faults.timeline = {move};
+  const Scene scene = FilmOf(scenario).scene;
+  ASSERT_EQ(scene.groups.size(), 2u);
+  EXPECT_EQ(scene.groups[1].nodes,
+            (std::vector<std::string>{"n4", "n5", "n6"}));
+  // Nobody serves the keys between the last two states.
+  using State = std::pair<std::uint32_t, int>;
+  std::vector<State> states;
+  for (const reports::SceneShards& shards : scene.shards) {
+    for (const auto& range : shards.ranges) {
+      const State state{shards.group, range.state};
+      const bool first = range.begin.empty() || range.begin == "k0";
+      if (first && (states.empty() || states.back() != state)) {
+        states.push_back(state);
+      }
+    }
+  }
+  using reports::SceneShards;
+  EXPECT_EQ(states, (std::vector<State>{{2, SceneShards::kOwned},
+                                        {3, SceneShards::kArrives},
+                                        {2, SceneShards::kLeaves},
+                                        {3, SceneShards::kOwned}}));
+  EXPECT_GT(Count(scene, SceneMessage::kMove), 0u);
+  // The logs of both groups are in the film.
+  EXPECT_EQ(LogsOf(scene).size(), 6u);
+}
+
+TEST(MessageReader, ADamagedMessageHasNoMeaning) {
+  MessageReader reader("raft");
+  for (const Slice bytes : {Slice(), Slice("no frame"), Slice("\0\0\0\0", 4)}) {
+    SceneMessage message;
+    reader.Read(bytes, kFirstDataGroup, &message);
+    EXPECT_EQ(message.kind, SceneMessage::kOther);
+  }
+}
+
+}  // namespace
+}  // namespace wringer::sim
