@@ -1,71 +1,5 @@
 add_compile_options(${WR_RARE_FLAGS})
 
-# What the binary says about itself; the digest never depends on it.
-set(WR_FLAGS "${CMAKE_CXX_FLAGS}")
-configure_file(build_info.h.in build_info/sim/cli/build_info.h @ONLY)
-
-# The commit is looked up again when a source or the commit checked out changed:
-# a finding must not name another than it was found in.
-set(built_commit ${CMAKE_CURRENT_BINARY_DIR}/build_info/built_commit.cc)
-file(GLOB_RECURSE sources ${PROJECT_SOURCE_DIR}/engine/*.cc
-     ${PROJECT_SOURCE_DIR}/engine/*.h ${PROJECT_SOURCE_DIR}/reports/*.cc
-     ${PROJECT_SOURCE_DIR}/reports/*.h ${PROJECT_SOURCE_DIR}/sim/*.cc
-     ${PROJECT_SOURCE_DIR}/sim/*.h)
-execute_process(
-  COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --git-path logs/HEAD
-  OUTPUT_VARIABLE checkouts
-  OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-if(checkouts)
-  get_filename_component(checkouts ${checkouts} ABSOLUTE BASE_DIR
-                         ${PROJECT_SOURCE_DIR})
-  if(EXISTS ${checkouts})
-    list(APPEND sources ${checkouts})
-  endif()
-endif()
-add_custom_command(
-  OUTPUT ${built_commit}
-  COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUT=${built_commit} -P
-          ${PROJECT_SOURCE_DIR}/scripts/cmake/built_commit.cmake
-  DEPENDS ${sources} ${PROJECT_SOURCE_DIR}/scripts/cmake/built_commit.cmake
-  COMMENT "Looking up the commit" VERBATIM)
-
-# What a run says, as text, JSON and page. No files, no terminal: WebAssembly has
-# this library, too.
-wringer_library(
-  sim_cli_report
-  SOURCES
-    print_run.cc
-    program.cc
-    report/remedies.cc
-    report/run_report_of.cc
-    report/second_look.cc
-    report/settings.cc
-    report/words.cc
-  HEADERS
-    commands.h
-  DEPS
-    reports_check
-    reports_history
-    reports_render
-    reports_report
-    reports_stats
-    sim_core
-    sim_design
-    sim_explain
-    sim_scene
-    sim_run
-    sim_scenario
-    sim_verdict
-    sim_workload)
-set_source_files_properties(${built_commit} PROPERTIES
-                            SKIP_UNITY_BUILD_INCLUSION ON)
-target_sources(sim_cli_report PRIVATE ${built_commit})
-target_include_directories(sim_cli_report
-                           PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/build_info)
-if(WASI)
-  return()
-endif()
-
 wringer_library(
   sim_cli
   SOURCES
@@ -104,7 +38,7 @@ wringer_library(
     reproduce/log_differences.cc
     reproduce/node_lines.cc
     reproduce/replay_command.cc
-    report/finding_folder.cc
+    finding_folder.cc
     run/run_command.cc
     run/one_run.cc
     scenario_command.cc
@@ -124,7 +58,7 @@ wringer_library(
     $<BUILD_INTERFACE:CLI11::CLI11>
     engine_deploy
     engine_query
-    sim_cli_report
+    sim_report
     reports_check
     reports_history
     reports_render

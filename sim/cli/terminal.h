@@ -15,7 +15,7 @@
 #include "engine/settings/diagnostic.h"
 #include "reports/render/style.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/program.h"
+#include "sim/explain/report/program.h"
 
 namespace wringer::cli {
 

@@ -7,3 +7,5 @@ wringer_library(
   HEADERS judged_run.h
   DEPS engine_base reports_report reports_stats sim_campaign sim_verdict
   PRIVATE_DEPS sim_system sim_design sim_workload absl::strings)
+
+add_subdirectory(report)

@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/cli/command_line.h"
-#include "sim/cli/program.h"
+#include "sim/explain/report/program.h"
 #include "sim/explain/run_and_judge.h"
 #include "sim/campaign/world_swarm.h"
 #include "sim/library/serve.h"

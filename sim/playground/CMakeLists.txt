@@ -1,7 +1,7 @@
 # The program of the playground. Tests build it for this machine; the preset
 # `wasm` builds it for browsers.
 add_executable(playground_program film.cc film.h main.cc)
-target_link_libraries(playground_program PRIVATE wringer_options sim_cli_report
+target_link_libraries(playground_program PRIVATE wringer_options sim_report
                                                  sim_scene sim_kv)
 if(NOT WASI)
   return()

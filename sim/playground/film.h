@@ -28,7 +28,7 @@
 #include <string>
 
 #include "reports/scene/scene.h"
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 
 namespace wringer::playground {
 

@@ -4,7 +4,7 @@
 #include "absl/strings/str_format.h"
 #include "engine/base/hash.h"
 #include "sim/cli/load.h"
-#include "sim/cli/program.h"
+#include "sim/explain/report/program.h"
 
 namespace wringer::cli {
 

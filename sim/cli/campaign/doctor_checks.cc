@@ -17,7 +17,7 @@
 #include "sim/cli/campaign/build_id.h"
 #include "sim/cli/campaign/subprocess.h"
 #include "sim/cli/load.h"
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
 #include "sim/campaign/self_test.h"

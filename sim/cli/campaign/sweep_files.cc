@@ -12,7 +12,7 @@
 #include "sim/cli/campaign/corpus_files.h"
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/load.h"
-#include "sim/cli/report/finding_folder.h"
+#include "sim/cli/finding_folder.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/campaign/seed_corpus.h"

@@ -12,7 +12,7 @@
 #include "reports/render/junit.h"
 #include "sim/cli/campaign/build_id.h"
 #include "sim/cli/campaign/sweep_report.h"
-#include "sim/cli/program.h"
+#include "sim/explain/report/program.h"
 #include "sim/cli/terminal.h"
 
 namespace wringer::cli {

@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "sim/cli/crashcheck_program.h"
 #include "sim/cli/load.h"
-#include "sim/cli/program.h"
+#include "sim/explain/report/program.h"
 #include "sim/cli/program/program_page.h"
 #include "sim/cli/program/program_text.h"
 #include "sim/cli/terminal.h"

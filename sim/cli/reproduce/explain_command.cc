@@ -14,7 +14,7 @@
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/cli/reproduce/explanation.h"
 #include "sim/cli/reproduce/log_differences.h"
 #include "sim/cli/reproduce/node_lines.h"

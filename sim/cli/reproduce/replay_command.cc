@@ -14,7 +14,7 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/divergence_report.h"
 #include "sim/cli/load.h"
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/cli/reproduce/stop_point.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"

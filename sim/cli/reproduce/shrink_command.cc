@@ -17,7 +17,7 @@
 #include "sim/cli/campaign/subprocess.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/cli/reproduce/shrink_text.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"

@@ -10,7 +10,7 @@
 #include "reports/render/html.h"
 #include "reports/render/perfetto.h"
 #include "sim/cli/load.h"
-#include "sim/cli/report/run_report_of.h"
+#include "sim/explain/report/run_report_of.h"
 #include "sim/cli/run/trace_options.h"
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/swarm_flags.h"

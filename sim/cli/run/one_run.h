@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/run/run.h"
 
 namespace wringer::cli {

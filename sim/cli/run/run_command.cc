@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/print_run.h"
-#include "sim/cli/report/finding_folder.h"
+#include "sim/explain/report/print_run.h"
+#include "sim/cli/finding_folder.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"

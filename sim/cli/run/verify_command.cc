@@ -7,7 +7,7 @@
 #include "reports/history/json_writer.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/divergence_report.h"
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"

@@ -1,4 +1,4 @@
-#include "sim/cli/program.h"
+#include "sim/explain/report/program.h"
 
 #include <cstdlib>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "sim/cli/build_info.h"
+#include "sim/explain/report/build_info.h"
 
 namespace wringer::cli {
 namespace {

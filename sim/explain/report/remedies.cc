@@ -1,4 +1,4 @@
-#include "sim/cli/report/remedies.h"
+#include "sim/explain/report/remedies.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "sim/cli/report/settings.h"
+#include "sim/explain/report/settings.h"
 
 #include <optional>
 #include <string>

@@ -1,4 +1,4 @@
-#include "sim/cli/report/words.h"
+#include "sim/explain/report/words.h"
 
 #include <algorithm>
 #include <map>
@@ -12,7 +12,7 @@
 #include "absl/strings/substitute.h"
 #include "engine/base/counted.h"
 #include "reports/transactions/levels.h"
-#include "sim/cli/program.h"
+#include "sim/explain/report/program.h"
 #include "sim/explain/slow_spells.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/scenario/names.h"

@@ -1,4 +1,4 @@
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 
 #include <iterator>
 #include <map>
@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
-#include "sim/cli/program.h"
+#include "sim/explain/report/program.h"
 #include "sim/kv/design/expectation.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/liveness_words.h"

@@ -1,12 +1,12 @@
 // Finds design changes that would have avoided a violation. Runs the scenario
 // again with the same seed and faults, and one changed design choice.
-#ifndef WR_SIM_CLI_REPORT_REMEDIES_H_
-#define WR_SIM_CLI_REPORT_REMEDIES_H_
+#ifndef WR_SIM_EXPLAIN_REPORT_REMEDIES_H_
+#define WR_SIM_EXPLAIN_REPORT_REMEDIES_H_
 
 #include <vector>
 
 #include "reports/report/run_report.h"
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 
 namespace wringer::cli {
 
@@ -17,4 +17,4 @@ std::vector<reports::ReportRemedy> RemediesFor(const PrintedRun& run);
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_CLI_REPORT_REMEDIES_H_
+#endif  // WR_SIM_EXPLAIN_REPORT_REMEDIES_H_

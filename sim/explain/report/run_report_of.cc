@@ -1,4 +1,4 @@
-#include "sim/cli/report/run_report_of.h"
+#include "sim/explain/report/run_report_of.h"
 
 #include <algorithm>
 #include <functional>
@@ -15,10 +15,10 @@
 #include "reports/history/describe.h"
 #include "reports/report/from_history.h"
 #include "reports/report/story.h"
-#include "sim/cli/program.h"
-#include "sim/cli/report/remedies.h"
-#include "sim/cli/report/settings.h"
-#include "sim/cli/report/words.h"
+#include "sim/explain/report/program.h"
+#include "sim/explain/report/remedies.h"
+#include "sim/explain/report/settings.h"
+#include "sim/explain/report/words.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/signature.h"

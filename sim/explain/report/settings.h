@@ -1,6 +1,6 @@
 // The settings of a scenario that differ from the defaults.
-#ifndef WR_SIM_CLI_REPORT_SETTINGS_H_
-#define WR_SIM_CLI_REPORT_SETTINGS_H_
+#ifndef WR_SIM_EXPLAIN_REPORT_SETTINGS_H_
+#define WR_SIM_EXPLAIN_REPORT_SETTINGS_H_
 
 #include <vector>
 
@@ -15,4 +15,4 @@ std::vector<reports::ReportSetting> SettingsOf(const sim::Scenario& scenario);
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_CLI_REPORT_SETTINGS_H_
+#endif  // WR_SIM_EXPLAIN_REPORT_SETTINGS_H_

@@ -1,15 +1,15 @@
 // Fills in a whole RunReport for the HTML page of a run. Text and JSON need
-// only the part that BriefReportOf in sim/cli/print_run.h fills in.
-#ifndef WR_SIM_CLI_REPORT_RUN_REPORT_OF_H_
-#define WR_SIM_CLI_REPORT_RUN_REPORT_OF_H_
+// only the part that BriefReportOf in sim/explain/report/print_run.h fills in.
+#ifndef WR_SIM_EXPLAIN_REPORT_RUN_REPORT_OF_H_
+#define WR_SIM_EXPLAIN_REPORT_RUN_REPORT_OF_H_
 
 #include <optional>
 #include <vector>
 
 #include "engine/base/slice.h"
 #include "reports/report/run_report.h"
-#include "sim/cli/print_run.h"
-#include "sim/cli/report/second_look.h"
+#include "sim/explain/report/print_run.h"
+#include "sim/explain/report/second_look.h"
 #include "sim/kv/scene/scene_recorder.h"
 
 namespace wringer::cli {
@@ -52,4 +52,4 @@ class Reporter {
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_CLI_REPORT_RUN_REPORT_OF_H_
+#endif  // WR_SIM_EXPLAIN_REPORT_RUN_REPORT_OF_H_

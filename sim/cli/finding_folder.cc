@@ -1,4 +1,4 @@
-#include "sim/cli/report/finding_folder.h"
+#include "sim/cli/finding_folder.h"
 
 #include <filesystem>
 
@@ -8,8 +8,8 @@
 #include "reports/render/html.h"
 #include "reports/render/story.h"
 #include "sim/cli/load.h"
-#include "sim/cli/print_run.h"
-#include "sim/cli/report/run_report_of.h"
+#include "sim/explain/report/print_run.h"
+#include "sim/explain/report/run_report_of.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
 #include "sim/campaign/capsule.h"

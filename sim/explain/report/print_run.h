@@ -1,7 +1,7 @@
 // Prints a checked run as text and as JSON. This file fills in a RunReport, and
 // reports/render formats it.
-#ifndef WR_SIM_CLI_PRINT_RUN_H_
-#define WR_SIM_CLI_PRINT_RUN_H_
+#ifndef WR_SIM_EXPLAIN_REPORT_PRINT_RUN_H_
+#define WR_SIM_EXPLAIN_REPORT_PRINT_RUN_H_
 
 #include <cstdint>
 #include <string>
@@ -10,7 +10,7 @@
 #include "reports/render/style.h"
 #include "reports/report/figures.h"
 #include "reports/report/run_report.h"
-#include "sim/cli/commands.h"
+#include "sim/explain/report/exit_code.h"
 #include "sim/explain/judged_run.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
@@ -34,7 +34,7 @@ struct PrintedRun {
 // "3 nodes, raft, wal group 2 ms, 8 clients".
 std::string DesignLine(const sim::Scenario& scenario);
 // Fills the part of a RunReport that text and JSON output need. An HTML page
-// also needs the slower part in sim/cli/report/run_report_of.h.
+// also needs the slower part in sim/explain/report/run_report_of.h.
 reports::RunReport BriefReportOf(const PrintedRun& run);
 // See reports/render/run_text.h.
 std::string RunText(const PrintedRun& run, const reports::Style& style);
@@ -49,4 +49,4 @@ inline ExitCode ExitCodeOf(const sim::Verdict& verdict) {
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_CLI_PRINT_RUN_H_
+#endif  // WR_SIM_EXPLAIN_REPORT_PRINT_RUN_H_

@@ -1,7 +1,7 @@
 // The name and version of `wringer`, and helpers that format numbers and
 // command-line arguments. Does not depend on a terminal or on child processes.
-#ifndef WR_SIM_CLI_PROGRAM_H_
-#define WR_SIM_CLI_PROGRAM_H_
+#ifndef WR_SIM_EXPLAIN_REPORT_PROGRAM_H_
+#define WR_SIM_EXPLAIN_REPORT_PROGRAM_H_
 
 #include <cstdint>
 #include <optional>
@@ -52,4 +52,4 @@ void AppendSetFlags(const std::vector<std::string>& settings,
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_CLI_PROGRAM_H_
+#endif  // WR_SIM_EXPLAIN_REPORT_PROGRAM_H_

@@ -1,13 +1,13 @@
 // The sentences of a report: its headline, the cause of a failure, the faults,
 // and the reasons to trust a run that passed.
-#ifndef WR_SIM_CLI_REPORT_WORDS_H_
-#define WR_SIM_CLI_REPORT_WORDS_H_
+#ifndef WR_SIM_EXPLAIN_REPORT_WORDS_H_
+#define WR_SIM_EXPLAIN_REPORT_WORDS_H_
 
 #include <string>
 #include <vector>
 
 #include "reports/report/run_report.h"
-#include "sim/cli/print_run.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/scenario/fault_spec.h"
 
 namespace wringer::cli {
@@ -54,4 +54,4 @@ std::string LimitsOf(const PrintedRun& run);
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_CLI_REPORT_WORDS_H_
+#endif  // WR_SIM_EXPLAIN_REPORT_WORDS_H_

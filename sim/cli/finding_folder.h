@@ -7,8 +7,8 @@
 //     history.jsonl  what the clients saw
 //     trace.txt      the trace of all nodes around the time of the violation
 //   OUT/latest -> the folder of the last run
-#ifndef WR_SIM_CLI_REPORT_FINDING_FOLDER_H_
-#define WR_SIM_CLI_REPORT_FINDING_FOLDER_H_
+#ifndef WR_SIM_CLI_FINDING_FOLDER_H_
+#define WR_SIM_CLI_FINDING_FOLDER_H_
 
 #include <string>
 
@@ -45,4 +45,4 @@ absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_CLI_REPORT_FINDING_FOLDER_H_
+#endif  // WR_SIM_CLI_FINDING_FOLDER_H_

@@ -1,4 +1,4 @@
-#include "sim/cli/report/second_look.h"
+#include "sim/explain/report/second_look.h"
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"

@@ -2,8 +2,8 @@
 // each disk held the writes that the stories are about, and the background work
 // of the nodes. It watches a second execution of the run, because the stories
 // are known only after the first.
-#ifndef WR_SIM_CLI_REPORT_SECOND_LOOK_H_
-#define WR_SIM_CLI_REPORT_SECOND_LOOK_H_
+#ifndef WR_SIM_EXPLAIN_REPORT_SECOND_LOOK_H_
+#define WR_SIM_EXPLAIN_REPORT_SECOND_LOOK_H_
 
 #include <map>
 #include <memory>
@@ -86,4 +86,4 @@ class SecondLook final : public sim::RunWitness {
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_CLI_REPORT_SECOND_LOOK_H_
+#endif  // WR_SIM_EXPLAIN_REPORT_SECOND_LOOK_H_
