@@ -41,7 +41,8 @@ class OrderParser {
       WR_RETURN_IF_ERROR(ReadName(&order.spec.field, "the field of records"));
     }
     if (Now().kind == Token::Kind::kEnd) return order;
-    return Mistake(text_, Now(), "nothing more is expected", "remove the rest");
+    return InputError(text_, Now(), "nothing more is expected",
+                      "remove the rest");
   }
 
  private:
@@ -53,8 +54,8 @@ class OrderParser {
   }
   absl::Status Expect(Slice word, Slice example) {
     if (TakeIf(word)) return absl::OkStatus();
-    return Mistake(text_, Now(), absl::StrCat("expected \"", word, "\""),
-                   absl::StrCat("as in: ", example));
+    return InputError(text_, Now(), absl::StrCat("expected \"", word, "\""),
+                      absl::StrCat("as in: ", example));
   }
   absl::Status ReadName(std::string* name, Slice what) {
     const Token& token = Now();
@@ -63,8 +64,8 @@ class OrderParser {
                        !token.text.empty() &&
                        token.text.size() <= kMostIndexNameBytes;
     if (!valid) {
-      return Mistake(text_, token, absl::StrCat("expected ", what),
-                     absl::StrCat("as in: ", kCreate));
+      return InputError(text_, token, absl::StrCat("expected ", what),
+                        absl::StrCat("as in: ", kCreate));
     }
     *name = token.text;
     ++place_;

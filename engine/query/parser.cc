@@ -71,7 +71,7 @@ class Parser {
     return true;
   }
   void Fail(const Token& token, Slice problem, Slice remedy) {
-    if (mistake_.ok()) mistake_ = Mistake(text_, token, problem, remedy);
+    if (mistake_.ok()) mistake_ = InputError(text_, token, problem, remedy);
   }
   void FailUnknown(const Token& token, const std::vector<Slice>& known,
                    Slice otherwise) {

@@ -45,8 +45,8 @@ bool ReadQuoted(Slice query, Token* token) {
 
 }  // namespace
 
-absl::Status Mistake(Slice query, const Token& token, Slice problem,
-                     Slice remedy) {
+absl::Status InputError(Slice query, const Token& token, Slice problem,
+                        Slice remedy) {
   const std::size_t from = token.at - std::min(token.at, kContext);
   const std::size_t behind = token.at + token.size;
   const std::string place = token.kind == Token::Kind::kEnd
@@ -75,8 +75,8 @@ absl::Status Split(Slice query, std::vector<Token>* tokens) {
     if (query[i] == '\'') {
       token.kind = Token::Kind::kText;
       if (!ReadQuoted(query, &token)) {
-        return Mistake(query, token, "a text does not end",
-                       "close it with ', and write '' for a quote in it");
+        return InputError(query, token, "a text does not end",
+                          "close it with ', and write '' for a quote in it");
       }
     } else if (IsWordLetter(query[i])) {
       token.kind = Token::Kind::kWord;
@@ -92,9 +92,9 @@ absl::Status Split(Slice query, std::vector<Token>* tokens) {
       token.kind = Token::Kind::kSign;
       if (sign == std::end(kSigns)) {
         token.size = 1;
-        return Mistake(query, token, "unknown sign",
-                       "put keys and texts with such letters into quotes: "
-                       "'a b'");
+        return InputError(query, token, "unknown sign",
+                          "put keys and texts with such letters into quotes: "
+                          "'a b'");
       }
       token.size = sign->size();
       token.text = std::string(*sign);

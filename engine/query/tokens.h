@@ -30,8 +30,8 @@ absl::Status Split(Slice query, std::vector<Token>* tokens);
 
 // Returns an error such as "PROBLEM at 13: scan user:* >wehre< city = 'Oslo';
 // REMEDY". Unprintable characters become "?".
-absl::Status Mistake(Slice query, const Token& token, Slice problem,
-                     Slice remedy);
+absl::Status InputError(Slice query, const Token& token, Slice problem,
+                        Slice remedy);
 
 }  // namespace wringer::query
 

@@ -11,7 +11,8 @@
 // - A client that expects a key to be still absent: see wire::AbsentTag.
 // - The move of a shard begins again if it has missed a deletion
 //   (engine/shard/mover.h).
-// - An incremental backup compares lists of keys (engine/server/daemon/backup.h).
+// - An incremental backup compares lists of keys
+// (engine/server/daemon/backup.h).
 //
 // A replica sweeps once when it first leads. After that, it costs nothing while
 // no key is deleted.

@@ -84,7 +84,7 @@ std::optional<std::int64_t> ReadQuantity(const DocValue& value,
     return std::nullopt;
   }
   std::int64_t n = 0;
-  Mistake bad = ParseQuantity(value.text, dimension, &n);
+  InputError bad = ParseQuantity(value.text, dimension, &n);
   if (!bad.ok()) {
     log->Error(value.span, std::move(bad.message), std::move(bad.help));
     return std::nullopt;
@@ -103,7 +103,7 @@ std::optional<Range<std::int64_t>> ReadRange(const DocValue& value,
     return std::nullopt;
   }
   Range<std::int64_t> range;
-  Mistake bad = ParseRange(value.text, dimension, &range);
+  InputError bad = ParseRange(value.text, dimension, &range);
   if (!bad.ok()) {
     log->Error(value.span, std::move(bad.message), std::move(bad.help));
     return std::nullopt;

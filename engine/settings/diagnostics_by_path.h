@@ -32,7 +32,7 @@ class DiagnosticsByPath {
     log_.Error(Locate(document_, path).span, std::move(message),
                std::move(help));
   }
-  void ErrorUnlessOk(Slice path, Mistake mistake) {
+  void ErrorUnlessOk(Slice path, InputError mistake) {
     if (mistake.ok()) return;
     Error(path, std::move(mistake.message), std::move(mistake.help));
   }

@@ -141,7 +141,7 @@ Slice BinaryMeant(const DimensionInfo& info, Slice suffix) {
   return "";
 }
 
-Mistake UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
+InputError UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
   if (suffix.empty()) {
     return {absl::StrCat("\"", number, "\" has no unit"),
             absl::StrCat(info.noun, " is written like ", info.example,
@@ -180,7 +180,7 @@ Slice NounOf(Dimension dimension) { return InfoOf(dimension).noun; }
 Slice ExampleOf(Dimension dimension) { return InfoOf(dimension).example; }
 Slice UnitsOf(Dimension dimension) { return InfoOf(dimension).units; }
 
-Mistake ParseQuantity(Slice text, Dimension dimension, std::int64_t* value) {
+InputError ParseQuantity(Slice text, Dimension dimension, std::int64_t* value) {
   const DimensionInfo& info = InfoOf(dimension);
   if (dimension == Dimension::kBandwidth && text == kUnlimited) {
     *value = 0;
@@ -258,15 +258,15 @@ std::string FormatQuantity(std::int64_t value, Dimension dimension) {
   return absl::StrCat(value, info.list[0].suffix);
 }
 
-Mistake ParseRange(Slice text, Dimension dimension,
-                   Range<std::int64_t>* range) {
+InputError ParseRange(Slice text, Dimension dimension,
+                      Range<std::int64_t>* range) {
   const std::size_t dots = text.find("..");
   if (dots == Slice::npos) {
-    Mistake bad = ParseQuantity(text, dimension, &range->low);
+    InputError bad = ParseQuantity(text, dimension, &range->low);
     range->high = range->low;
     return bad;
   }
-  Mistake bad = ParseQuantity(text.substr(0, dots), dimension, &range->low);
+  InputError bad = ParseQuantity(text.substr(0, dots), dimension, &range->low);
   if (bad.ok()) {
     bad = ParseQuantity(text.substr(dots + 2), dimension, &range->high);
   }

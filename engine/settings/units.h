@@ -17,7 +17,7 @@
 namespace wringer::settings {
 
 // Why a quantity could not be read, and what to write instead.
-struct Mistake {
+struct InputError {
   std::string message;
   std::string help;
   bool ok() const { return message.empty(); }
@@ -32,14 +32,15 @@ enum class Dimension : std::uint8_t {
   kBandwidth,  // bit/s kbit/s Mbit/s Gbit/s B/s KiB/s MiB/s GiB/s, unlimited
 };
 
-Mistake ParseQuantity(Slice text, Dimension dimension, std::int64_t* value);
+InputError ParseQuantity(Slice text, Dimension dimension, std::int64_t* value);
 std::string FormatQuantity(std::int64_t value, Dimension dimension);
 inline std::string DurationText(Nanos t) {
   return FormatQuantity(t, Dimension::kDuration);
 }
 
 // Parses "low..high", or a single quantity for both ends. Refuses low > high.
-Mistake ParseRange(Slice text, Dimension dimension, Range<std::int64_t>* range);
+InputError ParseRange(Slice text, Dimension dimension,
+                      Range<std::int64_t>* range);
 std::string FormatRange(const Range<std::int64_t>& range, Dimension dimension);
 
 // NounOf gives "a duration", for messages; ExampleOf gives `"30s"`, for help.

@@ -77,7 +77,8 @@ enum class OpKind : std::uint8_t {
   // leader proposes this, so it needs no session.
   kExpire = 12,
   kPurge = 13,  // removes tombstones; like kExpire, it comes from the leader
-  // Replaces the users of a real cluster (engine/server/daemon/users/user_store.h).
+  // Replaces the users of a real cluster
+  // (engine/server/daemon/users/user_store.h).
   kUsers = 14,
 };
 // Reads have no effect, so they may be repeated and need no session.

@@ -29,7 +29,7 @@ wringer_library(
     search/usefulness.cc
     sessions.cc
     staleness.cc
-    witness_order.cc
+    log_order.cc
     zones.cc
   HEADERS
     facts/scan_keys.h

@@ -96,9 +96,9 @@ class AtMostOnceChecker {
     // epoch.
     const bool may_lag = op.read_given == ReadLevel::kLocal ||
                          op.read_given == ReadLevel::kBounded;
-    if (may_lag && op.witness.epoch() != newer.witness.epoch()) return false;
-    return op.witness.present() && newer.witness.present() &&
-           op.witness.index > newer.witness.index;
+    if (may_lag && op.place.epoch() != newer.place.epoch()) return false;
+    return op.place.present() && newer.place.present() &&
+           op.place.index > newer.place.index;
   }
 
   void AtTheEnd(KeyId key, OpIndex newest, OpIndex seen_by, OpIndex blamed) {
@@ -125,7 +125,7 @@ class AtMostOnceChecker {
     Finding finding{.kind = "duplicate-apply", .key = write.key};
     finding.ops = {made, newest, seen_by};
     if (late != kNoOp) finding.ops.push_back(late);
-    finding.witness_op = late;
+    finding.proof_op = late;
     finding.victim_op = newest;
     Complete(history_, &finding);
     finding.Say(ClientText(write), " sent ", ActionText(history_, write), " ",

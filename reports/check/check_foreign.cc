@@ -171,7 +171,7 @@ class SearchStory {
   Finding Tell() {
     const SearchResult& failure = shrunk_.failure;
     finding_.kind = "non-linearizable";
-    finding_.witness_op = failure.failed_source;
+    finding_.proof_op = failure.failed_source;
     for (const SearchOp& op : shrunk_.ops) finding_.ops.push_back(op.source);
     for (const std::uint32_t op : shrunk_.made_initial) {
       finding_.ops.push_back(op);
@@ -275,7 +275,7 @@ std::vector<std::pair<std::uint32_t, ValueId>> ValuesOf(const ForeignOp& op,
 // If the operation that shows the violation saw a value that only failed
 // operations wrote, explains the finding by that.
 void BlameFailedWrite(const ForeignHistory& history, Finding* finding) {
-  const ForeignOp& read = history.ops[finding->witness_op];
+  const ForeignOp& read = history.ops[finding->proof_op];
   for (const auto& seen : ValuesOf(read, /*written=*/false)) {
     const auto makes = [&](const ForeignOp& op) {
       const bool part = op.kind == ForeignKind::kAppend && op.key == seen.first;
@@ -290,8 +290,8 @@ void BlameFailedWrite(const ForeignHistory& history, Finding* finding) {
     }
     const std::string value = PrintableText(history.values.Text(seen.second));
     *finding = {.kind = "dirty-read",
-                .ops = {finding->witness_op},
-                .witness_op = finding->witness_op,
+                .ops = {finding->proof_op},
+                .proof_op = finding->proof_op,
                 .lines = {failed->ret_line}};
     finding->Say(ForeignOpText(history, read), " saw ", value, ".");
     finding->Say(value, " comes from ", ForeignOpText(history, *failed),
@@ -435,7 +435,7 @@ class ForeignChecker {
     if (result_.findings.size() < CheckResult::kFindingsMost) {
       BlameFailedWrite(history_, &finding);
     }
-    const ForeignOp& failed = history_.ops[finding.witness_op];
+    const ForeignOp& failed = history_.ops[finding.proof_op];
     finding.key = failed.key;
     if (history_.model != ForeignModel::kMultiRegister) {
       finding.key_text = PrintableText(history_.keys.Text(failed.key));
@@ -489,7 +489,7 @@ CheckResult CheckForeign(const ForeignHistory& history,
   CheckResult other = ForeignChecker(from_zero, budget).Run();
   // If both checks fail, report the one that fails later in the history.
   const auto failed_at = [&history](const CheckResult& check) {
-    return history.ops[check.findings[0].witness_op].ret;
+    return history.ops[check.findings[0].proof_op].ret;
   };
   if (!other.findings.empty() && failed_at(other) <= failed_at(result)) {
     return result;
@@ -509,12 +509,12 @@ CheckResult CheckForeign(const ForeignHistory& history,
 
 std::vector<PlacedOp> LegalOrder(const ForeignHistory& history,
                                  const Finding& finding) {
-  if (finding.witness_op == kNoOp) return {};
+  if (finding.proof_op == kNoOp) return {};
   const SearchInput input = ForeignBuilder(history, finding.ops).Build();
   SequentialModel& model = *input.model;
   std::vector<PlacedOp> order;
   for (const auto& [op, state] :
-       OrderBefore(&model, input.ops, finding.witness_op)) {
+       OrderBefore(&model, input.ops, finding.proof_op)) {
     const bool determined =
         model.Makes(op.action) != kNoState ||
         model.GuardOf(op.action) == SequentialModel::Guard::kOne;
@@ -563,7 +563,7 @@ void HintAtInitialValue(const ForeignHistory& history, CheckResult* result) {
       history.ops.size() > kCopiedMost) {
     return;
   }
-  const ForeignOp& failed = history.ops[result->findings[0].witness_op];
+  const ForeignOp& failed = history.ops[result->findings[0].proof_op];
   const bool cas = failed.kind == ForeignKind::kCas;
   ForeignHistory other = history;
   other.initial = cas ? failed.expected : failed.value;

@@ -33,7 +33,7 @@ struct PlacedOp {
 };
 
 // For a drawing of `finding`: a legal order of its operations that returned
-// before its `witness_op` did, after which that operation is impossible. Empty
+// before its `proof_op` did, after which that operation is impossible. Empty
 // if a short search finds none.
 std::vector<PlacedOp> LegalOrder(const ForeignHistory& history,
                                  const Finding& finding);

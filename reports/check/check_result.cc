@@ -97,9 +97,8 @@ void Complete(const History& history, Finding* finding) {
     start = std::min(start, history.op(op).call_ns);
     end = std::max(end, EndNs(history.op(op)));
   }
-  finding->at_ns = finding->witness_op == kNoOp
-                       ? end
-                       : EndNs(history.op(finding->witness_op));
+  finding->at_ns =
+      finding->proof_op == kNoOp ? end : EndNs(history.op(finding->proof_op));
   finding->faults = FaultsIn(history, start, end);
 }
 

@@ -63,7 +63,7 @@ struct Finding {
   // ForeignHistory::ops.
   std::vector<OpIndex> ops{};
   // The operation that observed the violation; kNoOp if none did.
-  OpIndex witness_op = kNoOp;
+  OpIndex proof_op = kNoOp;
   // The write that was lost or not seen; kNoOp if none.
   OpIndex victim_op = kNoOp;
   // The op_ids of the scans or transactions that prove the violation. Sentence
@@ -160,7 +160,7 @@ Slice UntestedOrder(bool any_written, bool any_read);
 // Sorts findings by when they became visible, and keeps at most kFindingsMost.
 void Finish(CheckResult* result);
 
-// Sorts `ops` and fills in key_text, at_ns (of `witness_op` if any) and
+// Sorts `ops` and fills in key_text, at_ns (of `proof_op` if any) and
 // faults.
 void Complete(const History& history, Finding* finding);
 

@@ -47,8 +47,8 @@ class Explainer {
   }
 
  private:
-  void SetOps(OpIndex witness, OpIndex victim) {
-    finding_.witness_op = witness;
+  void SetOps(OpIndex place, OpIndex victim) {
+    finding_.proof_op = place;
     finding_.victim_op = victim;
   }
 
@@ -220,7 +220,7 @@ class Explainer {
   }
 
   void OutOfOrder(const Conflict& c) {
-    finding_.witness_op = c.a_late;
+    finding_.proof_op = c.a_late;
     finding_.victim_op = c.b_write;
     for (const OpIndex op :
          {c.a_write, c.a_first, c.b_write, c.b_first, c.b_late, c.a_late}) {

@@ -57,7 +57,7 @@ class ZoneStory {
         if (!Stale(conflict)) BothOrders(conflict);
         break;
     }
-    finding_.witness_op =
+    finding_.proof_op =
         Source(conflict.a_late != kNoOp ? conflict.a_late : conflict.b_first);
     finding_.Say(kLinearizableRule);
     return std::move(finding_);

@@ -106,7 +106,7 @@ Finding Explain(const HistoryIndex& index, KeyId key,
   const OpIndex failed = shrunk.failure.failed_source;
   const Operation& op = history.op(failed);
   Finding finding{.kind = "non-linearizable", .key = key};
-  finding.witness_op = failed;
+  finding.proof_op = failed;
   for (const SearchOp& shown : shrunk.ops) finding.ops.push_back(shown.source);
   Complete(history, &finding);
   finding.Say(

@@ -9,7 +9,7 @@
 #include "reports/check/explain_zones.h"
 #include "reports/check/facts/classify.h"
 #include "reports/check/key_search.h"
-#include "reports/check/witness_order.h"
+#include "reports/check/log_order.h"
 #include "reports/check/zones.h"
 #include "reports/history/describe.h"
 
@@ -46,9 +46,9 @@ class LinearizableChecker {
     result_.steps += ops.size();
     const MissedOwnWrite missed = FindMissedOwnWrite(index_.history(), ops);
     if (missed.read != kNoOp) result_.Add(Explain(missed));
-    const WitnessVerdict witness = CheckWitnessOrder(index_, ops);
-    if (witness == WitnessVerdict::kProof) {
-      ++by_witness_;
+    const LogOrderVerdict place = CheckLogOrder(index_, ops);
+    if (place == LogOrderVerdict::kProof) {
+      ++by_log_order_;
       result_.coverage += ops.size();
       return;
     }
@@ -62,7 +62,7 @@ class LinearizableChecker {
     result_.coverage += zones.constrained;
     if (zones.conflicts > 0) {
       result_.Add(ExplainConflict(index_, key, ops, zones.first));
-    } else if (witness == WitnessVerdict::kRefuted) {
+    } else if (place == LogOrderVerdict::kRefuted) {
       ++wrong_claims_;
       if (first_wrong_claim_.empty()) {
         first_wrong_claim_ = KeyText(index_.history(), key);
@@ -76,7 +76,7 @@ class LinearizableChecker {
     const Operation& read = history.op(missed.read);
     Finding finding{.kind = "stale-read", .key = read.key};
     finding.ops = {missed.write, missed.read};
-    finding.witness_op = missed.read;
+    finding.proof_op = missed.read;
     finding.victim_op = missed.write;
     Complete(history, &finding);
     finding.explanation = {
@@ -169,7 +169,7 @@ class LinearizableChecker {
       absl::StrAppend(&result_.method, result_.method.empty() ? "" : " + ",
                       name);
     };
-    add(by_witness_, "witness");
+    add(by_log_order_, "witness");
     add(by_zones_, "zones");
     add(by_search_, "search");
   }
@@ -216,7 +216,7 @@ class LinearizableChecker {
   bool any_written_ = false;
   bool any_value_ = false;
   bool any_read_ = false;
-  std::uint64_t by_witness_ = 0;
+  std::uint64_t by_log_order_ = 0;
   std::uint64_t by_zones_ = 0;
   std::uint64_t by_search_ = 0;
   std::uint64_t wrong_claims_ = 0;

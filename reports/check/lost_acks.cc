@@ -224,18 +224,18 @@ class LostAckChecker {
   void SamePlace() {
     std::vector<Acked*> placed;
     for (Acked& write : acked_) {
-      const Witness& place = history_.op(write.op).witness;
+      const LogPlace& place = history_.op(write.op).place;
       if (place.present() && place.term != 0) placed.push_back(&write);
     }
     const auto place_of = [this](const Acked* w) {
-      const Witness& place = history_.op(w->op).witness;
+      const LogPlace& place = history_.op(w->op).place;
       return std::tuple(place.index, place.sub, place.term);
     };
     SortBy(placed,
            [&](const Acked* w) { return std::tuple(place_of(w), w->op); });
     for (std::size_t i = 1; i < placed.size(); ++i) {
-      const Witness& a = history_.op(placed[i - 1]->op).witness;
-      const Witness& b = history_.op(placed[i]->op).witness;
+      const LogPlace& a = history_.op(placed[i - 1]->op).place;
+      const LogPlace& b = history_.op(placed[i]->op).place;
       const bool same = a.index == b.index && a.sub == b.sub;
       if (same && a.term != b.term) Lose(placed[i - 1], placed[i]->op);
     }
@@ -270,7 +270,7 @@ class LostAckChecker {
     const Operation& write = history_.op(lost);
     Finding finding{.kind = "lost-ack", .key = write.key};
     finding.victim_op = lost;
-    finding.witness_op = proof;
+    finding.proof_op = proof;
     finding.ops.push_back(lost);
     if (proof != kNoOp) {
       finding.ops.push_back(proof);
@@ -313,8 +313,8 @@ class LostAckChecker {
     if (cas)
       return absl::StrCat("Later ", what, ", replaced an older version.");
     return absl::StrCat("But ", what, ", was given the same place in the log, ",
-                        op.witness.entry(), ", in term ", op.witness.term,
-                        " instead of ", write.witness.term, ".");
+                        op.place.entry(), ", in term ", op.place.term,
+                        " instead of ", write.place.term, ".");
   }
 
   struct Loss {

@@ -28,7 +28,7 @@ constexpr char kFreshRule[] =
 
 // One version of a key, in the order of the log.
 struct Version {
-  Witness place;
+  LogPlace place;
   OpIndex op = kNoOp;  // the write; kNoOp: the key was never written
   // The lowest return_seq among the writes of later versions.
   std::uint64_t replaced_by = kForEver;
@@ -103,9 +103,9 @@ class ScanChecker {
     for (const OpIndex i : index_.OnKey(key)) {
       const Operation& op = history_.op(i);
       if (!op.Writes()) continue;
-      if (op.WriteAcknowledged() && op.witness.present()) {
-        facts.versions.push_back({.place = op.witness, .op = i});
-        epochs_.insert(op.witness.epoch());
+      if (op.WriteAcknowledged() && op.place.present()) {
+        facts.versions.push_back({.place = op.place, .op = i});
+        epochs_.insert(op.place.epoch());
       } else {
         facts.unplaced.push_back(i);
       }
@@ -327,7 +327,7 @@ class ScanChecker {
   // entry. Versions of later epochs never reached this group.
   static Span SpanOf(const KeyFacts& facts, std::size_t i,
                      std::uint64_t since) {
-    const auto local = [since](const Witness& place) -> std::uint64_t {
+    const auto local = [since](const LogPlace& place) -> std::uint64_t {
       const std::uint64_t epoch = place.epoch();
       if (epoch != since) return epoch < since ? 0 : kForEver;
       return place.entry();

@@ -288,7 +288,7 @@ class SessionChecker {
   bool CountedOlder(const Scan& scan, std::uint64_t since, std::uint64_t at,
                     OpIndex version) const {
     return OnlyOlderFit(scan, version, [&](OpIndex i) {
-      const Witness& place = history_.op(i).witness;
+      const LogPlace& place = history_.op(i).place;
       return place.epoch() != since || place.entry() <= at;
     });
   }
@@ -337,7 +337,7 @@ class SessionChecker {
     const Operation& op = history_.op(read);
     Finding finding{.kind = kWords[g].kind, .key = op.key};
     finding.ops = {read};
-    finding.witness_op = read;
+    finding.proof_op = read;
     Tell(step, &finding);
     if (other != kNoOp) {
       finding.Say(ClientText(op), " had seen a later write of ",

@@ -174,7 +174,7 @@ Finding Explain(const HistoryIndex& index, const ReadAge& age,
   finding.ops = {age.missed, age.read};
   const OpIndex seen = index.WriterOf(read.key, read.observed_tag);
   if (seen != kNoOp) finding.ops.push_back(seen);
-  finding.witness_op = age.read;
+  finding.proof_op = age.read;
   finding.victim_op = age.missed;
   const Damage damage = Classify(index, age.read, age.missed);
   finding.kind = damage.kind;

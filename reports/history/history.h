@@ -96,7 +96,7 @@ struct Moment {
 // is the position inside that entry, or kAfterAll for reads. A shard can move
 // to another group, which has another log. So the upper bits of `index` hold
 // the epoch of the key's last move.
-struct Witness {
+struct LogPlace {
   static constexpr std::uint32_t kAfterAll =
       std::numeric_limits<std::uint32_t>::max();
   std::uint64_t index = 0;  // 0: not reported
@@ -125,7 +125,7 @@ struct Operation {
   std::int64_t call_ns = 0;
   // When the client stopped waiting; kNeverNs if it never did.
   std::int64_t return_ns = kNeverNs;
-  Witness witness;
+  LogPlace place;
   std::uint32_t client = 0;
   KeyId key = 0;
   NameId node = 0;   // the node that answered, or was asked last

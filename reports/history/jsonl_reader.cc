@@ -388,20 +388,20 @@ class Reader {
                          &op->copies_asked)) {
       fields->Wrong("write_asked", "a write level");
     }
-    const Json* witness = fields->Take("witness");
-    if (witness == nullptr) return;
+    const Json* place = fields->Take("witness");
+    if (place == nullptr) return;
     std::uint64_t term = 0;
-    std::uint64_t sub = Witness::kAfterAll;
-    const std::vector<Json>& items = witness->items;
-    const bool sized = witness->type == Json::Type::kArray &&
+    std::uint64_t sub = LogPlace::kAfterAll;
+    const std::vector<Json>& items = place->items;
+    const bool sized = place->type == Json::Type::kArray &&
                        (items.size() == 2 || items.size() == 3);
     if (!sized || !items[0].GetUint(&term) || term > kAny32 ||
-        !items[1].GetUint(&op->witness.index) ||
+        !items[1].GetUint(&op->place.index) ||
         (items.size() == 3 && (!items[2].GetUint(&sub) || sub > kAny32))) {
       fields->Wrong("witness", "[term, index] or [term, index, sub]");
     }
-    op->witness.term = static_cast<std::uint32_t>(term);
-    op->witness.sub = static_cast<std::uint32_t>(sub);
+    op->place.term = static_cast<std::uint32_t>(term);
+    op->place.sub = static_cast<std::uint32_t>(sub);
   }
 
   static bool Level(const Json& level, Operation* op) {

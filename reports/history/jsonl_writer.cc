@@ -114,10 +114,10 @@ class LineWriter {
             WriteLevelName(op.write_asked, op.copies_asked),
             WriteLevelName(op.write_given, op.copies_given));
     }
-    if (op.witness.present()) {
-      json_.Key("witness").Array().Uint(op.witness.term);
-      json_.Uint(op.witness.index);
-      if (op.witness.sub != Witness::kAfterAll) json_.Uint(op.witness.sub);
+    if (op.place.present()) {
+      json_.Key("witness").Array().Uint(op.place.term);
+      json_.Uint(op.place.index);
+      if (op.place.sub != LogPlace::kAfterAll) json_.Uint(op.place.sub);
       json_.End();
     }
     if (op.attempts != 1) json_.Field("attempts", std::uint64_t{op.attempts});

@@ -71,9 +71,9 @@ void WriteOp(const History& history, OpIndex index, JsonWriter* json) {
   } else {
     json->Int(op.return_ns);
   }
-  if (op.witness.present()) {
-    json->Field("term", std::uint64_t{op.witness.term});
-    json->Field("index", op.witness.index);
+  if (op.place.present()) {
+    json->Field("term", std::uint64_t{op.place.term});
+    json->Field("index", op.place.index);
   }
   json->End();
 }

@@ -65,7 +65,7 @@ class Story {
     for (const OpIndex i : finding_.ops) Op(history_.op(i));
     if (finding_.ops.empty()) SpanOfEnd();
     // No operation saw the error, so extend the story to the end of the run.
-    if (finding_.witness_op == kNoOp && finding_.victim_op != kNoOp) {
+    if (finding_.proof_op == kNoOp && finding_.victim_op != kNoOp) {
       end_ = std::max(end_, finding_.at_ns);
     }
     Faults();

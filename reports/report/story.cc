@@ -108,7 +108,7 @@ class Describer {
     }
     Operations();
     Calls();
-    if (finding_.witness_op == kNoOp) TheEnd();
+    if (finding_.proof_op == kNoOp) TheEnd();
     if (finding_.ops.empty()) {
       for (const std::uint32_t i : finding_.faults) {
         from_ = std::min(from_, history_.faults()[i].start_ns);
@@ -134,7 +134,7 @@ class Describer {
       step.detail = Answer(history_, op);
       step.operation = PlaceOfOperation(report_, op.op_id);
       if (i == finding_.victim_op) step.weight = ReportStep::kSubject;
-      if (i == finding_.witness_op) {
+      if (i == finding_.proof_op) {
         step.weight = ReportStep::kWrong;
         if (!op.Observes()) {
           story_.wrong_word = "took its place";
@@ -342,8 +342,8 @@ std::string WhatWasSeen(const History& history, const Finding& finding,
     absl::StrAppend(&text, ", and ", history.name(write.node), " confirmed it");
   }
   text.push_back('.');
-  if (finding.witness_op == kNoOp) return absl::StrCat(text, " ", said[1]);
-  const Operation& read = history.op(finding.witness_op);
+  if (finding.proof_op == kNoOp) return absl::StrCat(text, " ", said[1]);
+  const Operation& read = history.op(finding.proof_op);
   if (!read.Observes()) return absl::StrCat(text, " ", said[1]);
   std::string reader = Who(read, clients);
   reader[0] = absl::ascii_tolower(static_cast<unsigned char>(reader[0]));

@@ -7,9 +7,9 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/status_macros.h"
-#include "sim/world/machine/world_setup.h"
 #include "sim/run/run_parts.h"
 #include "sim/run/stream_calls.h"
+#include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
 namespace {
@@ -87,10 +87,10 @@ absl::Status BlackBox::SetUp() {
     }
   }
   SetLinks(scenario_, this);
-  for (RunWitness* witness : options_.witnesses) {
-    witness->Attach(&world_, [](NodeId) { return std::nullopt; });
-    world_.AddObserver(witness);
-    network_.AddWatcher(witness);
+  for (RunObserver* run_observer : options_.run_observers) {
+    run_observer->Attach(&world_, [](NodeId) { return std::nullopt; });
+    world_.AddObserver(run_observer);
+    network_.AddWatcher(run_observer);
   }
   driver_ = std::make_unique<FaultDriver>(
       this, std::move(plan),

@@ -19,10 +19,10 @@
 
 #include "absl/status/statusor.h"
 #include "sim/black_box/call_recorder.h"
-#include "sim/world/fault/fault_driver.h"
-#include "sim/world/machine/machine.h"
 #include "sim/run/run.h"
 #include "sim/run/run_loop.h"
+#include "sim/world/fault/fault_driver.h"
+#include "sim/world/machine/machine.h"
 
 namespace wringer::sim {
 

@@ -70,8 +70,8 @@ void BlackBox::Restart(NodeId node) {
   Note(node, NodeEventKind::kUp);
   Note(node, NodeEventKind::kPeer, "up");
   StartNode(&machine(node));
-  for (RunWitness* witness : options_.witnesses) {
-    witness->OnBoot(node, machine(node).runtime().incarnation());
+  for (RunObserver* run_observer : options_.run_observers) {
+    run_observer->OnBoot(node, machine(node).runtime().incarnation());
   }
   if (again) driver_->OnEvent(FaultEvent::kNodeUp, node);
 }
@@ -86,11 +86,11 @@ DeathReport BlackBox::Kill(NodeId node, Death death,
   }
   const DeathReport report = StopNode(&victim, death, choice);
   victim.node_disk().TellLosses();
-  for (RunWitness* witness : options_.witnesses) {
-    witness->OnDeath({.node = node,
-                      .incarnation = victim.runtime().incarnation(),
-                      .power_lost = death != Death::kProcess,
-                      .disk_wiped = death == Death::kWipe});
+  for (RunObserver* run_observer : options_.run_observers) {
+    run_observer->OnDeath({.node = node,
+                           .incarnation = victim.runtime().incarnation(),
+                           .power_lost = death != Death::kProcess,
+                           .disk_wiped = death == Death::kWipe});
   }
   if (!was_up) return report;
   states_.erase(node);

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "reports/history/history.h"
-#include "sim/world/core/world.h"
 #include "sim/run/run.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 

@@ -36,9 +36,9 @@
 #include "sim/campaign/run_index.h"
 #include "sim/campaign/run_record.h"
 #include "sim/campaign/seed_plan.h"
-#include "sim/kv/swarm/seed_guide.h"
 #include "sim/campaign/tally.h"
 #include "sim/campaign/worker_pool.h"
+#include "sim/kv/swarm/seed_guide.h"
 
 namespace wringer::sim {
 

@@ -15,9 +15,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "sim/world/core/divergence.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/core/divergence.h"
 
 namespace wringer::sim {
 

@@ -21,8 +21,8 @@
 
 #include "engine/base/group.h"
 #include "engine/base/types.h"
+#include "sim/kv/oracle/run_observer.h"
 #include "sim/world/core/trace.h"
-#include "sim/kv/oracle/witness.h"
 
 namespace wringer::sim {
 
@@ -50,7 +50,7 @@ struct PathStep {
   Nanos last = 0;
 };
 
-class CausalPath final : public RunWitness {
+class CausalPath final : public RunObserver {
  public:
   static constexpr std::size_t kStepsMost = 200;
 

@@ -5,9 +5,9 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
+#include "sim/kv/workload/op_source.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/system/system.h"
-#include "sim/kv/workload/op_source.h"
 
 namespace wringer::sim {
 namespace {

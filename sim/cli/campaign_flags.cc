@@ -27,7 +27,7 @@ void AddQuantity(CLI::App* app, const char* name, settings::Dimension dimension,
                  std::optional<T>* out, const char* about) {
   AddParsed(app, name, about, [dimension, out](const std::string& text) {
     std::int64_t value = 0;
-    const settings::Mistake said =
+    const settings::InputError said =
         settings::ParseQuantity(text, dimension, &value);
     *out = static_cast<T>(value);
     return said.ok() ? "" : absl::StrCat(said.message, "; ", said.help);

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/world/core/divergence.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/core/divergence.h"
 
 namespace wringer::cli {
 

@@ -7,13 +7,13 @@
 #include "reports/history/jsonl.h"
 #include "reports/render/html.h"
 #include "reports/render/story.h"
-#include "sim/cli/load.h"
-#include "sim/explain/report/print_run.h"
-#include "sim/explain/report/run_report_of.h"
-#include "sim/cli/terminal.h"
-#include "sim/explain/failure.h"
 #include "sim/campaign/capsule.h"
 #include "sim/campaign/results_dir.h"
+#include "sim/cli/load.h"
+#include "sim/cli/terminal.h"
+#include "sim/explain/failure.h"
+#include "sim/explain/report/print_run.h"
+#include "sim/explain/report/run_report_of.h"
 #include "sim/scenario/file/scenario_file.h"
 
 namespace wringer::cli {
@@ -97,7 +97,7 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
       absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule))});
   sim::RunOptions options;
   options.seed = result.seed;
-  options.witnesses = reporter.witnesses();
+  options.run_observers = reporter.run_observers();
   options.trace_sink = [&](const sim::TraceLine& line) {
     // The preload matters only if the run ended in it.
     if (!line.in_preload || result.load_began == 0) trace.Add(line);

@@ -14,8 +14,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "sim/cli/errors.h"
 #include "sim/campaign/worker_pool.h"
+#include "sim/cli/errors.h"
 
 namespace wringer::cli {
 namespace {

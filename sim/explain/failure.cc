@@ -5,8 +5,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "sim/explain/verdict_words.h"
 #include "sim/campaign/fingerprint.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/verdict/signature.h"
 
 namespace wringer::sim {
@@ -93,9 +93,9 @@ Nanos SeenAt(const RunResult& result, const Verdict& verdict,
   return at >= result.load_ended ? -1 : std::max<Nanos>(0, at);
 }
 
-Sight SightOf(const RunResult& result, const Verdict& verdict,
-              const Failure& wanted) {
-  Sight sight;
+ProbeResult ProbeResultOf(const RunResult& result, const Verdict& verdict,
+                          const Failure& wanted) {
+  ProbeResult sight;
   const Failure own = FailureOf(verdict);
   sight.same = own.id == wanted.id && own.fingerprint == wanted.fingerprint;
   // If only this run is stuck, the failure counts as different: a stuck cluster

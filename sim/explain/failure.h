@@ -7,10 +7,10 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/explain/judged_run.h"
 #include "sim/campaign/capsule.h"
 #include "sim/campaign/shrink/prober.h"
 #include "sim/campaign/worker_pool.h"
+#include "sim/explain/judged_run.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::sim {
@@ -55,8 +55,8 @@ Nanos SeenAt(const RunResult& result, const Verdict& verdict,
 
 // Whether the run shows the failure `wanted`, and which part of the run shows
 // it.
-Sight SightOf(const RunResult& result, const Verdict& verdict,
-              const Failure& wanted);
+ProbeResult ProbeResultOf(const RunResult& result, const Verdict& verdict,
+                          const Failure& wanted);
 
 CapsuleVerdict CapsuleVerdictOf(const JudgedRun& run);
 

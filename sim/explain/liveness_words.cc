@@ -9,13 +9,13 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
-#include "sim/kv/design/common.h"
 #include "sim/explain/why_unserved.h"
+#include "sim/kv/design/common.h"
+#include "sim/kv/workload/load_curve.h"
 #include "sim/scenario/synced_store.h"
 #include "sim/system/system.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
-#include "sim/kv/workload/load_curve.h"
 
 namespace wringer::sim {
 namespace {

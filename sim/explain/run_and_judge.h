@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/explain/verdict_words.h"
 #include "sim/campaign/run_record.h"
+#include "sim/explain/verdict_words.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/judge.h"

@@ -9,10 +9,10 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
-#include "sim/kv/design/expectation.h"
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/service_level_words.h"
+#include "sim/kv/design/expectation.h"
 #include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
@@ -228,7 +228,7 @@ std::string WhyUndecided(const JudgedRun& run) {
 }
 
 std::string WhyNotJudged(const Verdict& verdict) {
-  if (!verdict.excused_from) {
+  if (!verdict.waived_from) {
     return "the design promises nothing about the others";
   }
   return (verdict.may_always & (kLin | kDur)) != 0

@@ -628,7 +628,7 @@ std::string MissingText(const Scenario& scenario, bool reads,
                         std::size_t members, const Away& away,
                         const Leaders& leaders, const Splits& splits) {
   const bool votes = TraitsOf(scenario).votes;
-  const Mistake one_stops = SystemOf(scenario).WhyOneStops(scenario, reads);
+  const InputError one_stops = SystemOf(scenario).WhyOneStops(scenario, reads);
   const std::string failover = FailoverText(away, leaders);
   // Primary-backup may wait for a missing backup, but it replaces a missing
   // primary. So do not count the primary.

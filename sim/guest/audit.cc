@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/hash.h"
 #include "engine/base/random.h"
-#include "sim/world/core/event.h"
 #include "sim/crashcheck/tracer/host_io.h"
+#include "sim/world/core/event.h"
 
 namespace wringer::sim::guest {
 namespace {

@@ -23,9 +23,9 @@
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
+#include "sim/guest/audit.h"
 #include "sim/world/core/node_runtime.h"
 #include "sim/world/disk/sim_disk.h"
-#include "sim/guest/audit.h"
 #include "sim/world/net/sim_network.h"
 
 namespace wringer::sim::guest {

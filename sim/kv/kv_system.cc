@@ -66,7 +66,7 @@ class KvSystem final : public System {
     return sim::MayViolate(scenario, kinds);
   }
 
-  Mistake WhyOneStops(const Scenario& scenario, bool reads) const override {
+  InputError WhyOneStops(const Scenario& scenario, bool reads) const override {
     return DesignOf(scenario).WhyOneStops(scenario, reads);
   }
 

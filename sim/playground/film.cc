@@ -118,11 +118,11 @@ void WriteVerdict(const cli::PrintedRun& run, JsonWriter* json) {
   json->List("lost", LostWrites(run)).Key("wrong").Array();
   for (const reports::CheckResult& check : run.verdict.checks) {
     for (const reports::Finding& finding : check.findings) {
-      if (finding.witness_op == reports::kNoOp ||
+      if (finding.proof_op == reports::kNoOp ||
           finding.victim_op == reports::kNoOp) {
         continue;
       }
-      json->Array().Uint(history.op(finding.witness_op).op_id);
+      json->Array().Uint(history.op(finding.proof_op).op_id);
       json->Uint(history.op(finding.victim_op).op_id).End();
     }
   }

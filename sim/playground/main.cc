@@ -128,7 +128,7 @@ int Answer(const Request& request) {
   sim::SceneRecorder recorder(*parsed.scenario,
                               {.files = parsed.scenario->cluster.nodes == 1});
   const bool film = request.format == "film";
-  if (film) options.witnesses.push_back(&recorder);
+  if (film) options.run_observers.push_back(&recorder);
   const auto result = sim::Run(*parsed.scenario, options);
   if (!result.ok()) {
     return Complain(absl::StrCat("error: ", result.status().message(), "\n"));

@@ -24,18 +24,18 @@
 #include "reports/history/history.h"
 #include "sim/kv/cluster/dated_table.h"
 #include "sim/kv/cluster/halt.h"
-#include "sim/world/core/trace.h"
-#include "sim/world/core/world.h"
-#include "sim/world/fault/ledger.h"
-#include "sim/world/net/sim_network.h"
 #include "sim/kv/oracle/leaderless/conflict_oracle.h"
 #include "sim/kv/oracle/oracle.h"
-#include "sim/kv/oracle/witness.h"
+#include "sim/kv/oracle/run_observer.h"
+#include "sim/kv/workload/recorder.h"
 #include "sim/run/invariant.h"
 #include "sim/run/liveness_facts.h"
 #include "sim/run/node_curves.h"
 #include "sim/scenario/scenario.h"
-#include "sim/kv/workload/recorder.h"
+#include "sim/world/core/trace.h"
+#include "sim/world/core/world.h"
+#include "sim/world/fault/ledger.h"
+#include "sim/world/net/sim_network.h"
 
 namespace wringer::sim {
 
@@ -46,8 +46,8 @@ struct RunOptions {
   TraceHub::Sink trace_sink;
   // Observers are called for every event. They must not change the run.
   std::vector<WorldObserver*> observers;
-  // Witnesses are observers that may also inspect the replicas.
-  std::vector<RunWitness*> witnesses;
+  // These may also inspect the replicas.
+  std::vector<RunObserver*> run_observers;
   // Stops the run at this time of the scenario. Until then the run is the same
   // as without the option.
   std::optional<Nanos> until;

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "sim/world/core/world.h"
 #include "sim/run/run.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 

@@ -6,10 +6,10 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "sim/kv/cluster/translate.h"
-#include "sim/world/fault/fault_plan.h"
-#include "sim/world/machine/world_setup.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
+#include "sim/world/fault/fault_plan.h"
+#include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
 

@@ -1,5 +1,5 @@
-// The fault plan as plain data. sim/world/fault carries it out, and the shrinker
-// edits it.
+// The fault plan as plain data. sim/world/fault carries it out, and the
+// shrinker edits it.
 //
 // A fault has an id, a trigger, a kind, targets and parameters. The id is
 // unique in the file; the fault's random draws and its ledger entry use it as
@@ -266,8 +266,8 @@ struct FaultLimits {
   bool operator==(const FaultLimits&) const = default;
 };
 
-// The options of the nemesis (sim/world/fault). Before the run starts, the nemesis
-// draws a list of FaultSpec from these options and the seed.
+// The options of the nemesis (sim/world/fault). Before the run starts, the
+// nemesis draws a list of FaultSpec from these options and the seed.
 struct RandomFaultsSpec {
   Nanos from = 0;
   std::optional<Nanos> until;                       // unset: run.length

@@ -70,14 +70,15 @@ class System {
 
   // ---- its guarantees ----
   virtual SystemTraits TraitsOf(const Scenario& scenario) const = 0;
-  // What it may violate under faults of these kinds, as bits of Hazard
+  // What it may violate under faults of these kinds, as bits of Guarantee
   // (sim/kv/design/expectation.h). [expect] overrides it.
   virtual std::uint8_t MayViolate(const Scenario&,
                                   const std::vector<FaultKind>&) const {
     return 0;
   }
   // Why one missing node stops its reads or its writes; ok() if it does not.
-  virtual settings::Mistake WhyOneStops(const Scenario&, bool /*reads*/) const {
+  virtual settings::InputError WhyOneStops(const Scenario&,
+                                           bool /*reads*/) const {
     return {};
   }
   virtual SystemWords WordsFor(const Scenario& scenario) const = 0;

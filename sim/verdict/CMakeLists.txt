@@ -2,7 +2,7 @@ add_compile_options(${WR_RARE_FLAGS})
 
 wringer_library(
   sim_verdict
-  SOURCES evidence.cc excuses.cc expiry.cc judge.cc liveness_rules.cc losses.cc
+  SOURCES evidence.cc waived_answers.cc expiry.cc judge.cc liveness_rules.cc losses.cc
           safety_rules.cc service_level.cc signature.cc streams.cc verdict.cc
   DEPS engine_base reports_check reports_history reports_stats reports_transactions
        sim_design sim_rules sim_run sim_scenario

@@ -23,7 +23,7 @@ using reports::Operation;
 reports::Finding LostFinding(const reports::History& history,
                              reports::OpIndex lost) {
   const Operation& write = history.op(lost);
-  const bool leaderless = !write.witness.present();
+  const bool leaderless = !write.place.present();
   reports::Finding finding{.kind = "lost-ack", .key = write.key};
   finding.victim_op = lost;
   finding.ops.push_back(lost);
@@ -35,7 +35,7 @@ reports::Finding LostFinding(const reports::History& history,
                    reports::OutcomeText(history, write), " at ",
                    reports::MomentText(write.return_ns),
                    leaderless ? "." : ", as entry ",
-                   leaderless ? "" : absl::StrCat(write.witness.entry()),
+                   leaderless ? "" : absl::StrCat(write.place.entry()),
                    leaderless ? "" : " of the log."),
       absl::StrCat(leaderless
                        ? "At the end no replica has it, or anything newer. "
@@ -62,7 +62,7 @@ void AddLost(const reports::History& history,
       check->findings.push_back(LostFinding(history, *write));
     }
   }
-  const bool by_logs = history.op(lost.front()).witness.present();
+  const bool by_logs = history.op(lost.front()).place.present();
   check->noticed = std::max(check->noticed, CountNoticed(history, lost));
   check->status = CheckStatus::kViolated;
   check->violations = std::max<std::uint64_t>(check->violations, lost.size());
@@ -138,10 +138,10 @@ std::vector<std::uint32_t> DamageOf(const RunResult& result, NodeId node) {
   return faults;
 }
 
-// The Hazard bits that the design may violate because of this fault.
-std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
-                       const LedgerEntry& entry) {
-  const std::optional<FaultKind> kind = Felt(entry);
+// The Guarantee bits that the design may violate because of this fault.
+std::uint8_t GuaranteesOf(const Scenario& scenario, const RunResult& result,
+                          const LedgerEntry& entry) {
+  const std::optional<FaultKind> kind = EffectiveKind(entry);
   if (!kind) return SystemOf(scenario).MayViolate(scenario, {});
   std::uint8_t may = SystemOf(scenario).MayViolate(scenario, {*kind});
   if (kind == FaultKind::kClockDrift) {
@@ -163,13 +163,13 @@ std::uint8_t HazardsOf(const Scenario& scenario, const RunResult& result,
       TakesData(entry) && absl::c_any_of(losers, [&entry](NodeId node) {
         return absl::c_linear_search(entry.nodes, node);
       });
-  if (silent || entry.effect.silent_losses > 0) may |= kAnyHazard;
+  if (silent || entry.effect.silent_losses > 0) may |= kAllGuarantees;
   return may;
 }
 
 }  // namespace
 
-std::optional<FaultKind> Felt(const LedgerEntry& entry) {
+std::optional<FaultKind> EffectiveKind(const LedgerEntry& entry) {
   if (entry.verdict() != FaultVerdict::kEffective) return {};
   const FaultKind kind = entry.fault.kind;
   // Paused clients do not weaken the promises of any design.
@@ -209,21 +209,22 @@ LoadCounts CountLoad(const RunResult& result) {
   return counts;
 }
 
-std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
-                                 const RunResult& result) {
+std::optional<Nanos> WaivedFrom(const Scenario& scenario,
+                                const RunResult& result) {
   const std::uint8_t without = SystemOf(scenario).MayViolate(scenario, {});
   std::optional<Nanos> first;
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    if (HazardsOf(scenario, result, entry) == without) continue;
+    if (GuaranteesOf(scenario, result, entry) == without) continue;
     first = std::min(first.value_or(entry.fired_at), entry.fired_at);
   }
   return first;
 }
 
-std::uint8_t HazardsFelt(const Scenario& scenario, const RunResult& result) {
+std::uint8_t WaivedGuarantees(const Scenario& scenario,
+                              const RunResult& result) {
   std::uint8_t may = SystemOf(scenario).MayViolate(scenario, {});
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    may |= HazardsOf(scenario, result, entry);
+    may |= GuaranteesOf(scenario, result, entry);
   }
   return may;
 }

@@ -31,17 +31,18 @@ struct LoadCounts {
 LoadCounts CountLoad(const RunResult& result);
 
 // The guarantees that the design may violate under the faults of the run, as
-// bits of Hazard (sim/kv/design/expectation.h).
-std::uint8_t HazardsFelt(const Scenario& scenario, const RunResult& result);
+// bits of Guarantee (sim/kv/design/expectation.h).
+std::uint8_t WaivedGuarantees(const Scenario& scenario,
+                              const RunResult& result);
 // Some faults allow violations that the design must not show without faults.
 // Returns the time of the first such fault, or nullopt if there was none.
-std::optional<Nanos> ExcusedFrom(const Scenario& scenario,
-                                 const RunResult& result);
+std::optional<Nanos> WaivedFrom(const Scenario& scenario,
+                                const RunResult& result);
 
 // Returns the kind of fault that the design effectively had to withstand: a
 // power loss or an OS crash that lost nothing on disk counts as a process
 // crash. Returns nullopt if the fault had no effect on the replicas.
-std::optional<FaultKind> Felt(const LedgerEntry& entry);
+std::optional<FaultKind> EffectiveKind(const LedgerEntry& entry);
 
 // Returns the acknowledged writes that are in no log at the end, although a
 // leader had them when its term began. No failover explains such a loss.

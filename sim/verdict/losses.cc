@@ -46,9 +46,9 @@ std::vector<const LedgerEntry*> TakersOf(const RunResult& result,
 std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
   const History& history = result.history;
   const Operation& write = history.op(finding.victim_op);
-  const Nanos until = finding.witness_op == reports::kNoOp
+  const Nanos until = finding.proof_op == reports::kNoOp
                           ? result.load_ended
-                          : history.op(finding.witness_op).return_ns;
+                          : history.op(finding.proof_op).return_ns;
   const std::string version = reports::VersionText(write.op_id);
   const auto takers = TakersOf(result, write, until);
   if (takers.empty()) {
@@ -293,7 +293,7 @@ void AddLostTransactions(const Scenario& scenario, const RunResult& result,
       check.status = CheckStatus::kViolated;
       check.summary = absl::StrCat(check.violations, " of ", check.coverage,
                                    " acknowledged writes and transactions");
-    } else if (unknown && (HazardsFelt(scenario, result) & kDur) != 0) {
+    } else if (unknown && (WaivedGuarantees(scenario, result) & kDur) != 0) {
       check.status = CheckStatus::kNotApplicable;
       check.summary = "the final data does not show which transactions it has";
     } else if (!result.txn_versions.empty() || check.holds()) {

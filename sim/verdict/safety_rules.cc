@@ -25,7 +25,7 @@ using reports::CheckStatus;
 // Whether scans and transactions must be correct. A weaker `consistency`
 // applies only to single keys, so it does not cancel the design's promises for
 // scans and transactions. Only "none" cancels them. Here and below, `may` holds
-// the Hazard bits: what the design is allowed to violate.
+// the Guarantee bits: what the design is allowed to violate.
 bool PromisesOrder(const ExpectSpec& expect, std::uint8_t may) {
   return expect.consistency == Consistency::kLinearizable ||
          (expect.consistency != Consistency::kNone && (may & kLin) == 0);
@@ -207,7 +207,7 @@ class SafetyRules {
       : scenario_(scenario), result_(result), verdict_(*verdict) {}
 
   void Judge() {
-    verdict_.may = HazardsFelt(scenario_, result_);
+    verdict_.may = WaivedGuarantees(scenario_, result_);
     verdict_.may_always = SystemOf(scenario_).MayViolate(scenario_, {});
     RunCheckers();
     JudgeDefects();
@@ -238,23 +238,23 @@ class SafetyRules {
   }
 
   // Checks all answers that no fault excuses against the promises that the
-  // design makes without faults. `always`, here and below, holds the Hazard
+  // design makes without faults. `always`, here and below, holds the Guarantee
   // bits that the design may violate even without faults.
   void JudgeUnexplained() {
     const ExpectSpec& expect = scenario_.expect;
     if (expect.violation) return;
     const std::uint8_t always = verdict_.may_always;
-    verdict_.excused_from = ExcusedFrom(scenario_, result_);
+    verdict_.waived_from = WaivedFrom(scenario_, result_);
     const bool by_design = (always & (kLin | kDur)) != 0;
     Coverage coverage = CoverageOf(result_.history, !by_design);
-    if (verdict_.excused_from && coverage.judged > 0) {
-      const Nanos from = *verdict_.excused_from;
-      JudgeRest(ForksExplain(result_) ? WithoutExcused(from, result_, &coverage)
+    if (verdict_.waived_from && coverage.judged > 0) {
+      const Nanos from = *verdict_.waived_from;
+      JudgeRest(ForksExplain(result_) ? WithoutWaived(from, result_, &coverage)
                                       : Before(from, result_, &coverage),
                 always);
     }
-    if (result_.term_reused) ExcusePhantoms();
-    if (verdict_.excused_from) JudgeBefore(*verdict_.excused_from, always);
+    if (result_.term_reused) WaivePhantoms();
+    if (verdict_.waived_from) JudgeBefore(*verdict_.waived_from, always);
     JudgeEarlyStaleness(always);
     // In a leaderless group, OverlapOracle has compared each answer with the
     // values that the owners held, even if faults excuse it. So use its counts.
@@ -270,7 +270,7 @@ class SafetyRules {
   // If a term began twice, replicas may have different entries at one position.
   // One replica may then execute a write that the leader has refused. So excuse
   // phantoms: values that are seen although no accepted write produced them.
-  void ExcusePhantoms() {
+  void WaivePhantoms() {
     for (CheckResult& check : verdict_.checks) {
       const bool violated = check.status == CheckStatus::kViolated;
       if (violated && check.id == "phantoms") check.promised = false;
@@ -316,7 +316,7 @@ class SafetyRules {
     if (!bound || judged) return;
     reports::History before = result_.history;
     before.CutAt(
-        std::min(verdict_.excused_from.value_or(reports::kNeverNs),
+        std::min(verdict_.waived_from.value_or(reports::kNeverNs),
                  ClocksWrongFrom(result_).value_or(reports::kNeverNs)));
     reports::CheckOptions options;
     options.checks = options.promised = {Check::kStaleness};
@@ -371,19 +371,19 @@ class SafetyRules {
   }
 
   // Why a check is not guaranteed. `hazard`: the bit that stands for it.
-  Waiver WaiverOf(std::uint8_t hazard) const {
-    if ((verdict_.may & ~verdict_.may_always & hazard) != 0) {
-      return (verdict_.may & kAnyHazard) == kAnyHazard &&
+  Waiver WaiverOf(std::uint8_t guarantee) const {
+    if ((verdict_.may & ~verdict_.may_always & guarantee) != 0) {
+      return (verdict_.may & kAllGuarantees) == kAllGuarantees &&
                      !result_.silent_losers.empty()
                  ? Waiver::kSilentLoss
                  : Waiver::kBeyondDesign;
     }
-    return (verdict_.may & hazard) != 0 || !scenario_.expect.consistency
+    return (verdict_.may & guarantee) != 0 || !scenario_.expect.consistency
                ? Waiver::kWeakDesign
                : Waiver::kScenario;
   }
 
-  static std::uint8_t HazardOf(Rule rule) {
+  static std::uint8_t GuaranteeOf(Rule rule) {
     if (rule == Rule::kConvergence) return kConv;
     if (rule == Rule::kLostAcks || rule == Rule::kAtMostOnce) return kDur;
     const bool of_session =
@@ -406,7 +406,7 @@ class SafetyRules {
         result.waiver = tolerated ? Waiver::kScenario
                         : rule == Rule::kExpiry
                             ? Waiver::kBeyondDesign  // a clock fault
-                            : WaiverOf(HazardOf(*rule));
+                            : WaiverOf(GuaranteeOf(*rule));
       }
       const bool quiet = result.status == RuleStatus::kHeld ||
                          result.status == RuleStatus::kUntested;
@@ -427,11 +427,11 @@ class SafetyRules {
     if (!result_.conflicts) return;
     const WriteConflicts& conflicts = *result_.conflicts;
     const auto& faults = result_.ledger.entries();
-    const CopyPromises promises =
-        DesignOf(scenario_).PromisesOfCopies(scenario_);
+    const CopyGuarantees promises =
+        DesignOf(scenario_).GuaranteesOfCopies(scenario_);
     const bool disks_failed =
         absl::c_any_of(faults, [&](const LedgerEntry& entry) {
-          const std::optional<FaultKind> kind = Felt(entry);
+          const std::optional<FaultKind> kind = EffectiveKind(entry);
           if (!kind) return false;
           return DamagesDisk(*kind) ||
                  (InfoOf(*kind).breaks == FaultClass::kPowerLoss &&
@@ -473,7 +473,7 @@ std::vector<CheckResult> MeasureGuarantees(const Scenario& scenario,
   Scenario plain = scenario;
   plain.expect = {};
   reports::CheckOptions options =
-      Promises(plain, result, HazardsFelt(plain, result));
+      Promises(plain, result, WaivedGuarantees(plain, result));
   options.only_claimed = false;
   std::vector<CheckResult> checks =
       reports::CheckHistory(result.history, options);

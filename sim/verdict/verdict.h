@@ -12,8 +12,8 @@
 
 #include "reports/check/check_result.h"
 #include "sim/rules/rules.h"
-#include "sim/verdict/excuses.h"
 #include "sim/verdict/service_level.h"
+#include "sim/verdict/waived_answers.h"
 
 namespace wringer::sim {
 
@@ -74,12 +74,12 @@ struct Verdict {
   std::vector<reports::CheckResult> checks;
   ServiceLevel service_level;
   // The guarantees that the design may violate under the faults of the run, and
-  // without any fault, as bits of Hazard (sim/kv/design/expectation.h).
+  // without any fault, as bits of Guarantee (sim/kv/design/expectation.h).
   std::uint8_t may = 0;
   std::uint8_t may_always = 0;
-  // Time of the first fault that can excuse a violation (excuses.h). Unset if
+  // Time of the first fault that can excuse a violation (waived_answers.h). Unset if
   // there was none.
-  std::optional<Nanos> excused_from;
+  std::optional<Nanos> waived_from;
   // How many answers were judged, which means that an unexplained loss or a
   // wrong result would have failed the run. Unset if the scenario sets
   // expect.violation, expect.consistency or expect.lost_acks.

@@ -22,7 +22,7 @@ struct Shape {
   std::size_t ops = 1000000;
   std::uint32_t clients = 50;
   std::uint32_t keys = 1;
-  bool witness = false;
+  bool place = false;
   bool stale = false;  // one read in the middle sees an overwritten version
   std::uint32_t unknown_per_mille = 0;
 };
@@ -82,7 +82,7 @@ History Generate(const Shape& shape) {
   for (const Planned& p : plan) {
     Operation& op = history.op(p.op);
     OpIndex& now = held[op.key];
-    if (shape.witness) op.witness = {.index = ++place, .sub = 0, .term = 1};
+    if (shape.place) op.place = {.index = ++place, .sub = 0, .term = 1};
     if (op.kind == OpKind::kPut) {
       if (p.op + 1000 < plan.size() / 2) older[op.key] = now;
       now = p.op;
@@ -123,10 +123,10 @@ void OneKeyZones(benchmark::State& state) {
   CheckLinearizableOf(state, {}, CheckStatus::kHolds);
 }
 void OneKeyWitness(benchmark::State& state) {
-  CheckLinearizableOf(state, {.witness = true}, CheckStatus::kHolds);
+  CheckLinearizableOf(state, {.place = true}, CheckStatus::kHolds);
 }
 void OneKeyStaleRead(benchmark::State& state) {
-  CheckLinearizableOf(state, {.witness = true, .stale = true},
+  CheckLinearizableOf(state, {.place = true, .stale = true},
                       CheckStatus::kViolated);
 }
 void OneKeyUnknownWrites(benchmark::State& state) {
@@ -137,7 +137,7 @@ void HundredKeysZones(benchmark::State& state) {
 }
 
 void EachCheck(benchmark::State& state) {
-  const History history = Generate({.keys = 100, .witness = true});
+  const History history = Generate({.keys = 100, .place = true});
   CheckOptions options;
   options.checks = {static_cast<Check>(state.range(0))};
   std::string name;

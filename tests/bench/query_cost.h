@@ -15,9 +15,9 @@
 #include "engine/query/parser.h"
 #include "reports/history/history.h"
 #include "sim/kv/cluster/cluster.h"
+#include "sim/scenario/scenario.h"
 #include "sim/world/core/trace.h"
 #include "sim/world/core/world.h"
-#include "sim/scenario/scenario.h"
 
 namespace wringer::bench {
 

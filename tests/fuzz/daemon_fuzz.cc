@@ -5,10 +5,10 @@
 #include <string>
 
 #include "engine/base/check.h"
+#include "engine/posix/peer_link.h"
 #include "engine/server/daemon/data_folder.h"
 #include "engine/server/daemon/monitor/report.h"
 #include "engine/server/daemon/users/user_list.h"
-#include "engine/posix/peer_link.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,
                                       std::size_t size) {

@@ -90,7 +90,7 @@ TEST(Linearizable, AStaleReadIsToldApartWhenTheWriteTurnsUpAgain) {
   const CheckResult result = Judge(Check::kLinearizable, s.history);
   ExpectFound(result, "stale-read");
   EXPECT_EQ(result.findings[0].ops, (std::vector<OpIndex>{a, b, stale}));
-  EXPECT_EQ(result.findings[0].witness_op, stale);
+  EXPECT_EQ(result.findings[0].proof_op, stale);
   EXPECT_EQ(result.findings[0].victim_op, b);
   EXPECT_EQ(result.findings[0].at_ns, 6 * kMs);
 }
@@ -104,7 +104,7 @@ TEST(Linearizable, TheFirstOfManyStaleReadsIsShown) {
   s.Get("k", s.TagOf(b), 200, 201);
   const CheckResult result = Judge(Check::kLinearizable, s.history);
   ASSERT_EQ(result.findings.size(), 1u);
-  EXPECT_EQ(result.findings[0].witness_op, first);
+  EXPECT_EQ(result.findings[0].proof_op, first);
 }
 
 TEST(Linearizable, AWriteOfUnknownOutcomeMayTakeEffectLate) {
@@ -185,13 +185,13 @@ TEST(Linearizable, AProvenClaimNeedsNoZones) {
   const OpIndex a = s.Put("k", 1, 9);
   const OpIndex b = s.Put("k", 2, 8);
   const OpIndex r = s.Get("k", s.TagOf(a), 10, 11);
-  s[a].witness = {.index = 2, .sub = 0, .term = 1};
-  s[b].witness = {.index = 1, .sub = 0, .term = 1};
-  s[r].witness = {.index = 2, .sub = Witness::kAfterAll, .term = 1};
+  s[a].place = {.index = 2, .sub = 0, .term = 1};
+  s[b].place = {.index = 1, .sub = 0, .term = 1};
+  s[r].place = {.index = 2, .sub = LogPlace::kAfterAll, .term = 1};
   EXPECT_EQ(Judge(Check::kLinearizable, s.history).method, "witness");
   // If the claimed order is wrong, but another one is legal, the check holds
   // and adds a note.
-  std::swap(s[a].witness, s[b].witness);
+  std::swap(s[a].place, s[b].place);
   const CheckResult result = Judge(Check::kLinearizable, s.history);
   EXPECT_TRUE(result.holds());
   EXPECT_EQ(result.method, "zones");
@@ -203,9 +203,9 @@ TEST(Linearizable, AClaimAgainstRealTimeProvesNothing) {
   const OpIndex a = s.Put("k", 1, 2);
   const OpIndex b = s.Put("k", 3, 4);
   const OpIndex r = s.Get("k", s.TagOf(a), 5, 6);
-  s[a].witness = {.index = 2, .sub = 0, .term = 1};
-  s[b].witness = {.index = 1, .sub = 0, .term = 1};
-  s[r].witness = {.index = 2, .sub = Witness::kAfterAll, .term = 1};
+  s[a].place = {.index = 2, .sub = 0, .term = 1};
+  s[b].place = {.index = 1, .sub = 0, .term = 1};
+  s[r].place = {.index = 2, .sub = LogPlace::kAfterAll, .term = 1};
   EXPECT_FALSE(Judge(Check::kLinearizable, s.history).holds());
 }
 
@@ -218,14 +218,14 @@ TEST(Linearizable, AReadInATransactionSeesTheWritesBeforeIt) {
     const OpIndex a = s.Put("k", 1, 2);
     const OpIndex b = s.Put("k", 3, 4);
     const OpIndex r = s.Get("k", s.TagOf(missed ? a : b), 3, 4);
-    s[a].witness = {.index = 1, .sub = 0, .term = 1};
-    s[b].witness = {.index = 2, .sub = 1, .term = 1};
-    s[r].witness = {.index = 2, .sub = 2, .term = 1};
+    s[a].place = {.index = 1, .sub = 0, .term = 1};
+    s[b].place = {.index = 2, .sub = 1, .term = 1};
+    s[r].place = {.index = 2, .sub = 2, .term = 1};
     const CheckResult result = Judge(Check::kLinearizable, s.history);
     EXPECT_EQ(result.holds(), !missed);
     // The read may come first in the transaction.
-    s[r].witness.sub = 1;
-    s[b].witness.sub = 2;
+    s[r].place.sub = 1;
+    s[b].place.sub = 2;
     EXPECT_EQ(Judge(Check::kLinearizable, s.history).violations, 0u);
   }
 }
@@ -270,15 +270,15 @@ TEST(Linearizable, TwoLeadersMakeItASplitBrain) {
 TEST(LostAcks, ADeposedLeaderSaysNothingOfNewerWrites) {
   TwoLeaders leaders;
   auto& [s, n1, n2, a, b, r] = leaders;
-  s[a].witness = {.index = 4, .sub = 0, .term = 1};
-  s[b].witness = {.index = 9, .sub = 0, .term = 3};
-  s[r].witness = {.index = 4, .sub = Witness::kAfterAll, .term = 1};
+  s[a].place = {.index = 4, .sub = 0, .term = 1};
+  s[b].place = {.index = 9, .sub = 0, .term = 3};
+  s[r].place = {.index = 4, .sub = LogPlace::kAfterAll, .term = 1};
   s.history.Seal();
   EXPECT_TRUE(Judge(Check::kLostAcks, s.history).holds());
   ExpectFound(Judge(Check::kLinearizable, s.history), "split-brain");
   // A leader of the same term must know the write.
-  s[r].witness.term = 3;
-  s[r].witness.index = 9;
+  s[r].place.term = 3;
+  s[r].place.index = 9;
   EXPECT_FALSE(Judge(Check::kLostAcks, s.history).holds());
 }
 
@@ -356,8 +356,8 @@ TEST(LostAcks, OnePlaceInTheLogForTwoWritesLosesTheOlderTerm) {
   Sketch s;
   const OpIndex a = s.Put("k", 1, 2);
   const OpIndex b = s.Put("k", 3, 4);
-  s[a].witness = {.index = 7, .sub = 0, .term = 1};
-  s[b].witness = {.index = 7, .sub = 0, .term = 2};
+  s[a].place = {.index = 7, .sub = 0, .term = 1};
+  s[b].place = {.index = 7, .sub = 0, .term = 2};
   HoldAtTheEnd(&s, "n1", s.TagOf(b));
   const CheckResult result = Judge(Check::kLostAcks, s.history);
   ExpectFound(result, "lost-ack");
@@ -551,21 +551,21 @@ TEST(AtMostOnce, AVersionThatComesBackFurtherOnInTheLogWasAppliedTwice) {
   const OpIndex r = s.Get("k", s.TagOf(b), 5, 6);
   const OpIndex again = s.Get("k", s.TagOf(a), 7, 8);
   s[a].attempts = 2;
-  s[a].witness = {.index = 1, .sub = 0, .term = 1};
-  s[b].witness = {.index = 2, .sub = 0, .term = 1};
-  s[r].witness = {.index = 2, .sub = Witness::kAfterAll, .term = 1};
-  s[again].witness = {.index = 3, .sub = Witness::kAfterAll, .term = 1};
+  s[a].place = {.index = 1, .sub = 0, .term = 1};
+  s[b].place = {.index = 2, .sub = 0, .term = 1};
+  s[r].place = {.index = 2, .sub = LogPlace::kAfterAll, .term = 1};
+  s[again].place = {.index = 3, .sub = LogPlace::kAfterAll, .term = 1};
   ExpectFound(Judge(Check::kAtMostOnce, s.history), "duplicate-apply");
   // A later epoch proves it too, but not for a local read.
-  s[again].witness.index = (std::uint64_t{4} << Witness::kEntryBits) + 1;
+  s[again].place.index = (std::uint64_t{4} << LogPlace::kEntryBits) + 1;
   ExpectFound(Judge(Check::kAtMostOnce, s.history), "duplicate-apply");
   s[again].read_given = ReadLevel::kLocal;
   EXPECT_TRUE(Judge(Check::kAtMostOnce, s.history).holds());
   // With a smaller log index it is only a stale read.
-  s[again].witness.index = 1;
+  s[again].place.index = 1;
   EXPECT_TRUE(Judge(Check::kAtMostOnce, s.history).holds());
   // And a request sent once cannot have been applied twice.
-  s[again].witness.index = 3;
+  s[again].place.index = 3;
   s[a].attempts = 1;
   EXPECT_EQ(Judge(Check::kAtMostOnce, s.history).status,
             CheckStatus::kNotApplicable);

@@ -15,7 +15,7 @@ inline History AsyncFailover() {
   const NameId n4 = h.InternName("n4");
   const auto add = [&](Tag id, std::uint32_t client, OpKind kind,
                        std::int64_t call_ms, std::int64_t return_ms,
-                       NameId node, Witness witness) {
+                       NameId node, LogPlace place) {
     Operation op;
     op.op_id = id;
     op.client = client;
@@ -23,7 +23,7 @@ inline History AsyncFailover() {
     op.key = key;
     op.written_digest = id * 7;
     op.node = node;
-    op.witness = witness;
+    op.place = place;
     const auto seq = [](std::int64_t ms) {
       return static_cast<std::uint64_t>(ms);
     };
@@ -34,7 +34,7 @@ inline History AsyncFailover() {
   add(871, 2, OpKind::kPut, 7040, 7051, n2, {.index = 40, .sub = 0, .term = 4});
   add(902, 3, OpKind::kPut, 7095, 7108, n2, {.index = 41, .sub = 0, .term = 4});
   const OpIndex get = add(911, 6, OpKind::kGet, 7404, 7412, n4,
-                          {.index = 40, .sub = Witness::kAfterAll, .term = 5});
+                          {.index = 40, .sub = LogPlace::kAfterAll, .term = 5});
   h.op(get).observed_tag = 871;
   h.op(get).found = true;
   h.op(get).observed_digest = 871 * 7;

@@ -32,11 +32,11 @@ History Everything() {
   s[put].write_given = WriteLevel::kLocal;
   s[put].attempts = 3;
   s[put].node = s.history.InternName("n1");
-  s[put].witness = {.index = 9, .sub = 1, .term = 2};
+  s[put].place = {.index = 9, .sub = 1, .term = 2};
   const OpIndex get = s.Get(Slice("\xff\x00key", 5), s.TagOf(put), 3, 4);
   s[get].read_asked = ReadLevel::kStrong;
   s[get].read_given = ReadLevel::kLease;
-  s[get].witness = {.index = 9, .sub = Witness::kAfterAll, .term = 2};
+  s[get].place = {.index = 9, .sub = LogPlace::kAfterAll, .term = 2};
   s.Delete("quote\"\n\\", 5, 0);
   const OpIndex failed = s.Cas("k", s.TagOf(put), 6, 7);
   s[failed].outcome = Outcome::kFail;

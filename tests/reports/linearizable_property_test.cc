@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "reports/check/key_search.h"
 #include "reports/check/linearizable.h"
-#include "reports/check/witness_order.h"
+#include "reports/check/log_order.h"
 #include "reports/check/zones.h"
 #include "tests/reports/random_input.h"
 #include "tests/reports/sketch.h"
@@ -154,7 +154,7 @@ class Generator {
     std::uint64_t place = 0;
     for (const OpIndex i : order) {
       Operation& op = sketch_[i];
-      op.witness = {.index = ++place, .sub = 0, .term = 1};
+      op.place = {.index = ++place, .sub = 0, .term = 1};
       Answer(&op, &held);
     }
   }
@@ -178,7 +178,7 @@ class Generator {
     op->outcome = Outcome::kUnknown;
     op->return_seq = kNeverSeq;
     op->cas_succeeded = false;
-    if (!happens) op->witness = {};
+    if (!happens) op->place = {};
   }
 
   void Spoil() {
@@ -228,12 +228,12 @@ SearchVerdict SearchVerdictOf(const HistoryIndex& index, SearchEngine engine) {
 void Judge(const History& history, bool spoilt, bool legal, bool tags) {
   const HistoryIndex index(history);
   const OpSpan ops = index.OnKey(0);
-  const WitnessVerdict witness = CheckWitnessOrder(index, ops);
-  if (witness == WitnessVerdict::kProof) {
+  const LogOrderVerdict place = CheckLogOrder(index, ops);
+  if (place == LogOrderVerdict::kProof) {
     ASSERT_TRUE(legal);
   }
   if (tags && !spoilt) {
-    ASSERT_EQ(witness, WitnessVerdict::kProof);
+    ASSERT_EQ(place, LogOrderVerdict::kProof);
   }
   const ZoneVerdict zones = ZoneChecker(index).Check(0, ops);
   if (tags) {

@@ -29,7 +29,7 @@ History Weak(Rng* rng) {
     free_at[client] = ret;
     if (Below(rng, 2) == 0) {
       const OpIndex w = s.Put(key, t, Below(rng, 8) == 0 ? 0 : ret);
-      if (places) s[w].witness = {.index = t, .sub = 0, .term = 1};
+      if (places) s[w].place = {.index = t, .sub = 0, .term = 1};
       continue;
     }
     const KeyId id = s.history.InternKey(key);
@@ -116,7 +116,7 @@ TEST(SessionsProperty, EveryBreachIsOneAndCleanHistoriesStayClean) {
     for (std::size_t g = 0; g < 4; ++g) {
       const bool found = results[g].status == CheckStatus::kViolated;
       for (const Finding& finding : results[g].findings) {
-        ASSERT_TRUE(naive.Broken(finding.witness_op)[g]) << results[g].name;
+        ASSERT_TRUE(naive.Broken(finding.proof_op)[g]) << results[g].name;
       }
       if (broken[g] == 0) {
         ASSERT_FALSE(found) << results[g].name;

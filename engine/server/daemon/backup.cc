@@ -16,9 +16,9 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/quantities.h"
 #include "engine/base/status_macros.h"
-#include "engine/server/daemon/data_writer.h"
 #include "engine/posix/errors.h"
 #include "engine/posix/small_files.h"
+#include "engine/server/daemon/data_writer.h"
 
 namespace wringer::daemon {
 namespace {

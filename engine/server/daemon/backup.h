@@ -24,8 +24,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/server/daemon/moment.h"
 #include "engine/posix/world.h"
+#include "engine/server/daemon/moment.h"
 
 namespace wringer::daemon {
 

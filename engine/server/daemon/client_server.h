@@ -11,9 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "engine/env/fibers.h"
-#include "engine/server/gateway/gateway.h"
 #include "engine/posix/loop.h"
 #include "engine/posix/socket.h"
+#include "engine/server/gateway/gateway.h"
 
 namespace wringer::daemon {
 

@@ -8,13 +8,13 @@
 #include <utility>
 
 #include "engine/base/status_macros.h"
-#include "engine/server/daemon/data_writer.h"
-#include "engine/server/daemon/groups.h"
-#include "engine/server/daemon/replica_options.h"
 #include "engine/node/node.h"
 #include "engine/posix/errors.h"
 #include "engine/posix/small_files.h"
 #include "engine/posix/world.h"
+#include "engine/server/daemon/data_writer.h"
+#include "engine/server/daemon/groups.h"
+#include "engine/server/daemon/replica_options.h"
 #include "engine/txn/participant.h"
 
 namespace wringer::daemon {

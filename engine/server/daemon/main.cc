@@ -20,11 +20,11 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
+#include "engine/posix/large_pages.h"
+#include "engine/posix/small_files.h"
 #include "engine/server/daemon/export.h"
 #include "engine/server/daemon/process.h"
 #include "engine/server/daemon/users/passwords.h"
-#include "engine/posix/large_pages.h"
-#include "engine/posix/small_files.h"
 #include "engine/settings/names.h"
 
 namespace wringer::daemon {
@@ -54,7 +54,7 @@ int Complain(int code, Slice what) {
 }
 
 // Returns the exit code for a failed start: `code`, unless a later start may
-// succeed. systemd does not restart a node after kExitMistake or kExitNotOurs.
+// succeed. systemd does not restart a node after kExitUsage or kExitNotOurs.
 int ExitCodeOf(const absl::Status& why, int code) {
   const bool temporary =
       absl::IsUnavailable(why) || absl::IsResourceExhausted(why);
@@ -130,7 +130,7 @@ absl::StatusOr<NewNode> NodeToFormat(const CommandLine& line) {
 
 int FormatNode(const CommandLine& line) {
   const absl::StatusOr<NewNode> node = NodeToFormat(line);
-  if (!node.ok()) return Complain(kExitMistake, node.status().message());
+  if (!node.ok()) return Complain(kExitUsage, node.status().message());
   const absl::Status made = DataFolder::Format(line.data, *node);
   return made.ok() ? 0 : Complain(kExitNotOurs, made.message());
 }
@@ -258,15 +258,15 @@ int Open(const CommandLine& line, Opened* opened) {
                     folder.status().message());
   }
   absl::StatusOr<NodeFile> options = OptionsOf(line);
-  if (!options.ok()) return Complain(kExitMistake, options.status().message());
+  if (!options.ok()) return Complain(kExitUsage, options.status().message());
   const absl::Status usable = CheckOptions(*options, (*folder)->identity());
   if (!usable.ok()) {
-    return Complain(ExitCodeOf(usable, kExitMistake),
+    return Complain(ExitCodeOf(usable, kExitUsage),
                     absl::StrCat(FileOf(line), ": ", usable.message()));
   }
   const absl::Status role = CheckWitness(line, *options, (*folder)->identity());
   if (!role.ok()) {
-    return Complain(ExitCodeOf(role, kExitMistake), role.message());
+    return Complain(ExitCodeOf(role, kExitUsage), role.message());
   }
   *opened = {*std::move(folder), *std::move(options)};
   return 0;
@@ -370,7 +370,7 @@ int Serve(const CommandLine& line, Opened opened) {
                   [&line] { return OptionsOf(line); });
   const absl::Status started = process.Start();
   const int code = started.ok() ? process.Run()
-                                : Complain(ExitCodeOf(started, kExitMistake),
+                                : Complain(ExitCodeOf(started, kExitUsage),
                                            started.message());
   RenewStamp(line.data);
   // Exit without running destructors: see process.h.
@@ -390,12 +390,12 @@ int RunNode(const CommandLine& line) {
     if (!Pause()) return kExitStopped;
   }
   const absl::Status valid = CheckCommandLine(line);
-  if (!valid.ok()) return Complain(kExitMistake, valid.message());
+  if (!valid.ok()) return Complain(kExitUsage, valid.message());
   if (line.create && !DataFolder::IsFormatted(line.data)) {
     const absl::Status made = Create(line);
     if (!made.ok()) {
       return Complain(absl::IsInvalidArgument(made)
-                          ? kExitMistake
+                          ? kExitUsage
                           : ExitCodeOf(made, kExitNotOurs),
                       made.message());
     }
@@ -426,7 +426,7 @@ int ExportNode(const CommandLine& line) {
       Export(std::move(opened.folder), opened.options, line.to, line.retire);
   if (!exported.ok()) {
     return Complain(
-        absl::IsDataLoss(exported.status()) ? kExitDiskFailed : kExitMistake,
+        absl::IsDataLoss(exported.status()) ? kExitDiskFailed : kExitUsage,
         exported.status().message());
   }
   const bool for_person = ::isatty(STDOUT_FILENO) != 0;
@@ -464,7 +464,7 @@ int PrintHash(const CommandLine& line) {
   std::string text = answer == nullptr ? "" : answer;
   for (int c = 0; !typed && (c = std::getchar()) != EOF;) text += char(c);
   const Slice password = absl::StripSuffix(text, "\n");
-  if (password.empty()) return Complain(kExitMistake, "no password on stdin");
+  if (password.empty()) return Complain(kExitUsage, "no password on stdin");
   std::puts(absl::StrJoin(HashesOf(password, line.salt), ",").c_str());
   return 0;
 }
@@ -541,7 +541,7 @@ int Main(int argc, char** argv) {
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : kExitMistake;
+    return app.exit(error) == 0 ? 0 : kExitUsage;
   }
   if (hash->parsed()) return PrintHash(line);
   RaiseDescriptorLimit();

@@ -12,9 +12,9 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/types.h"
-#include "engine/server/gateway/cluster.h"
 #include "engine/posix/world.h"
 #include "engine/replica/replica.h"
+#include "engine/server/gateway/cluster.h"
 #include "engine/storage/storage_engine.h"
 
 namespace wringer::daemon {

@@ -13,10 +13,10 @@
 #include "engine/base/check.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
+#include "engine/replica/state/stored_value.h"
 #include "engine/server/daemon/backup.h"
 #include "engine/server/daemon/users/passwords.h"
 #include "engine/server/gateway/connection.h"
-#include "engine/replica/state/stored_value.h"
 
 namespace wringer::daemon {
 namespace {

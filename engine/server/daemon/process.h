@@ -24,6 +24,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/node/node.h"
+#include "engine/posix/signals.h"
+#include "engine/posix/world.h"
 #include "engine/server/daemon/client_server.h"
 #include "engine/server/daemon/data_folder.h"
 #include "engine/server/daemon/groups.h"
@@ -38,15 +41,12 @@
 #include "engine/server/gateway/gateway.h"
 #include "engine/server/gateway/lanes.h"
 #include "engine/server/gateway/shortcuts/shortcuts.h"
-#include "engine/node/node.h"
-#include "engine/posix/signals.h"
-#include "engine/posix/world.h"
 
 namespace wringer::daemon {
 
 inline constexpr int kExitStopped = 0;
 // An invalid command line, option or address.
-inline constexpr int kExitMistake = 2;
+inline constexpr int kExitUsage = 2;
 // The data folder cannot be used, or its node was removed from the cluster.
 inline constexpr int kExitNotOurs = 3;
 // A system error that may be temporary: the port is in use, this machine

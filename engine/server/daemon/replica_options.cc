@@ -10,9 +10,9 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
+#include "engine/posix/socket.h"
 #include "engine/server/daemon/groups.h"
 #include "engine/server/gateway/request.h"
-#include "engine/posix/socket.h"
 
 namespace wringer::daemon {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "engine/replica/contract/options.h"
 #include "engine/server/daemon/data_folder.h"
 #include "engine/server/daemon/node_file.h"
-#include "engine/replica/contract/options.h"
 
 namespace wringer::daemon {
 

@@ -1,9 +1,9 @@
 // wringer deploy backup: all data of a running cluster, at one point in time.
 // wringer deploy restore: a new cluster with the data of a backup.
 //
-// The leader writes the files (engine/server/daemon/backup.h). They contain Redis
-// commands, so a cluster of any size or version can import them, and so can
-// Redis.
+// The leader writes the files (engine/server/daemon/backup.h). They contain
+// Redis commands, so a cluster of any size or version can import them, and so
+// can Redis.
 #include <array>
 #include <filesystem>
 #include <fstream>
@@ -18,9 +18,9 @@
 #include "engine/base/counted.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/status_macros.h"
+#include "engine/posix/small_files.h"
 #include "engine/server/deploy/import.h"
 #include "engine/server/deploy/tasks.h"
-#include "engine/posix/small_files.h"
 #include "engine/server/resp/reply.h"
 
 namespace wringer::deploy {

@@ -7,9 +7,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/posix/small_files.h"
 #include "engine/server/deploy/program.h"
 #include "engine/server/deploy/tasks.h"
-#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {

@@ -13,8 +13,8 @@
 #include "absl/strings/strip.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
-#include "engine/server/deploy/notes.h"
 #include "engine/posix/small_files.h"
+#include "engine/server/deploy/notes.h"
 #include "engine/server/resp/parser.h"
 #include "engine/server/resp/reply.h"
 
@@ -207,7 +207,8 @@ absl::Status SaveUsers(const Deployment& deployment,
     // Older versions have no list of users, and do not know the task.
     if (absl::StrContains(text.status().message(), "no such task")) continue;
     WR_RETURN_IF_ERROR(text.status());
-    // The first line is "version N": see engine/server/daemon/users/user_list.h.
+    // The first line is "version N": see
+    // engine/server/daemon/users/user_list.h.
     const Slice line = Slice(*text).substr(0, text->find('\n'));
     std::uint64_t version = 0;
     if (absl::SimpleAtoi(absl::StripPrefix(line, "version "), &version) &&

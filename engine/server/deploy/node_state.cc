@@ -21,10 +21,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "engine/server/deploy/processes.h"
-#include "engine/server/deploy/program.h"
 #include "engine/posix/address.h"
 #include "engine/posix/small_files.h"
+#include "engine/server/deploy/processes.h"
+#include "engine/server/deploy/program.h"
 
 namespace wringer::deploy {
 namespace {

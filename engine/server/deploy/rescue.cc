@@ -22,13 +22,13 @@
 #include "absl/time/time.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
+#include "engine/posix/small_files.h"
 #include "engine/server/daemon/export_summary.h"
 #include "engine/server/deploy/import.h"
 #include "engine/server/deploy/notes.h"
 #include "engine/server/deploy/order.h"
 #include "engine/server/deploy/processes.h"
 #include "engine/server/deploy/tasks.h"
-#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {

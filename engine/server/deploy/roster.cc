@@ -11,8 +11,8 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/types.h"
-#include "engine/server/deploy/node_state.h"
 #include "engine/posix/small_files.h"
+#include "engine/server/deploy/node_state.h"
 
 namespace wringer::deploy {
 namespace {

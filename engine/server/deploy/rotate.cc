@@ -12,10 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
+#include "engine/posix/small_files.h"
 #include "engine/server/deploy/certificates.h"
 #include "engine/server/deploy/order.h"
 #include "engine/server/deploy/tasks.h"
-#include "engine/posix/small_files.h"
 
 namespace wringer::deploy {
 namespace {

@@ -66,12 +66,12 @@ bool SplitBrain(const History& history, const Operation& reader,
   // The loop above finds only one leader if the newer leader was down at the
   // three moments. So also compare the terms: a reader's lower term shows that
   // its leader was replaced.
-  const bool deposed = reader.witness.present() && victim.witness.present() &&
-                       reader.witness.term < victim.witness.term;
+  const bool deposed = reader.place.present() && victim.place.present() &&
+                       reader.place.term < victim.place.term;
   if (!deposed) return false;
   *leaders = absl::StrCat(
-      history.name(reader.node), " (term ", reader.witness.term, ") and ",
-      history.name(victim.node), " (term ", victim.witness.term, ")");
+      history.name(reader.node), " (term ", reader.place.term, ") and ",
+      history.name(victim.node), " (term ", victim.place.term, ")");
   return true;
 }
 

@@ -24,8 +24,8 @@ NewerVersions::NewerVersions(const HistoryIndex& index)
     if (!op.Writes()) continue;
     Key& key = keys_[op.key];
     key.by_call.push_back({op.call_seq, known[i]});
-    if (!op.witness.present()) continue;
-    key.by_place.push_back({{op.witness.index, op.witness.sub}, known[i]});
+    if (!op.place.present()) continue;
+    key.by_place.push_back({{op.place.index, op.place.sub}, known[i]});
   }
   for (Key& key : keys_) {
     Order(&key.by_call);
@@ -58,8 +58,8 @@ bool NewerVersions::Any(KeyId key, OpIndex seen, std::uint64_t before) const {
   }
   const Operation& op = history_.op(seen);
   if (AnyAfter(k.by_call, op.return_seq, before)) return true;
-  return op.witness.present() &&
-         AnyAfter(k.by_place, Place(op.witness.index, op.witness.sub), before);
+  return op.place.present() &&
+         AnyAfter(k.by_place, Place(op.place.index, op.place.sub), before);
 }
 
 }  // namespace wringer::reports

@@ -18,9 +18,9 @@ inline bool OlderVersion(const History& history, OpIndex x, OpIndex y) {
   const Operation& b = history.op(y);
   if (a.return_seq < b.call_seq) return true;
   if (b.return_seq < a.call_seq) return false;
-  if (!a.witness.present() || !b.witness.present()) return false;
-  return std::tie(a.witness.index, a.witness.sub) <
-         std::tie(b.witness.index, b.witness.sub);
+  if (!a.place.present() || !b.place.present()) return false;
+  return std::tie(a.place.index, a.place.sub) <
+         std::tie(b.place.index, b.place.sub);
 }
 
 }  // namespace wringer::reports

@@ -197,7 +197,7 @@ std::string OrderFigure(const ForeignHistory& history, const Finding& finding) {
       bars.push_back(ForeignBar(history, op, kNoOp));
     }
   }
-  return OrderDrawing(std::move(bars), finding.witness_op,
+  return OrderDrawing(std::move(bars), finding.proof_op,
                       LegalOrder(history, finding))
       .Draw();
 }
@@ -215,14 +215,14 @@ std::string OrderFigure(const History& history, const Finding& finding) {
     has_order &=
         op.key == finding.key && op.tag_known && op.outcome != Outcome::kFail;
     own.ops.push_back(index);
-    if (i == finding.witness_op) own.witness_op = index;
+    if (i == finding.proof_op) own.proof_op = index;
     const ForeignOp& copy =
         registers.ops.emplace_back(AsRegisterOp(op, &registers.values));
     bars.push_back({index, ClientText(op), ActionText(history, op), copy.call,
                     copy.ret, MomentText(op.call_ns), MomentText(EndNs(op))});
   }
   return OrderDrawing(
-             std::move(bars), own.witness_op,
+             std::move(bars), own.proof_op,
              has_order ? LegalOrder(registers, own) : std::vector<PlacedOp>())
       .Draw();
 }

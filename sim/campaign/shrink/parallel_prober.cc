@@ -26,7 +26,7 @@ T NumberOf(const std::string& text) {
 class Queue {
  public:
   Queue(const std::vector<std::string>& texts,
-        const std::map<std::uint64_t, Sight>& known, bool first_only)
+        const std::map<std::uint64_t, ProbeResult>& known, bool first_only)
       : first_only_(first_only), answers_(texts.size()) {
     for (std::size_t i = 0; i < texts.size(); ++i) {
       const auto it = known.find(Hash64(texts[i]));
@@ -37,7 +37,7 @@ class Queue {
     }
   }
 
-  void Put(std::size_t i, const Sight& sight) {
+  void Put(std::size_t i, const ProbeResult& sight) {
     answers_[i] = sight;
     if (sight.same && first_only_) last_ = std::min(last_, i);
   }
@@ -58,13 +58,13 @@ class Queue {
                        [](const auto& answer) { return answer.has_value(); });
   }
   std::size_t found() const { return found_; }
-  std::vector<std::optional<Sight>> TakeAnswers() {
+  std::vector<std::optional<ProbeResult>> TakeAnswers() {
     return std::move(answers_);
   }
 
  private:
   const bool first_only_;
-  std::vector<std::optional<Sight>> answers_;
+  std::vector<std::optional<ProbeResult>> answers_;
   std::size_t next_ = 0;
   std::size_t last_ = ~std::size_t{0};
   std::size_t found_ = 0;
@@ -72,14 +72,14 @@ class Queue {
 
 }  // namespace
 
-std::string EncodeSight(const Sight& sight) {
+std::string EncodeProbeResult(const ProbeResult& sight) {
   return absl::StrCat(sight.same, "\t", sight.seen_at, "\t", sight.story_key,
                       "\t", absl::StrJoin(sight.story, ","), "\t.");
 }
 
-Sight DecodeSight(const std::string& line) {
+ProbeResult DecodeProbeResult(const std::string& line) {
   const std::vector<std::string> fields = absl::StrSplit(line, '\t');
-  Sight sight;
+  ProbeResult sight;
   if (fields.size() != kFields) return sight;
   sight.same = fields[0] == "1";
   sight.seen_at = NumberOf<std::int64_t>(fields[1]);
@@ -105,14 +105,16 @@ bool ParallelProber::KeepOn() {
 
 std::string ParallelProber::Answer(const std::string& text) const {
   const ParseResult parsed = ParseScenario(text, "proposal");
-  return EncodeSight(parsed.ok() ? judge_(*parsed.scenario) : Sight{});
+  return EncodeProbeResult(parsed.ok() ? judge_(*parsed.scenario)
+                                       : ProbeResult{});
 }
 
-std::vector<std::optional<Sight>> ParallelProber::Ask(
+std::vector<std::optional<ProbeResult>> ParallelProber::Ask(
     const std::vector<Scenario>& proposals, bool first_only) {
   // Check the time budget first, because DumpScenario is slow for long
   // scenarios.
-  if (!KeepOn()) return std::vector<std::optional<Sight>>(proposals.size());
+  if (!KeepOn())
+    return std::vector<std::optional<ProbeResult>>(proposals.size());
   std::vector<std::string> texts;
   for (const Scenario& proposal : proposals) {
     texts.push_back(DumpScenario(proposal));
@@ -136,9 +138,9 @@ std::vector<std::optional<Sight>> ParallelProber::Ask(
       if (!killed.insert(result.job).second) queue.Put(result.job, {});
       return;
     }
-    const Sight sight = result.fate == JobFate::kAnswered
-                            ? DecodeSight(result.output)
-                            : judge_death_(result);
+    const ProbeResult sight = result.fate == JobFate::kAnswered
+                                  ? DecodeProbeResult(result.output)
+                                  : judge_death_(result);
     known_[Hash64(texts[result.job])] = sight;
     queue.Put(result.job, sight);
   };
@@ -150,7 +152,7 @@ std::vector<std::optional<Sight>> ParallelProber::Ask(
   return queue.TakeAnswers();
 }
 
-std::optional<Sight> ParallelProber::Look(const Scenario& scenario) {
+std::optional<ProbeResult> ParallelProber::Look(const Scenario& scenario) {
   return Ask({scenario}, false)[0];
 }
 

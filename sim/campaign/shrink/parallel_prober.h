@@ -29,17 +29,17 @@ class ParallelProber final : public Prober {
  public:
   // Runs the scenario and judges it, in a worker; may crash. Gets only
   // scenarios that are valid.
-  using Judge = std::function<Sight(const Scenario&)>;
+  using Judge = std::function<ProbeResult(const Scenario&)>;
   // Judges a worker that died, hung or used too much memory. Called in the
   // parent.
-  using JudgeDeath = std::function<Sight(const JobResult&)>;
+  using JudgeDeath = std::function<ProbeResult(const JobResult&)>;
   // Called in the parent at least ten times a second; false stops the search.
   using Tick = std::function<bool()>;
 
   ParallelProber(const ParallelProberOptions& options, Judge judge,
                  JudgeDeath judge_death, Tick tick);
 
-  std::optional<Sight> Look(const Scenario& scenario) override;
+  std::optional<ProbeResult> Look(const Scenario& scenario) override;
   std::optional<std::size_t> FirstFailing(
       const std::vector<Scenario>& proposals) override;
   std::vector<bool> Failing(const std::vector<Scenario>& proposals) override;
@@ -55,8 +55,8 @@ class ParallelProber final : public Prober {
  private:
   // Returns one answer per proposal; nullopt for a proposal that was not tried.
   // With `first_only`, proposals after the first hit are not waited for.
-  std::vector<std::optional<Sight>> Ask(const std::vector<Scenario>& proposals,
-                                        bool first_only);
+  std::vector<std::optional<ProbeResult>> Ask(
+      const std::vector<Scenario>& proposals, bool first_only);
   bool KeepOn();
   // In the worker: parses the text like a scenario file, then judges the
   // scenario.
@@ -71,12 +71,12 @@ class ParallelProber final : public Prober {
   std::uint64_t runs_ = 0;
   std::uint64_t cached_ = 0;
   // Answers so far, by hash of the scenario's text.
-  std::map<std::uint64_t, Sight> known_;
+  std::map<std::uint64_t, ProbeResult> known_;
 };
 
 // Converts an answer to one line of text and back.
-std::string EncodeSight(const Sight& sight);
-Sight DecodeSight(const std::string& line);
+std::string EncodeProbeResult(const ProbeResult& sight);
+ProbeResult DecodeProbeResult(const std::string& line);
 
 }  // namespace wringer::sim
 

@@ -15,7 +15,7 @@ namespace wringer::sim {
 
 // The result of one run of a proposal. Times are measured from the start of
 // the scenario's clock.
-struct Sight {
+struct ProbeResult {
   // The run failed with the wanted violation and fingerprint.
   bool same = false;
   // When the failure became visible; -1: at the end, or unknown.
@@ -31,7 +31,7 @@ class Prober {
   virtual ~Prober() = default;
 
   // Runs one scenario. Returns nullopt if the search should stop.
-  virtual std::optional<Sight> Look(const Scenario& scenario) = 0;
+  virtual std::optional<ProbeResult> Look(const Scenario& scenario) = 0;
   // Returns the index of the first proposal that shows the failure, or nullopt
   // if none does or the search should stop. The proposals may be run in any
   // order.

@@ -7,13 +7,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "reports/history/json_writer.h"
+#include "sim/campaign/fingerprint.h"
 #include "sim/cli/campaign/corpus_files.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/campaign/fingerprint.h"
 
 namespace wringer::cli {
 namespace {

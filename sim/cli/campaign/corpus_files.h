@@ -11,10 +11,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "sim/cli/commands.h"
 #include "sim/campaign/run_record.h"
 #include "sim/campaign/seed_corpus.h"
 #include "sim/campaign/seed_plan.h"
+#include "sim/cli/commands.h"
 
 namespace wringer::cli {
 

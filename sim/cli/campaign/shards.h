@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "sim/cli/commands.h"
 #include "sim/campaign/campaign.h"
 #include "sim/campaign/results_dir.h"
 #include "sim/campaign/shards/shard_runner.h"
+#include "sim/cli/commands.h"
 
 namespace wringer::cli {
 

@@ -15,6 +15,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/json_writer.h"
+#include "sim/campaign/campaign.h"
 #include "sim/cli/campaign/build_id.h"
 #include "sim/cli/campaign/shards.h"
 #include "sim/cli/campaign/subprocess.h"
@@ -27,7 +28,6 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/campaign/campaign.h"
 
 namespace wringer::cli {
 namespace {

@@ -12,8 +12,8 @@
 #include "reports/render/junit.h"
 #include "sim/cli/campaign/build_id.h"
 #include "sim/cli/campaign/sweep_report.h"
-#include "sim/explain/report/program.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/report/program.h"
 
 namespace wringer::cli {
 namespace {

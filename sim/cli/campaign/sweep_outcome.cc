@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "sim/cli/swarm_flags.h"
-#include "sim/kv/design/design.h"
 #include "sim/explain/run_and_judge.h"
+#include "sim/kv/design/design.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
 

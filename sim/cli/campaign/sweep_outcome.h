@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "sim/cli/commands.h"
 #include "sim/campaign/campaign.h"
 #include "sim/campaign/findings_file.h"
 #include "sim/campaign/results_dir.h"
 #include "sim/campaign/seed_plan.h"
 #include "sim/campaign/tally.h"
+#include "sim/cli/commands.h"
 
 namespace wringer::cli {
 

@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "sim/cli/commands.h"
 #include "sim/campaign/seed_plan.h"
+#include "sim/cli/commands.h"
 
 namespace wringer::cli {
 

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "reports/render/style.h"
-#include "sim/cli/terminal.h"
 #include "sim/campaign/tally.h"
+#include "sim/cli/terminal.h"
 
 namespace wringer::cli {
 

@@ -20,6 +20,7 @@
 #include "reports/compare/risk_ranks.h"
 #include "reports/compare/text.h"
 #include "reports/compare/yearly.h"
+#include "sim/campaign/campaign.h"
 #include "sim/cli/campaign/build_id.h"
 #include "sim/cli/campaign/shards.h"
 #include "sim/cli/campaign/subprocess.h"
@@ -33,7 +34,6 @@
 #include "sim/kv/design/design.h"
 #include "sim/kv/design/risk.h"
 #include "sim/kv/design/spare.h"
-#include "sim/campaign/campaign.h"
 
 namespace wringer::cli {
 namespace {

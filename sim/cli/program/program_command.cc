@@ -8,17 +8,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "sim/campaign/results_dir.h"
 #include "sim/cli/crashcheck_program.h"
 #include "sim/cli/load.h"
-#include "sim/explain/report/program.h"
 #include "sim/cli/program/program_page.h"
 #include "sim/cli/program/program_text.h"
 #include "sim/cli/terminal.h"
 #include "sim/crashcheck/program/saved_case.h"
 #include "sim/crashcheck/verdict/program_check.h"
 #include "sim/crashcheck/verdict/real_file_system.h"
+#include "sim/explain/report/program.h"
 #include "sim/world/disk/profile.h"
-#include "sim/campaign/results_dir.h"
 
 namespace wringer::cli {
 namespace {

@@ -13,21 +13,21 @@
 #include "absl/strings/str_split.h"
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
+#include "sim/campaign/causal_path.h"
 #include "sim/cli/commands.h"
-#include "sim/explain/report/print_run.h"
 #include "sim/cli/reproduce/explanation.h"
 #include "sim/cli/reproduce/log_differences.h"
 #include "sim/cli/reproduce/node_lines.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/kv/design/common.h"
-#include "sim/kv/design/design.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/remarks.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/explain/run_and_judge.h"
 #include "sim/explain/slow_spells.h"
-#include "sim/campaign/causal_path.h"
+#include "sim/kv/design/common.h"
+#include "sim/kv/design/design.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
@@ -56,10 +56,10 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
   const sim::Streams streams(result);
   for (const reports::OpIndex i : finding.ops) {
     const reports::Operation& op = result.history.op(i);
-    // `op.witness` is the log position that the answer reported. For a write,
+    // `op.place` is the log position that the answer reported. For a write,
     // this is its own entry. For a read, it is only the last entry that the
     // node had applied.
-    if (question.has_log && op.witness.present() && op.Writes()) {
+    if (question.has_log && op.place.present() && op.Writes()) {
       // Only the log of one group is followed. If the key moved during the
       // write, the group of the entry is unknown.
       const std::uint32_t owner = streams.GroupOf(op.key, op.return_ns);
@@ -67,7 +67,7 @@ sim::PathQuestion QuestionOf(const sim::Scenario& scenario,
       if (entries.empty()) question.group = group;
       if (group == question.group &&
           owner == streams.GroupOf(op.key, op.call_ns)) {
-        entries.insert(op.witness.entry());
+        entries.insert(op.place.entry());
       }
     }
     question.calls.push_back(
@@ -250,7 +250,7 @@ absl::Status RunAgain(const sim::Scenario& scenario,
   LogDifferences logs(question.until, result.events);
   sim::RunOptions options;
   options.seed = result.seed;
-  options.witnesses = {&path, &nodes, &logs};
+  options.run_observers = {&path, &nodes, &logs};
   options.trace_filter.components = {
       env::Component::kNetwork, env::Component::kNode,
       env::Component::kReplication, env::Component::kMembership};

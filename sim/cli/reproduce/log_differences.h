@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "sim/kv/oracle/log/term_runs.h"
-#include "sim/kv/oracle/witness.h"
+#include "sim/kv/oracle/run_observer.h"
 
 namespace wringer::cli {
 
-class LogDifferences final : public sim::RunWitness {
+class LogDifferences final : public sim::RunObserver {
  public:
   // Compares the logs at scenario time `at`, or after event number `last` if
   // the run ends earlier.

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/kv/oracle/witness.h"
+#include "sim/kv/oracle/run_observer.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {
@@ -22,7 +22,7 @@ std::string NodeLine(NodeId node,
                      const std::optional<replica::ReplicaView>& view);
 
 // Records the state of the nodes after the event with the given number.
-class NodesAtEvent final : public sim::RunWitness {
+class NodesAtEvent final : public sim::RunObserver {
  public:
   NodesAtEvent(std::vector<NodeId> nodes, std::uint64_t event)
       : nodes_(std::move(nodes)), event_(event) {}

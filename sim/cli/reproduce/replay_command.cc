@@ -11,17 +11,17 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
+#include "sim/campaign/capsule.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/divergence_report.h"
 #include "sim/cli/load.h"
-#include "sim/explain/report/print_run.h"
 #include "sim/cli/reproduce/stop_point.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
-#include "sim/campaign/capsule.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/run/run.h"
 #include "sim/verdict/judge.h"
 
@@ -183,7 +183,7 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
                        "\" is neither an event nor a time"),
           "give an event number such as 48123, or a time such as 7.2s");
     }
-    run->witnesses.push_back(&*stop);
+    run->run_observers.push_back(&*stop);
   }
   if (!IsWhole(*scenario, options)) return kUsage;
   OutRunHead(common, options.scenario, *scenario, seed);

@@ -14,20 +14,20 @@
 #include "engine/base/counted.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/story.h"
-#include "sim/cli/campaign/subprocess.h"
-#include "sim/cli/commands.h"
-#include "sim/cli/load.h"
-#include "sim/explain/report/print_run.h"
-#include "sim/cli/reproduce/shrink_text.h"
-#include "sim/cli/swarm_flags.h"
-#include "sim/cli/terminal.h"
-#include "sim/explain/failure.h"
-#include "sim/explain/run_and_judge.h"
 #include "sim/campaign/materialise.h"
 #include "sim/campaign/shrink/parallel_prober.h"
 #include "sim/campaign/shrink/ranges.h"
 #include "sim/campaign/shrink/shrinker.h"
 #include "sim/campaign/worker_pool.h"
+#include "sim/cli/campaign/subprocess.h"
+#include "sim/cli/commands.h"
+#include "sim/cli/load.h"
+#include "sim/cli/reproduce/shrink_text.h"
+#include "sim/cli/swarm_flags.h"
+#include "sim/cli/terminal.h"
+#include "sim/explain/failure.h"
+#include "sim/explain/report/print_run.h"
+#include "sim/explain/run_and_judge.h"
 #include "sim/run/run.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/judge.h"
@@ -128,7 +128,7 @@ class ShrinkSession {
         [this](const sim::Scenario& scenario) { return JudgeOne(scenario); },
         [this](const sim::JobResult& death) {
           const sim::Failure own = FailureOf(death);
-          sim::Sight sight;
+          sim::ProbeResult sight;
           sight.same =
               own.id == failure_.id && own.fingerprint == failure_.fingerprint;
           return sight;
@@ -136,13 +136,13 @@ class ShrinkSession {
         [this] { return Tick(); });
   }
 
-  sim::Sight JudgeOne(const sim::Scenario& scenario) const {
+  sim::ProbeResult JudgeOne(const sim::Scenario& scenario) const {
     const auto result = sim::Run(scenario, OptionsOf(scenario));
     if (!result.ok()) return {};
     // Reject a scenario without load: it would be inconclusive once the bug is
     // fixed.
     if (had_load_ && sim::CountLoad(*result).asked() == 0) return {};
-    return SightOf(*result, Judge(scenario, *result), failure_);
+    return ProbeResultOf(*result, Judge(scenario, *result), failure_);
   }
 
   // Runs the scenario once in a worker, because the engine may crash. Then sets

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "reports/render/style.h"
-#include "sim/explain/failure.h"
 #include "sim/campaign/shrink/ranges.h"
 #include "sim/campaign/shrink/shrinker.h"
+#include "sim/explain/failure.h"
 
 namespace wringer::cli {
 

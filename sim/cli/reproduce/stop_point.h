@@ -16,14 +16,14 @@
 #include <vector>
 
 #include "sim/cli/reproduce/node_lines.h"
+#include "sim/kv/oracle/run_observer.h"
+#include "sim/scenario/scenario.h"
 #include "sim/world/core/node_fibers.h"
 #include "sim/world/core/world.h"
-#include "sim/kv/oracle/witness.h"
-#include "sim/scenario/scenario.h"
 
 namespace wringer::cli {
 
-class StopPoint final : public sim::RunWitness {
+class StopPoint final : public sim::RunObserver {
  public:
   // Parses an event number ("48123") or a time ("7.2s"). Returns nullopt if
   // `text` is neither.

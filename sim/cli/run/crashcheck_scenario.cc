@@ -32,17 +32,17 @@
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/json_writer.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/load.h"
-#include "sim/explain/report/print_run.h"
 #include "sim/cli/finding_folder.h"
+#include "sim/cli/load.h"
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/terminal.h"
-#include "sim/world/disk/crash_states.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/campaign/worker_pool.h"
 #include "sim/run/run.h"
 #include "sim/verdict/judge.h"
+#include "sim/world/disk/crash_states.h"
 
 namespace wringer::cli {
 namespace {

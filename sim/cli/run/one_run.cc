@@ -10,11 +10,11 @@
 #include "reports/render/html.h"
 #include "reports/render/perfetto.h"
 #include "sim/cli/load.h"
-#include "sim/explain/report/run_report_of.h"
 #include "sim/cli/run/trace_options.h"
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/report/run_report_of.h"
 
 namespace wringer::cli {
 namespace {

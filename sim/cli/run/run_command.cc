@@ -3,14 +3,14 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/cli/commands.h"
-#include "sim/explain/report/print_run.h"
 #include "sim/cli/finding_folder.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
-#include "sim/campaign/worker_pool.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/run/run.h"
 #include "sim/verdict/judge.h"
 

@@ -7,13 +7,13 @@
 #include "reports/history/json_writer.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/divergence_report.h"
-#include "sim/explain/report/print_run.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/world/core/divergence.h"
+#include "sim/explain/report/print_run.h"
 #include "sim/run/run.h"
 #include "sim/system/system.h"
+#include "sim/world/core/divergence.h"
 
 namespace wringer::cli {
 namespace {

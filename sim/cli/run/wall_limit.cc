@@ -13,9 +13,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/terminal.h"
-#include "sim/campaign/worker_pool.h"
 
 namespace wringer::cli {
 namespace {

@@ -15,14 +15,14 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/suggest.h"
+#include "sim/campaign/fingerprint.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/cli/campaign/subprocess.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/score/score_board.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/campaign/fingerprint.h"
-#include "sim/campaign/worker_pool.h"
 
 namespace wringer::cli {
 namespace {

@@ -51,8 +51,8 @@ struct ProgramCrash {
   // The file system committed everything by itself after this many operations;
   // 0: never. See Replay::Start.
   std::size_t commit = 0;
-  std::vector<bool> kept;      // for each persist unit (sim/world/disk/README.md)
-  std::size_t lost = 0;        // number of units that are not kept
+  std::vector<bool> kept;  // for each persist unit (sim/world/disk/README.md)
+  std::size_t lost = 0;    // number of units that are not kept
   std::size_t first_lost = 0;  // the operation of the first of them
   SearchStage stage = SearchStage::kPreview;  // that found it
 };

@@ -36,7 +36,7 @@ wringer_library(
     program.cc
     remedies.cc
     run_report_of.cc
-    second_look.cc
+    page_recorder.cc
     settings.cc
     words.cc
   HEADERS

@@ -9,11 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
-#include "sim/explain/report/program.h"
-#include "sim/kv/design/expectation.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/liveness_words.h"
+#include "sim/explain/report/program.h"
 #include "sim/explain/verdict_words.h"
+#include "sim/kv/design/expectation.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
 
@@ -44,7 +44,7 @@ void FillScenario(const PrintedRun& run, reports::RunReport* report) {
   report->design = DesignLine(run.scenario);
   report->design_class =
       sim::SystemOf(run.scenario).WordsFor(run.scenario).design_class;
-  report->may_violate = sim::HazardText(run.verdict.may);
+  report->may_violate = sim::GuaranteeText(run.verdict.may);
 }
 
 void FillFigures(const PrintedRun& run, reports::RunReport* report) {

@@ -19,11 +19,11 @@
 #include "sim/explain/report/remedies.h"
 #include "sim/explain/report/settings.h"
 #include "sim/explain/report/words.h"
+#include "sim/kv/workload/load_curve.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/signature.h"
 #include "sim/verdict/streams.h"
-#include "sim/kv/workload/load_curve.h"
 
 namespace wringer::cli {
 namespace {
@@ -88,7 +88,7 @@ ReportCheck::Result ResultOf(CheckStatus status) {
 }
 
 // Whether the scenario expects or allows what the check found.
-bool Excused(const sim::Verdict& verdict, const std::string& id) {
+bool IsWaived(const sim::Verdict& verdict, const std::string& id) {
   return absl::c_any_of(verdict.violations, [&](const sim::Violation& v) {
     return v.excused && v.id == id;
   });
@@ -107,7 +107,7 @@ void FillHistoryChecks(const sim::Verdict& verdict, RunReport* report) {
       one.proof = check.findings[0].explanation;
       one.expected =
           !verdict.expected.empty() &&
-          Excused(verdict, absl::StrCat("safety/", check.findings[0].kind));
+          IsWaived(verdict, absl::StrCat("safety/", check.findings[0].kind));
     }
   }
 }
@@ -121,7 +121,7 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
     report->checks.push_back(
         {.name = GuaranteeOf(finding.rule),
          .result = ReportCheck::kViolated,
-         .expected = Excused(verdict, absl::StrCat("safety/", finding.rule)),
+         .expected = IsWaived(verdict, absl::StrCat("safety/", finding.rule)),
          .summary = absl::StrCat("at ", reports::MomentText(finding.at), " ",
                                  NodeName(finding.node), " ", finding.text)});
   }
@@ -260,29 +260,29 @@ std::string WhatWasDone(const RunReport& report) {
 
 // Returns a note if the record of background work reached its limit, else "".
 std::string LeftOut(const RunReport& report) {
-  if (report.works.size() != SecondLook::kWorksMost) return "";
+  if (report.works.size() != PageRecorder::kWorksMost) return "";
   return absl::StrCat("Background work is recorded only until ",
                       DurationText(report.works.back().to_ns), ".");
 }
 
 // Returns the log entries of the writes that the stories explain; none in a
 // model without a log.
-std::vector<SecondLook::Entry> EntriesOf(const PrintedRun& run) {
+std::vector<PageRecorder::Entry> EntriesOf(const PrintedRun& run) {
   const auto findings = FindingsToTell(run);  // one for each story
   if (findings.empty()) return {};
   const sim::RunResult& result = run.result;
   const sim::Streams streams(result);
-  std::vector<SecondLook::Entry> entries;
+  std::vector<PageRecorder::Entry> entries;
   for (std::size_t i = 0; i < findings.size(); ++i) {
     if (findings[i]->victim_op == reports::kNoOp) continue;
     const reports::Operation& op = result.history.op(findings[i]->victim_op);
-    if (!op.witness.present() || !op.WriteAcknowledged()) continue;
+    if (!op.place.present() || !op.WriteAcknowledged()) continue;
     // If the key moved during the write, the group of the entry is unknown.
     const std::uint32_t group = streams.GroupOf(op.key, op.return_ns);
     if (group != streams.GroupOf(op.key, op.call_ns)) continue;
     entries.push_back({i,
                        group == 0 ? kFirstDataGroup : GroupId(group),
-                       {Term(op.witness.term), LogIndex(op.witness.entry())}});
+                       {Term(op.place.term), LogIndex(op.place.entry())}});
   }
   return entries;
 }
@@ -389,9 +389,9 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   std::tie(report_.scene_from_ns, report_.scene_to_ns) =
       SceneWindow(run_, report_, fault);
   const Nanos began = run_.result.load_began;
-  film_.emplace(run_.scenario, sim::SceneRecorder::Options{
-                                   .from = report_.scene_from_ns + began,
-                                   .to = report_.scene_to_ns + began});
+  scene_.emplace(run_.scenario, sim::SceneRecorder::Options{
+                                    .from = report_.scene_from_ns + began,
+                                    .to = report_.scene_to_ns + began});
 }
 
 // Sets `report_.why` to the cause of the failure: what an oracle saw a node do,
@@ -438,7 +438,7 @@ RunReport Reporter::Finish(bool repeated) {
       report_.stories[i].copies = look_->CopiesOf(i);
     }
     report_.works = look_->TakeWorks();
-    report_.scene = film_->Take(run_.result.load_began);
+    report_.scene = scene_->Take(run_.result.load_began);
   }
   Explain();
   report_.settings = SettingsOf(run_.scenario);
@@ -477,7 +477,7 @@ RunReport RunReportOf(const PrintedRun& run, Slice fault) {
   if (run.result.end == sim::RunEnd::kStopped) {
     options.until = run.result.ended - run.result.load_began;
   }
-  options.witnesses = reporter.witnesses();
+  options.run_observers = reporter.run_observers();
   options.trace_filter.components = {env::Component::kStorage,
                                      env::Component::kNode};
   options.trace_sink = [&reporter](const sim::TraceLine& line) {

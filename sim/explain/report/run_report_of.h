@@ -8,20 +8,20 @@
 
 #include "engine/base/slice.h"
 #include "reports/report/run_report.h"
+#include "sim/explain/report/page_recorder.h"
 #include "sim/explain/report/print_run.h"
-#include "sim/explain/report/second_look.h"
 #include "sim/kv/scene/scene_recorder.h"
 
 namespace wringer::cli {
 
-// Repeats the run to record what a RunResult does not keep (second_look.h).
+// Repeats the run to record what a RunResult does not keep (page_recorder.h).
 // For `fault`, see Reporter.
 reports::RunReport RunReportOf(const PrintedRun& run, Slice fault = "");
 
 // Like RunReportOf, for a caller that repeats the run itself:
 //
 //   Reporter reporter(run);
-//   options.witnesses = reporter.witnesses();
+//   options.run_observers = reporter.run_observers();
 //   options.trace_sink = ... reporter.OnTrace(line) ...
 //   again = sim::Run(scenario, options);
 //   report = reporter.Finish(again.digest == result.digest);
@@ -32,7 +32,7 @@ class Reporter {
   // id of this fault; if no id matches, the reporter chooses a fault.
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
-  std::vector<sim::RunWitness*> witnesses() { return {&*look_, &*film_}; }
+  std::vector<sim::RunObserver*> run_observers() { return {&*look_, &*scene_}; }
   void OnTrace(const sim::TraceLine& line);
   // `repeated` is true if a second run had the same digest as the first. If it
   // is false, the report has no `scene` and no `works`, and its stories have no
@@ -46,8 +46,8 @@ class Reporter {
   reports::RunReport report_;
   // What nodes logged during the first story.
   std::vector<reports::ReportStep> told_;
-  std::optional<SecondLook> look_;
-  std::optional<sim::SceneRecorder> film_;
+  std::optional<PageRecorder> look_;
+  std::optional<sim::SceneRecorder> scene_;
 };
 
 }  // namespace wringer::cli

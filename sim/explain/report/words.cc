@@ -209,16 +209,16 @@ int EffortToFollow(const PrintedRun& run, const reports::Finding& finding) {
   if (!run.verdict.expected.empty())
     effort = id == run.verdict.expected ? 0 : 4;
   if (finding.victim_op == reports::kNoOp) effort += 2;
-  if (finding.witness_op == reports::kNoOp) return effort + 2;
-  const reports::Operation& witness = run.result.history.op(finding.witness_op);
+  if (finding.proof_op == reports::kNoOp) return effort + 2;
+  const reports::Operation& proof = run.result.history.op(finding.proof_op);
   // A client cannot see that a delete was lost if the key has no value.
-  if (finding.victim_op != reports::kNoOp && !witness.found &&
+  if (finding.victim_op != reports::kNoOp && !proof.found &&
       run.result.history.op(finding.victim_op).kind ==
           reports::OpKind::kDelete) {
     return effort + 2;
   }
-  const bool client = witness.client <= run.scenario.workload.clients;
-  return effort + (witness.Observes() && client ? 0 : 1);
+  const bool client = proof.client <= run.scenario.workload.clients;
+  return effort + (proof.Observes() && client ? 0 : 1);
 }
 
 ReportEvidence FaultEvidence(const reports::RunReport& report) {

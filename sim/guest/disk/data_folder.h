@@ -17,9 +17,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "sim/world/core/node_runtime.h"
 #include "sim/crashcheck/tracer/call_reader.h"
 #include "sim/crashcheck/tracer/folder_mirror.h"
+#include "sim/world/core/node_runtime.h"
 #include "sim/world/disk/sim_file_system.h"
 
 namespace wringer::sim::guest {

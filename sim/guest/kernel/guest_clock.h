@@ -11,9 +11,9 @@
 #include <cstdint>
 #include <functional>
 
-#include "sim/world/core/node_runtime.h"
 #include "sim/guest/host/shared_page.h"
 #include "sim/guest/net/alarm.h"
+#include "sim/world/core/node_runtime.h"
 
 namespace wringer::sim::guest {
 

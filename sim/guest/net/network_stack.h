@@ -1,8 +1,8 @@
 // TCP and UDP of one machine, from its boot to its power loss.
 //
-// Every packet is a message of sim/world/net, so all link faults apply and count
-// their effects. The stack outlives the processes of the machine: after a kill
-// it still sends their FINs, and refuses new connections.
+// Every packet is a message of sim/world/net, so all link faults apply and
+// count their effects. The stack outlives the processes of the machine: after a
+// kill it still sends their FINs, and refuses new connections.
 #ifndef WR_SIM_GUEST_NET_NETWORK_STACK_H_
 #define WR_SIM_GUEST_NET_NETWORK_STACK_H_
 
@@ -12,9 +12,9 @@
 #include <map>
 #include <memory>
 
-#include "sim/world/core/node_runtime.h"
 #include "sim/guest/net/packet.h"
 #include "sim/guest/net/tcp_connection.h"
+#include "sim/world/core/node_runtime.h"
 #include "sim/world/net/sim_bus.h"
 
 namespace wringer::sim::guest {

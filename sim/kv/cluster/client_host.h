@@ -6,10 +6,10 @@
 #include <memory>
 
 #include "engine/env/env.h"
+#include "sim/kv/workload/sim_client.h"
 #include "sim/world/core/node_runtime.h"
 #include "sim/world/net/sim_bus.h"
 #include "sim/world/net/sim_network.h"
-#include "sim/kv/workload/sim_client.h"
 
 namespace wringer::sim {
 

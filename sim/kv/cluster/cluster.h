@@ -28,16 +28,16 @@
 #include "sim/kv/cluster/shard_operator.h"
 #include "sim/kv/cluster/sim_node.h"
 #include "sim/kv/cluster/supervisor.h"
+#include "sim/kv/oracle/leaderless/store_mirror.h"
+#include "sim/kv/oracle/oracle.h"
+#include "sim/kv/workload/op_source.h"
+#include "sim/kv/workload/recorder.h"
+#include "sim/scenario/scenario.h"
 #include "sim/world/core/trace.h"
 #include "sim/world/core/world.h"
 #include "sim/world/fault/fault_driver.h"
 #include "sim/world/fault/fault_target.h"
 #include "sim/world/net/sim_network.h"
-#include "sim/kv/oracle/leaderless/store_mirror.h"
-#include "sim/kv/oracle/oracle.h"
-#include "sim/scenario/scenario.h"
-#include "sim/kv/workload/op_source.h"
-#include "sim/kv/workload/recorder.h"
 
 namespace wringer::sim {
 

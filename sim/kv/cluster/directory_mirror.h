@@ -17,8 +17,8 @@
 #include "engine/shard/directory.h"
 #include "engine/txn/batch.h"
 #include "sim/kv/cluster/dated_table.h"
-#include "sim/world/core/world.h"
 #include "sim/kv/oracle/oracle.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 

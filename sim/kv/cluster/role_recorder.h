@@ -5,8 +5,8 @@
 #include "engine/base/group.h"
 #include "engine/replica/contract/introspection.h"
 #include "reports/history/history.h"
-#include "sim/world/core/world.h"
 #include "sim/kv/oracle/oracle.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 

@@ -6,13 +6,13 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
-#include "engine/server/gateway/request.h"
 #include "engine/replication/factory.h"
 #include "engine/replication/quorum/ring.h"
+#include "engine/server/gateway/request.h"
 #include "sim/kv/design/common.h"
 #include "sim/kv/design/design.h"
-#include "sim/scenario/names.h"
 #include "sim/kv/workload/op_source.h"
+#include "sim/scenario/names.h"
 
 namespace wringer::sim {
 namespace {
@@ -262,7 +262,7 @@ config_service::ConfigServiceOptions ConfigServiceOptionsOf(
   options.failover_after = FailoverTimeoutOf(scenario).wait;
   options.all_copies = spec.ack == AckRule::kSync;
   options.copies = spec.ack == AckRule::kSemiSync ? spec.k : 0;
-  options.unsynced = !OraclePromisesOf(scenario).synced ||
+  options.unsynced = !OracleGuaranteesOf(scenario).synced ||
                      spec.acked_by == AckedBy::kRemoteWrite;
   options.automatic = spec.failover == FailoverRule::kFenced;
   options.lease = WantsLeases(scenario) ? spec.lease : 0;
@@ -356,7 +356,7 @@ StoreMirror::OwnersOf OwnersOf(const Scenario& scenario) {
   };
 }
 
-OraclePromises OraclePromisesOf(const Scenario& scenario) {
+OracleGuarantees OracleGuaranteesOf(const Scenario& scenario) {
   return DesignOf(scenario).Promises(scenario);
 }
 

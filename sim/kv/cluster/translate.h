@@ -14,12 +14,12 @@
 #include "engine/config_service/config_service.h"
 #include "engine/replica/contract/options.h"
 #include "engine/replication/replicator.h"
-#include "sim/world/disk/sim_disk.h"
-#include "sim/world/machine/world_setup.h"
-#include "sim/world/net/sim_network.h"
 #include "sim/kv/oracle/leaderless/store_mirror.h"
 #include "sim/kv/oracle/promises.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/disk/sim_disk.h"
+#include "sim/world/machine/world_setup.h"
+#include "sim/world/net/sim_network.h"
 
 namespace wringer::sim {
 
@@ -74,7 +74,7 @@ wire::ReadLevel ReadLevelOf(const Scenario& scenario);
 // quorum.
 StoreMirror::OwnersOf OwnersOf(const Scenario& scenario);
 // The guarantees of this design that the oracles check.
-OraclePromises OraclePromisesOf(const Scenario& scenario);
+OracleGuarantees OracleGuaranteesOf(const Scenario& scenario);
 
 // `extra_clients`: the number of clients that are not part of the workload.
 NetworkOptions NetworkOptionsOf(const Scenario& scenario,

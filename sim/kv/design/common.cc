@@ -28,25 +28,25 @@ bool ClocksWithin(const Scenario& s, std::int64_t bound, FaultKind kind) {
 
 }  // namespace
 
-Mistake NoSuchReads(const Scenario& s, Slice reason, Slice help) {
+InputError NoSuchReads(const Scenario& s, Slice reason, Slice help) {
   return {absl::StrCat("model \"", NameOf(s.replication.model),
                        "\" has no such reads: ", reason),
           std::string(help)};
 }
 
-Mistake CheckReadsOfALog(const Scenario& s) {
+InputError CheckReadsOfALog(const Scenario& s) {
   if (s.workload.levels.read.kind != ReadLevelSpec::Kind::kQuorum) return {};
   return NoSuchReads(s, "\"quorum\" merges the answers of r owners",
                      "use \"strong\"");
 }
 
-Mistake NeedsAllItsNodes(const Scenario& s) {
+InputError NeedsAllItsNodes(const Scenario& s) {
   return {absl::StrCat("model \"", NameOf(s.replication.model),
                        "\" needs every node that it has"),
           "use core = \"all\""};
 }
 
-Mistake WhyWritesNeedAll(const Scenario& s) {
+InputError WhyWritesNeedAll(const Scenario& s) {
   // Transactions do not use the write level of the workload.
   const MixSpec& mix = s.workload.mix;
   const bool others = mix.put > 0 || mix.del > 0 || mix.cas > 0;

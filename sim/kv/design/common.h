@@ -20,12 +20,12 @@ namespace wringer::sim {
 // ---- scenario files ---------------------------------------------------------
 
 // Returns the error 'model "raft" has no such reads: ' followed by `reason`.
-Mistake NoSuchReads(const Scenario& s, Slice reason, Slice help);
+InputError NoSuchReads(const Scenario& s, Slice reason, Slice help);
 // For models with a log: returns a mistake if the read level is `quorum`.
-Mistake CheckReadsOfALog(const Scenario& s);
+InputError CheckReadsOfALog(const Scenario& s);
 // The result of Design::NeedsEveryNode for models that stop permanently when
 // one node fails permanently.
-Mistake NeedsAllItsNodes(const Scenario& s);
+InputError NeedsAllItsNodes(const Scenario& s);
 // Warns if the scenario sets a failure detector. For models that use their own
 // timeouts instead.
 void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics);
@@ -83,7 +83,7 @@ inline bool WritesWaitForAll(const Scenario& s) {
 }
 // For Design::WhyOneStops. Returns a mistake if the workload's write level
 // waits for every replica, and ok() otherwise.
-Mistake WhyWritesNeedAll(const Scenario& s);
+InputError WhyWritesNeedAll(const Scenario& s);
 
 }  // namespace wringer::sim
 

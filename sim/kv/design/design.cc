@@ -51,6 +51,6 @@ void Design::CheckOrder(const Scenario& s, const FaultSpec& order,
                "faults");
 }
 
-CopyPromises Design::PromisesOfCopies(const Scenario&) const { return {}; }
+CopyGuarantees Design::GuaranteesOfCopies(const Scenario&) const { return {}; }
 
 }  // namespace wringer::sim

@@ -35,8 +35,8 @@ namespace wringer::sim {
 
 class Chooser;
 class ClusterState;
-struct CopyPromises;
-struct OraclePromises;
+struct CopyGuarantees;
+struct OracleGuarantees;
 
 struct DesignFacts {
   // Replicas execute one log in order. Otherwise each key has versions, and the
@@ -78,10 +78,10 @@ class Design {
   // Reports options that contradict each other, the cluster or the WAL.
   virtual void CheckOptions(const Scenario& s,
                             DiagnosticsByPath* diagnostics) const = 0;
-  // If the permanent failure of one node stops the cluster, returns a Mistake
-  // (an error message with a remedy) that says why run.core = "smallest" is
-  // impossible. Otherwise the result is ok().
-  virtual Mistake NeedsEveryNode(const Scenario& s) const = 0;
+  // If the permanent failure of one node stops the cluster, returns a
+  // InputError (an error message with a remedy) that says why run.core =
+  // "smallest" is impossible. Otherwise the result is ok().
+  virtual InputError NeedsEveryNode(const Scenario& s) const = 0;
   // The number of nodes that store each key.
   virtual std::uint32_t CopiesOfAKey(const Scenario& s) const = 0;
   // The minimum number of nodes that have a write when it is acknowledged.
@@ -99,7 +99,7 @@ class Design {
   virtual WriteLevels WriteLevelsOf(const Scenario& s) const = 0;
   // Validates the workload's write level. REQUIRES: the level is in
   // WriteLevelsOf(s).
-  virtual Mistake CheckWriteLevel(const Scenario& /*s*/) const { return {}; }
+  virtual InputError CheckWriteLevel(const Scenario& /*s*/) const { return {}; }
   // The timeout after which nodes assume that the leader has failed, and the
   // scenario key that sets it. If answers take longer, the leader changes all
   // the time. 0: the model has no such timeout.
@@ -108,12 +108,12 @@ class Design {
     const char* key = "";
   };
   virtual Patience PatienceOf(const Scenario& /*s*/) const { return {}; }
-  virtual Mistake CheckReadLevel(const Scenario& s) const = 0;
+  virtual InputError CheckReadLevel(const Scenario& s) const = 0;
   // Explains why one unavailable replica blocks the workload's reads (if
   // `reads`) or writes, and which setting avoids this. Example: "strong reads
   // ask every backup in sync". Returns ok() if the other replicas can serve
   // them.
-  virtual Mistake WhyOneStops(const Scenario& /*s*/, bool /*reads*/) const {
+  virtual InputError WhyOneStops(const Scenario& /*s*/, bool /*reads*/) const {
     return {};
   }
   // Validates an "order": an operator's command, which is a fault of the kind
@@ -140,9 +140,9 @@ class Design {
 
   // ---- what a run must satisfy --------------------------------------------
 
-  virtual OraclePromises Promises(const Scenario& s) const = 0;
+  virtual OracleGuarantees Promises(const Scenario& s) const = 0;
   // For models without a log: their guarantees about the copies of a key.
-  virtual CopyPromises PromisesOfCopies(const Scenario& s) const;
+  virtual CopyGuarantees GuaranteesOfCopies(const Scenario& s) const;
   // The expectations that apply to the scenario; at least one.
   virtual Expectations ExpectationsOf(const Scenario& s) const = 0;
   // True if reads may return a write before it has enough copies to be

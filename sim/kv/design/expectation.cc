@@ -29,10 +29,10 @@ std::uint8_t MayViolate(const Scenario& scenario,
   return may;
 }
 
-std::string HazardText(std::uint8_t hazards) {
+std::string GuaranteeText(std::uint8_t guarantees) {
   std::string out;
   const auto add = [&](std::uint8_t bit, const char* text) {
-    if ((hazards & bit) == 0) return;
+    if ((guarantees & bit) == 0) return;
     absl::StrAppend(&out, out.empty() ? "" : ", ", text);
   };
   add(kLin, "linearizability");

@@ -1,11 +1,11 @@
 // What a design promises under each class of faults, as data.
 //
-// Each file of sim/kv/design has one or more rows for its model, with one cell per
-// FaultClass. (The column "orders" is kConfig: the commands of an operator.) A
-// cell lists the properties that MAY be violated under faults of that class.
-// If a scenario does not say what must hold, the cells decide it. The report
-// prints them. A cell with kNothing is a guarantee that every sweep checks. For
-// every other cell, a stored scenario shows the violation.
+// Each file of sim/kv/design has one or more rows for its model, with one cell
+// per FaultClass. (The column "orders" is kConfig: the commands of an
+// operator.) A cell lists the properties that MAY be violated under faults of
+// that class. If a scenario does not say what must hold, the cells decide it.
+// The report prints them. A cell with kNothing is a guarantee that every sweep
+// checks. For every other cell, a stored scenario shows the violation.
 #ifndef WR_SIM_KV_DESIGN_EXPECTATION_H_
 #define WR_SIM_KV_DESIGN_EXPECTATION_H_
 
@@ -23,7 +23,7 @@ inline constexpr std::size_t kFaultClassCount =
     std::size_t(FaultClass::kConfig) + 1;
 
 // What may be violated, as bits.
-enum Hazard : std::uint8_t {
+enum Guarantee : std::uint8_t {
   kNothing = 0,
   kLin = 1,       // linearizability of reads that claim it
   kDur = 2,       // acknowledged writes
@@ -39,11 +39,11 @@ inline constexpr std::uint8_t kLose = kLin | kDur | kSessions;
 //   looks like a write that a crash interrupted.
 // - A whole group is restored from old disks. If this group runs the config
 //   service, the service may appoint a primary that lacks acknowledged writes.
-inline constexpr std::uint8_t kAnyHazard = kLose | kConv;
+inline constexpr std::uint8_t kAllGuarantees = kLose | kConv;
 
 struct Expectation {
   const char* design;                              // "raft, lease reads"
-  std::array<std::uint8_t, kFaultClassCount> may;  // bits of Hazard
+  std::array<std::uint8_t, kFaultClassCount> may;  // bits of Guarantee
   // Returns true for a fault kind of the class kClocks that this design
   // tolerates despite the cell. Null: the cell applies to all kinds of the
   // class.
@@ -60,7 +60,7 @@ std::uint8_t MayViolate(const Scenario& scenario,
                         const std::vector<FaultKind>& kinds);
 
 // "linearizability, acknowledged writes"; "nothing".
-std::string HazardText(std::uint8_t hazards);
+std::string GuaranteeText(std::uint8_t guarantees);
 
 }  // namespace wringer::sim
 

@@ -214,7 +214,7 @@ void CheckDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }
 
 // A lease is a promise of the config service to appoint no other primary.
-Mistake CheckLeaseReads(const Scenario& s) {
+InputError CheckLeaseReads(const Scenario& s) {
   if (IsUnfenced(s)) {
     return {
         "with an unfenced failover the config service is not asked, so it "
@@ -432,7 +432,7 @@ class PrimaryBackup final : public Design {
     CheckDetector(s, diagnostics);
   }
 
-  Mistake NeedsEveryNode(const Scenario& s) const override {
+  InputError NeedsEveryNode(const Scenario& s) const override {
     if (IsFenced(s)) return {};
     return {
         "without a fenced failover a primary that failed for good is never "
@@ -476,11 +476,11 @@ class PrimaryBackup final : public Design {
             Write::kLocal,   Write::kCount, Write::kAll};
   }
 
-  Mistake CheckReadLevel(const Scenario& s) const override {
+  InputError CheckReadLevel(const Scenario& s) const override {
     return WantsLeases(s) ? CheckLeaseReads(s) : CheckReadsOfALog(s);
   }
 
-  Mistake WhyOneStops(const Scenario& s, bool reads) const override;
+  InputError WhyOneStops(const Scenario& s, bool reads) const override;
 
   void CheckOrder(const Scenario& s, const FaultSpec& order,
                   const std::string& path,
@@ -513,7 +513,7 @@ class PrimaryBackup final : public Design {
 
   // ---- what a run must satisfy ----
 
-  OraclePromises Promises(const Scenario& s) const override;
+  OracleGuarantees Promises(const Scenario& s) const override;
 
   Expectations ExpectationsOf(const Scenario& s) const override {
     switch (OptionsOf(s).ack) {
@@ -613,7 +613,7 @@ class PrimaryBackup final : public Design {
   }
 };
 
-Mistake PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
+InputError PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   const bool shrinks = pb.degrade == DegradeRule::kShrink && TakesEpochs(pb);
   if (s.cluster.nodes == 1 || shrinks) return {};
@@ -671,7 +671,7 @@ std::string PrimaryBackup::Title(const Scenario& s) const {
   return "Synchronous replication";
 }
 
-OraclePromises PrimaryBackup::Promises(const Scenario& s) const {
+OracleGuarantees PrimaryBackup::Promises(const Scenario& s) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   const bool synced = SyncsBeforeAck(s.wal);
   // The operator action kPromote does not fence the old primary; kGrant does.

@@ -186,7 +186,7 @@ void CheckRegions(const Scenario& s, DiagnosticsByPath* diagnostics) {
 // began. This needs ABD versions, because clocks can be wrong. It also needs
 // w + r > n, so that every read asks at least one owner that has the write.
 // Returns the mistake if one of the two is missing.
-Mistake CheckStrongReads(const QuorumOptions& q) {
+InputError CheckStrongReads(const QuorumOptions& q) {
   if (q.versions != VersionScheme::kAbd) {
     return {absl::StrCat(
                 "the quorum model has no strong reads with versions = \"",
@@ -251,12 +251,12 @@ class Quorum final : public Design {
   void CheckOptions(const Scenario& s,
                     DiagnosticsByPath* diagnostics) const override;
 
-  Mistake NeedsEveryNode(const Scenario&) const override { return {}; }
+  InputError NeedsEveryNode(const Scenario&) const override { return {}; }
 
-  Mistake WhyOneStops(const Scenario& s, bool reads) const override {
+  InputError WhyOneStops(const Scenario& s, bool reads) const override {
     const QuorumOptions& q = s.replication.quorum;
     if (!reads && CopiesOfAWrite(s) < q.n && q.r >= q.n &&
-        PromisesOfCopies(s).WritesReadFirst()) {
+        GuaranteesOfCopies(s).WritesReadFirst()) {
       return {
           absl::StrCat("writes first read from all ", q.n, " owners of a key"),
           "a smaller replication.quorum.r goes on without one"};
@@ -287,7 +287,7 @@ class Quorum final : public Design {
             Write::kAny};
   }
 
-  Mistake CheckWriteLevel(const Scenario& s) const override {
+  InputError CheckWriteLevel(const Scenario& s) const override {
     if (s.workload.levels.write.kind == WriteLevelSpec::Kind::kAny &&
         !SyncsBeforeAck(s.wal)) {
       return {
@@ -305,7 +305,7 @@ class Quorum final : public Design {
         "set hints = true, or write = \"k(1)\""};
   }
 
-  Mistake CheckReadLevel(const Scenario& s) const override {
+  InputError CheckReadLevel(const Scenario& s) const override {
     switch (s.workload.levels.read.kind) {
       case ReadLevelSpec::Kind::kLeader:
       case ReadLevelSpec::Kind::kLease:
@@ -332,12 +332,12 @@ class Quorum final : public Design {
 
   // ---- what a run must satisfy ----
 
-  OraclePromises Promises(const Scenario& s) const override {
+  OracleGuarantees Promises(const Scenario& s) const override {
     const bool synced = SyncsBeforeAck(s.wal);
     return {.synced = synced, .applied_is_final = synced};
   }
 
-  CopyPromises PromisesOfCopies(const Scenario& s) const override {
+  CopyGuarantees GuaranteesOfCopies(const Scenario& s) const override {
     const QuorumOptions& q = s.replication.quorum;
     return {.n = q.n,
             .w = q.w,

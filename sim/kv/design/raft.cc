@@ -178,17 +178,17 @@ class Raft final : public Design {
         "use \"every\" or \"group\" unless that is what you want to see");
   }
 
-  Mistake NeedsEveryNode(const Scenario&) const override { return {}; }
+  InputError NeedsEveryNode(const Scenario&) const override { return {}; }
   Patience PatienceOf(const Scenario& s) const override {
     return {s.replication.raft.election.high, "replication.raft.election"};
   }
 
-  Mistake WhyOneStops(const Scenario& s, bool reads) const override {
+  InputError WhyOneStops(const Scenario& s, bool reads) const override {
     if (VotersOf(s) == 2) {
       return {"a majority of two replicas is both of them",
               "three replicas go on without one"};
     }
-    return reads ? Mistake{} : WhyWritesNeedAll(s);
+    return reads ? InputError{} : WhyWritesNeedAll(s);
   }
 
   std::uint32_t CopiesOfAKey(const Scenario& s) const override {
@@ -210,7 +210,7 @@ class Raft final : public Design {
     return {Write::kDefault, Write::kQuorum, Write::kAll};
   }
 
-  Mistake CheckReadLevel(const Scenario& s) const override {
+  InputError CheckReadLevel(const Scenario& s) const override {
     return CheckReadsOfALog(s);
   }
 
@@ -243,7 +243,7 @@ class Raft final : public Design {
 
   // ---- what a run must satisfy ----
 
-  OraclePromises Promises(const Scenario& s) const override {
+  OracleGuarantees Promises(const Scenario& s) const override {
     return {.synced = SyncsBeforeAck(s.wal),
             .leases = RaftLeasesHold(s),
             .drift_bound = s.replication.raft.drift_bound,

@@ -77,7 +77,7 @@ void AddIsolation(const WorkloadSpec& workload, Risk* risk) {
 
 bool HasClockVersions(const Scenario& s) {
   const Design& design = DesignOf(s);
-  return !design.facts().has_log && design.PromisesOfCopies(s).clock_versions;
+  return !design.facts().has_log && design.GuaranteesOfCopies(s).clock_versions;
 }
 
 bool DropsTombstones(const Scenario& s) {
@@ -151,7 +151,7 @@ std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
       WeakIf(fears_partitions && !design.Promises(s).one_leader,
              "may have two primaries at once"),
       WeakIf(
-          HasClockVersions(s) && !design.PromisesOfCopies(s).keeps_concurrent,
+          HasClockVersions(s) && !design.GuaranteesOfCopies(s).keeps_concurrent,
           "lets the clocks decide which write stays"),
       WeakAfter(leaderless &&
                     (quorum.sloppy || write.kind == WriteLevelSpec::Kind::kAny),

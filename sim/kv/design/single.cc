@@ -57,7 +57,7 @@ class Single final : public Design {
         "set cluster.nodes to 1 or leave it out, or choose another model");
   }
 
-  Mistake NeedsEveryNode(const Scenario& s) const override {
+  InputError NeedsEveryNode(const Scenario& s) const override {
     return NeedsAllItsNodes(s);
   }
 
@@ -69,7 +69,7 @@ class Single final : public Design {
     return {Write::kDefault, Write::kMem, Write::kOs, Write::kLocal};
   }
 
-  Mistake CheckReadLevel(const Scenario& s) const override {
+  InputError CheckReadLevel(const Scenario& s) const override {
     const Read read = s.workload.levels.read.kind;
     if (read == Read::kLease || read == Read::kBounded) {
       return NoSuchReads(s, "there is only one copy of the data",
@@ -80,7 +80,7 @@ class Single final : public Design {
 
   bool TakesAdvice(const Scenario&) const override { return false; }
 
-  OraclePromises Promises(const Scenario& s) const override {
+  OracleGuarantees Promises(const Scenario& s) const override {
     return {.synced = SyncsBeforeAck(s.wal),
             // At the levels below `local` the node answers and executes a write
             // before it is durable.

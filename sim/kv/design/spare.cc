@@ -46,7 +46,7 @@ class InSync final : public ClusterState {
 // requires that a copy of each earlier write remains.
 std::uint32_t NodesThatNoWriteNeeds(const Scenario& scenario) {
   const Design& design = DesignOf(scenario);
-  const CopyPromises copies = design.PromisesOfCopies(scenario);
+  const CopyGuarantees copies = design.GuaranteesOfCopies(scenario);
   if (copies.leaders_by_region) return 0;
   const std::uint32_t owners = design.CopiesOfAKey(scenario);
   const bool any_node =

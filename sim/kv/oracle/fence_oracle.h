@@ -20,7 +20,7 @@ namespace wringer::sim {
 
 class FenceOracle final : public Oracle {
  public:
-  FenceOracle(const OraclePromises& promises, FindingLog* log)
+  FenceOracle(const OracleGuarantees& promises, FindingLog* log)
       : promises_(promises), log_(log) {}
 
   void OnPromise(const replica::PromisingMessageSent& promise) override;
@@ -31,7 +31,7 @@ class FenceOracle final : public Oracle {
   void OnView(const replica::ViewInstalled& installed) override;
 
  private:
-  const OraclePromises promises_;
+  const OracleGuarantees promises_;
   FindingLog* const log_;
   std::map<Term, NodeId> acknowledged_by_;
   std::map<NodeId, Term> acting_;  // latest epoch since the last boot

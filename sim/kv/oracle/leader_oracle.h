@@ -14,7 +14,7 @@ namespace wringer::sim {
 
 class LeaderOracle final : public Oracle {
  public:
-  LeaderOracle(const OraclePromises& promises, FindingLog* log)
+  LeaderOracle(const OracleGuarantees& promises, FindingLog* log)
       : promises_(promises), log_(log) {}
 
   void OnRole(const replica::RoleChanged& role) override;
@@ -34,7 +34,7 @@ class LeaderOracle final : public Oracle {
     bool leads = false;
   };
 
-  const OraclePromises promises_;
+  const OracleGuarantees promises_;
   FindingLog* const log_;
   std::map<Term, NodeId> leaders_;
   ByNode<Replica> replicas_;

@@ -24,7 +24,7 @@ class LeaseOracle final : public Oracle, public WorldObserver {
  public:
   // With `shared_leases`, every in-sync member may hold a lease, and a new view
   // must not remove a holder from the in-sync set.
-  LeaseOracle(const OraclePromises& promises, const ReplicaProbe* probe,
+  LeaseOracle(const OracleGuarantees& promises, const ReplicaProbe* probe,
               FindingLog* log)
       : shared_(promises.shared_leases),
         drift_bound_(promises.drift_bound),

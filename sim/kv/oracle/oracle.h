@@ -18,9 +18,9 @@
 #include "engine/base/types.h"
 #include "engine/replica/contract/introspection.h"
 #include "engine/shard/table.h"
-#include "sim/world/core/world.h"
 #include "sim/kv/oracle/promises.h"
 #include "sim/rules/rules.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 

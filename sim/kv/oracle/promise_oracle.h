@@ -46,7 +46,7 @@ namespace wringer::sim {
 
 class PromiseOracle final : public Oracle, public WorldObserver {
  public:
-  PromiseOracle(const OraclePromises& promises, const ReplicaProbe* probe,
+  PromiseOracle(const OracleGuarantees& promises, const ReplicaProbe* probe,
                 FindingLog* log)
       : promises_(promises), probe_(probe), log_(log) {}
 
@@ -131,7 +131,7 @@ class PromiseOracle final : public Oracle, public WorldObserver {
   static void NoticeDrop(const replica::ReplicaView& view, Ledger* ledger);
   void CheckCut(const replica::ReplicaView& view, Ledger* ledger);
 
-  const OraclePromises promises_;
+  const OracleGuarantees promises_;
   const ReplicaProbe* const probe_;
   FindingLog* const log_;
 

@@ -10,7 +10,7 @@
 
 namespace wringer::sim {
 
-struct OraclePromises {
+struct OracleGuarantees {
   // Data that a node promises as durable is synced, so it survives a power
   // loss.
   bool synced = true;
@@ -41,7 +41,7 @@ struct OraclePromises {
 };
 
 // What a leaderless design promises about the copies of a key.
-struct CopyPromises {
+struct CopyGuarantees {
   std::size_t n = 0;         // owners of a key
   std::size_t w = 0;         // copies before a write is acknowledged
   std::size_t r = 0;         // owners that a workload read queries

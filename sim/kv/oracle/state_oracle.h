@@ -25,7 +25,7 @@ namespace wringer::sim {
 
 class StateOracle final : public Oracle {
  public:
-  StateOracle(const OraclePromises& promises, FindingLog* log)
+  StateOracle(const OracleGuarantees& promises, FindingLog* log)
       : promises_(promises), final_(promises.applied_is_final), log_(log) {}
 
   void OnApplied(const replica::EntryApplied& applied) override;
@@ -72,7 +72,7 @@ class StateOracle final : public Oracle {
   Slot& At(LogIndex index);
   void CheckCursor(const replica::EntryApplied& applied);
 
-  const OraclePromises promises_;
+  const OracleGuarantees promises_;
   bool final_;  // executed entries are final
   std::set<Term> reused_;
   FindingLog* const log_;

@@ -1,10 +1,10 @@
 wringer_library(
   sim_kv_run
-  SOURCES background_work.cc curve_recorder.cc detector_agreement.cc final_look.cc
+  SOURCES background_work.cc curve_recorder.cc detector_agreement.cc final_reads.cc
           healthy_core.cc liveness.cc patient_client.cc recoverability.cc
           required_service.cc run_cluster.cc run_oracles.cc settling.cc
           shadow_recovery.cc trouble.cc
-  HEADERS cluster_look.h group_events.h
+  HEADERS group_state.h group_events.h
   DEPS engine_base engine_log_store engine_query engine_replica
        engine_replication
        reports_history reports_stats sim_cluster sim_core sim_design sim_disk sim_fault

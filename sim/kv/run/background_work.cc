@@ -174,7 +174,7 @@ std::uint64_t WorkDone(const Cluster& cluster) {
 }
 
 PurgeResult AwaitPurge(const Scenario& scenario, const Cluster& cluster,
-                       const Recoverability& core, const FinalLook& look,
+                       const Recoverability& core, const FinalReads& look,
                        absl::FunctionRef<bool(Nanos pause)> dump_after) {
   if (!absl::c_all_of(core.Core(), MayPurge)) return {};
   if (!dump_after(0) || !look.dumps_done()) return {};

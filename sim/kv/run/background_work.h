@@ -11,9 +11,9 @@
 
 #include "absl/functional/function_ref.h"
 #include "sim/kv/cluster/cluster.h"
-#include "sim/kv/run/final_look.h"
-#include "sim/run/liveness_facts.h"
+#include "sim/kv/run/final_reads.h"
 #include "sim/kv/run/recoverability.h"
+#include "sim/run/liveness_facts.h"
 #include "sim/run/run.h"
 
 namespace wringer::sim {
@@ -42,7 +42,7 @@ std::uint64_t WorkDone(const Cluster& cluster);
 // `look`; it returns false if the run is over. Returns an empty result if the
 // purge could not be tested.
 PurgeResult AwaitPurge(const Scenario& scenario, const Cluster& cluster,
-                       const Recoverability& core, const FinalLook& look,
+                       const Recoverability& core, const FinalReads& look,
                        absl::FunctionRef<bool(Nanos pause)> dump_after);
 
 }  // namespace wringer::sim

@@ -11,8 +11,8 @@
 
 #include "absl/container/inlined_vector.h"
 #include "engine/base/types.h"
-#include "sim/world/core/world.h"
 #include "sim/kv/oracle/by_node.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 

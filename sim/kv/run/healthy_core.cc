@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "sim/kv/design/common.h"
-#include "sim/kv/run/cluster_look.h"
+#include "sim/kv/run/group_state.h"
 
 namespace wringer::sim {
 namespace {

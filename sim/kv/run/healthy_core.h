@@ -16,9 +16,9 @@
 #include "engine/base/types.h"
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/design/cluster_state.h"
-#include "sim/world/fault/fault_driver.h"
 #include "sim/rules/rules.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/fault/fault_driver.h"
 
 namespace wringer::sim {
 

@@ -20,9 +20,9 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "sim/run/liveness_facts.h"
 #include "sim/kv/run/patient_client.h"
 #include "sim/kv/run/required_service.h"
+#include "sim/run/liveness_facts.h"
 #include "sim/run/run.h"
 #include "sim/run/run_loop.h"
 #include "sim/run/stream_calls.h"

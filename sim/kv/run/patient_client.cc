@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "sim/kv/run/final_look.h"
+#include "sim/kv/run/final_reads.h"
 #include "sim/kv/run/settling.h"
 
 namespace wringer::sim {

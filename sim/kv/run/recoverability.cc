@@ -53,7 +53,7 @@ const char* Recoverability::Group::HowLost() const {
                               : " failed for good or lost stored data";
 }
 
-bool Recoverability::Excused(const SimNode& node) const {
+bool Recoverability::IsWaived(const SimNode& node) const {
   return absl::c_all_of(groups_, [&](const auto& group) {
     const std::vector<NodeId>& nodes = group->Replicas();
     return !absl::c_linear_search(nodes, node.id()) || group->IsLost(node.id());
@@ -83,7 +83,7 @@ bool Recoverability::IsMember(NodeId node, GroupId id) const {
 std::vector<const SimNode*> Recoverability::Core() const {
   std::vector<const SimNode*> core;
   for (const auto& node : cluster_->nodes()) {
-    if (!Excused(*node)) core.push_back(node.get());
+    if (!IsWaived(*node)) core.push_back(node.get());
   }
   return core;
 }

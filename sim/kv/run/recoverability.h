@@ -21,9 +21,9 @@
 #include "engine/base/types.h"
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/design/design.h"
-#include "sim/world/fault/ledger.h"
-#include "sim/kv/run/cluster_look.h"
+#include "sim/kv/run/group_state.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/fault/ledger.h"
 
 namespace wringer::sim {
 
@@ -43,7 +43,7 @@ class Recoverability {
 
   // True if the node failed permanently, or halted because a fault damaged its
   // disk, or left all its groups.
-  bool Excused(const SimNode& node) const;
+  bool IsWaived(const SimNode& node) const;
   // Nodes that halted permanently because a fault damaged their disks.
   std::vector<NodeId> Refusing() const;
   // The replicas that are not excused.
@@ -83,10 +83,10 @@ class Recoverability {
 
  private:
   // One group, as the ClusterState that is passed to the Design.
-  class Group final : public ClusterLook {
+  class Group final : public GroupState {
    public:
     Group(const Recoverability* owner, const client::GroupNodes* group)
-        : ClusterLook(owner->cluster_, group), owner_(*owner) {}
+        : GroupState(owner->cluster_, group), owner_(*owner) {}
 
     // True if the node has failed or has left the group.
     bool IsLost(NodeId node) const override;

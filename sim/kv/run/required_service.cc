@@ -6,7 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/run/background_work.h"
-#include "sim/kv/run/cluster_look.h"
+#include "sim/kv/run/group_state.h"
 #include "sim/kv/run/healthy_core.h"
 #include "sim/kv/run/settling.h"
 

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "sim/kv/cluster/cluster.h"
-#include "sim/world/fault/fault_driver.h"
-#include "sim/run/liveness_facts.h"
 #include "sim/kv/run/recoverability.h"
 #include "sim/kv/run/trouble.h"
 #include "sim/kv/workload/load_curve.h"
+#include "sim/run/liveness_facts.h"
+#include "sim/world/fault/fault_driver.h"
 
 namespace wringer::sim {
 

@@ -13,20 +13,20 @@
 #include "engine/base/status_macros.h"
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/cluster/translate.h"
-#include "sim/world/fault/fault_plan.h"
 #include "sim/kv/run/background_work.h"
 #include "sim/kv/run/curve_recorder.h"
 #include "sim/kv/run/detector_agreement.h"
-#include "sim/kv/run/final_look.h"
+#include "sim/kv/run/final_reads.h"
 #include "sim/kv/run/healthy_core.h"
 #include "sim/kv/run/liveness.h"
 #include "sim/kv/run/recoverability.h"
-#include "sim/run/run_loop.h"
 #include "sim/kv/run/run_oracles.h"
-#include "sim/run/run_parts.h"
 #include "sim/kv/run/settling.h"
+#include "sim/run/run_loop.h"
+#include "sim/run/run_parts.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/synced_store.h"
+#include "sim/world/fault/fault_plan.h"
 
 namespace wringer::sim {
 namespace {
@@ -97,7 +97,7 @@ class Runner {
 
  private:
   absl::Status SetUp();
-  void AddWitness(RunWitness* witness);
+  void AddObserver(RunObserver* run_observer);
   void Boot();
   void Preload();
   void Load();
@@ -114,7 +114,7 @@ class Runner {
              oracles->configs().before_regrant().has_value();
     });
   }
-  void ReadReplicas(FinalLook* look);
+  void ReadReplicas(FinalReads* look);
   void CountLost(const std::vector<const SimNode*>& core);
   absl::flat_hash_map<OpId, bool> KeptByLogs(
       const std::vector<const SimNode*>& core);
@@ -206,7 +206,8 @@ absl::Status Runner::SetUp() {
     }
     world_.AddObserver(&events_);
   }
-  for (RunWitness* witness : options_.witnesses) AddWitness(witness);
+  for (RunObserver* run_observer : options_.run_observers)
+    AddObserver(run_observer);
   driver_ = std::make_unique<FaultDriver>(
       cluster_.get(), std::move(plan),
       FaultDriverOptions{.inert = options_.inert,
@@ -221,21 +222,21 @@ absl::Status Runner::SetUp() {
   return absl::OkStatus();
 }
 
-void Runner::AddWitness(RunWitness* witness) {
-  witness->Attach(&world_, [this](NodeId id) { return Look(id); });
-  witness->AttachDisks([this](NodeId id) {
+void Runner::AddObserver(RunObserver* run_observer) {
+  run_observer->Attach(&world_, [this](NodeId id) { return Look(id); });
+  run_observer->AttachDisks([this](NodeId id) {
     SimNode* const node = cluster_->FindProcess(id);
     return node == nullptr ? nullptr : &node->disk();
   });
-  cluster_->AddObserver(witness);
+  cluster_->AddObserver(run_observer);
   const shard::Table table = TableOf(scenario_);
   for (const client::GroupNodes& group : GroupsOf(scenario_)) {
-    Oracle* const observer = witness->AttachGroup(
+    Oracle* const observer = run_observer->AttachGroup(
         {group.group, group.nodes, KeysOf(table, group.group)});
     if (observer != nullptr) cluster_->AddObserver(observer, group.group);
   }
-  world_.AddObserver(witness);
-  cluster_->network().AddWatcher(witness);
+  world_.AddObserver(run_observer);
+  cluster_->network().AddWatcher(run_observer);
 }
 
 void Runner::Boot() {
@@ -516,7 +517,7 @@ void Runner::LastLook() {
   // serve or has failed permanently.
   const bool serving = result_.end != RunEnd::kStuck ||
                        (result_.lost.empty() && cluster_->AllServing());
-  FinalLook look(cluster_.get(), core_.get(), &result_.history);
+  FinalReads look(cluster_.get(), core_.get(), &result_.history);
   if (scenario_.workload.final_reads && serving) {
     look.StartReads();
     RunScript(kLastLookLimit, [&look] { return look.reads_done(); });
@@ -556,7 +557,7 @@ void Runner::Purge() {
       result_.end != RunEnd::kCompleted || !cluster_->capabilities().has_log) {
     return;
   }
-  FinalLook look(cluster_.get(), core_.get(), &result_.history);
+  FinalReads look(cluster_.get(), core_.get(), &result_.history);
   const auto dump_after = [&](Nanos pause) {
     loop_.RunTo(world_.now() + pause);
     if (!over()) ReadReplicas(&look);
@@ -570,7 +571,7 @@ void Runner::Purge() {
 // executed meanwhile, so that the dumps differ. So they are repeated until
 // nothing was executed during them. Without a log, the write may have reached
 // only one replica, and repair must first copy it to the others.
-void Runner::ReadReplicas(FinalLook* look) {
+void Runner::ReadReplicas(FinalReads* look) {
   const Nanos deadline =
       world_.now() + std::max(kLastLookLimit, RepairTimeOf(scenario_));
   const bool at_rest = result_.end != RunEnd::kStuck;

@@ -9,20 +9,20 @@
 #include "sim/kv/cluster/translate.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/run/shadow_recovery.h"
-#include "sim/scenario/synced_store.h"
 #include "sim/kv/workload/recorder.h"
+#include "sim/scenario/synced_store.h"
 
 namespace wringer::sim {
 namespace {
 
 // The config group always syncs, even if the replicas do not.
-constexpr OraclePromises kGroupPromises = {.synced = true,
-                                           .applied_is_final = true};
+constexpr OracleGuarantees kGroupPromises = {.synced = true,
+                                             .applied_is_final = true};
 
 // How long tombstones are kept; 0: forever. If versions are counters instead of
 // clock times, the age of a tombstone is unknown, so it is kept forever.
 Nanos KeepsTombstones(const Scenario& s) {
-  const bool by_clock = DesignOf(s).PromisesOfCopies(s).clock_versions;
+  const bool by_clock = DesignOf(s).GuaranteesOfCopies(s).clock_versions;
   return by_clock ? s.replication.quorum.gc_grace : 0;
 }
 
@@ -51,21 +51,21 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
         if (!absl::c_linear_search(group_.nodes, node)) return;
         cluster_->TellUnsyncedLoss(group_.group);
       }),
-      promises_(OraclePromisesOf(scenario), this, &findings_),
-      states_(OraclePromisesOf(scenario), &findings_),
-      lineage_(OraclePromisesOf(scenario).witness),
+      promises_(OracleGuaranteesOf(scenario), this, &findings_),
+      states_(OracleGuaranteesOf(scenario), &findings_),
+      lineage_(OracleGuaranteesOf(scenario).witness),
       onces_(&lineage_, &findings_),
-      locks_(OraclePromisesOf(scenario), &findings_),
-      logs_(OraclePromisesOf(scenario), &findings_),
-      leaders_(OraclePromisesOf(scenario), &findings_),
-      fences_(OraclePromisesOf(scenario), &findings_),
+      locks_(OracleGuaranteesOf(scenario), &findings_),
+      logs_(OracleGuaranteesOf(scenario), &findings_),
+      leaders_(OracleGuaranteesOf(scenario), &findings_),
+      fences_(OracleGuaranteesOf(scenario), &findings_),
       damages_(
           group.nodes, SurvivesPowerLosses(scenario),
           [cluster](NodeId id) {
             return cluster->FindProcess(id)->node_disk().HidesLosses();
           },
           &findings_),
-      leases_(OraclePromisesOf(scenario), this, &findings_),
+      leases_(OracleGuaranteesOf(scenario), this, &findings_),
       configs_(&findings_),
       votes_(this, &findings_),
       group_states_(kGroupPromises, &findings_),
@@ -115,7 +115,7 @@ void RunOracles::ShowToElections(NodeId node, Elections* elections) {
 }
 
 void RunOracles::WatchReplicas() {
-  if (!OraclePromisesOf(scenario_).synced) Observe(&unsynced_);
+  if (!OracleGuaranteesOf(scenario_).synced) Observe(&unsynced_);
   for (Oracle* oracle :
        std::initializer_list<Oracle*>{&promises_, &states_, &logs_, &leaders_,
                                       &fences_, &configs_, &damages_}) {
@@ -138,7 +138,7 @@ void RunOracles::WatchReplicas() {
 }
 
 void RunOracles::WatchAdmissions() {
-  if (!OraclePromisesOf(scenario_).in_sync_holds_all) return;
+  if (!OracleGuaranteesOf(scenario_).in_sync_holds_all) return;
   admissions_ =
       std::make_unique<AdmissionOracle>(group_.nodes, this, &findings_);
   Observe(admissions_.get());
@@ -146,7 +146,8 @@ void RunOracles::WatchAdmissions() {
 }
 
 void RunOracles::WatchStores() {
-  const CopyPromises copies = DesignOf(scenario_).PromisesOfCopies(scenario_);
+  const CopyGuarantees copies =
+      DesignOf(scenario_).GuaranteesOfCopies(scenario_);
   hints_ = std::make_unique<HintOracle>(copies, cluster_->stores(), world_,
                                         &findings_);
   Observe(hints_.get());
@@ -162,8 +163,8 @@ void RunOracles::WatchStores() {
     Observe(conflicts_.get());
   }
   if (!copies.clock_versions) return;
-  versions_ =
-      std::make_unique<VersionOracle>(OraclePromisesOf(scenario_), &findings_);
+  versions_ = std::make_unique<VersionOracle>(OracleGuaranteesOf(scenario_),
+                                              &findings_);
   Observe(versions_.get());
 }
 
@@ -179,7 +180,7 @@ void RunOracles::WatchConfigGroup() {
 }
 
 void RunOracles::WatchLeases() {
-  if (!OraclePromisesOf(scenario_).leases) return;
+  if (!OracleGuaranteesOf(scenario_).leases) return;
   watches_leases_ = true;
   Observe(&leases_);
   cluster_->AddViewObserver(&leases_);
@@ -287,7 +288,8 @@ RunOracles::Elections::Elections(RunOracles* run,
                cluster->TellSilentLoss(id, /*only_log=*/true);
              }),
       commits(nodes, run, &losses, &run->findings_),
-      majorities(OraclePromisesOf(run->scenario_), nodes, run, &run->findings_,
+      majorities(OracleGuaranteesOf(run->scenario_), nodes, run,
+                 &run->findings_,
                  nodes == run->group_.nodes ? run->world_ : nullptr),
       amnesias(run, &run->findings_),
       memberships(first_voters, run, &run->findings_) {}

@@ -15,7 +15,6 @@
 
 #include "absl/status/status.h"
 #include "sim/kv/cluster/cluster.h"
-#include "sim/world/core/world.h"
 #include "sim/kv/oracle/by_node.h"
 #include "sim/kv/oracle/config_oracle.h"
 #include "sim/kv/oracle/damage_oracle.h"
@@ -48,6 +47,7 @@
 #include "sim/kv/run/group_events.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 

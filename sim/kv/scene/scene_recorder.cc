@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "engine/wire/messages.h"
-#include "sim/world/disk/sim_disk.h"
 #include "sim/scenario/names.h"
+#include "sim/world/disk/sim_disk.h"
 
 namespace wringer::sim {
 
@@ -14,21 +14,22 @@ using reports::SceneShards;
 
 class SceneRecorder::OtherGroup final : public Oracle {
  public:
-  OtherGroup(GroupId group, SceneRecorder* film) : group_(group), film_(film) {}
+  OtherGroup(GroupId group, SceneRecorder* film)
+      : group_(group), scene_(film) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override {
-    film_->Append(group_, appended);
+    scene_->Append(group_, appended);
   }
   void OnRole(const replica::RoleChanged& change) override {
-    film_->ChangeRole(group_, change);
+    scene_->ChangeRole(group_, change);
   }
   void OnOwnership(const replica::OwnershipChanged& change) override {
-    film_->OnOwnership(change);
+    scene_->OnOwnership(change);
   }
 
  private:
   const GroupId group_;
-  SceneRecorder* const film_;
+  SceneRecorder* const scene_;
 };
 
 SceneRecorder::SceneRecorder(const Scenario& scenario, const Options& options)

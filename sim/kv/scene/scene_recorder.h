@@ -1,5 +1,5 @@
 // Records the film (animation) of a run: messages, the log of each node, and
-// shard moves between groups. Add the recorder to RunOptions::witnesses.
+// shard moves between groups. Add the recorder to RunOptions::run_observers.
 //
 // A node with replicas of several groups is shown with its first group only.
 //
@@ -21,13 +21,13 @@
 #include "engine/base/types.h"
 #include "engine/shard/ownership.h"
 #include "reports/scene/scene.h"
+#include "sim/kv/oracle/run_observer.h"
 #include "sim/kv/scene/message_reader.h"
-#include "sim/kv/oracle/witness.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
 
-class SceneRecorder final : public RunWitness {
+class SceneRecorder final : public RunObserver {
  public:
   struct Options {
     // The recorded time span, in simulated time since the start of the run.

@@ -127,7 +127,7 @@ std::uint8_t Clamp8(std::uint32_t n) {
 // time. So the upper bits hold the epoch of the key's last move, and the lower
 // bits the log index.
 std::uint64_t PlaceOf(const wire::ClientReply& reply) {
-  return reply.since.value() << reports::Witness::kEntryBits |
+  return reply.since.value() << reports::LogPlace::kEntryBits |
          reply.position.index.value();
 }
 
@@ -190,14 +190,14 @@ void Recorder::FillReply(const client::Completion& completion,
     op->write_given = LevelOf(reply.write_level);
     op->copies_given = Clamp8(reply.write_level.copies);
   }
-  op->witness.index = PlaceOf(reply);
-  op->witness.term = static_cast<std::uint32_t>(reply.position.term.value());
+  op->place.index = PlaceOf(reply);
+  op->place.term = static_cast<std::uint32_t>(reply.position.term.value());
   const bool changed = op->kind == reports::OpKind::kPut ||
                        op->kind == reports::OpKind::kDelete ||
                        op->cas_succeeded;
-  op->witness.sub = completion.place > 0 ? completion.place
-                    : changed            ? 0
-                                         : reports::Witness::kAfterAll;
+  op->place.sub = completion.place > 0 ? completion.place
+                  : changed            ? 0
+                                       : reports::LogPlace::kAfterAll;
 }
 
 // After a tombstone is removed, a read returns kInitialTag, as if the key had

@@ -27,10 +27,10 @@
 #include "engine/client/sharded_client.h"
 #include "engine/client/updates.h"
 #include "engine/env/env.h"
-#include "sim/scenario/workload_spec.h"
 #include "sim/kv/workload/op_source.h"
 #include "sim/kv/workload/recorder.h"
 #include "sim/kv/workload/resp_client.h"
+#include "sim/scenario/workload_spec.h"
 
 namespace wringer::sim {
 

@@ -250,7 +250,7 @@ void CheckServed(const Scenario& s, const std::vector<Outage>& outages,
     return;
   }
   for (const bool reads : {true, false}) {
-    const Mistake why = SystemOf(s).WhyOneStops(s, reads);
+    const InputError why = SystemOf(s).WhyOneStops(s, reads);
     if (why.ok()) continue;
     diagnostics->Warning(
         absl::StrCat("faults.timeline.", outage->fault, ".node"),

@@ -53,24 +53,24 @@ void UnknownLevel(const DocValue& value, Slice what, const Slice (&words)[n],
 
 }  // namespace
 
-Mistake ParseDelay(Slice text, Delay* delay) {
+InputError ParseDelay(Slice text, Delay* delay) {
   constexpr Slice kTail = "exp ";
   *delay = {};
   // A longer delay could overflow the simulated time.
   constexpr Nanos kLongest = Nanos{30 * 86'400} * kSecond;
   const auto too_long = [text] {
-    return Mistake{absl::StrCat("this delay is too long: \"", text, "\""),
-                   "each part of a delay is at most \"720h\""};
+    return InputError{absl::StrCat("this delay is too long: \"", text, "\""),
+                      "each part of a delay is at most \"720h\""};
   };
   Slice rest = text;
   const std::size_t tail = rest.find(kTail);
   if (tail != Slice::npos) {
-    Mistake bad = ParseQuantity(
+    InputError bad = ParseQuantity(
         absl::StripAsciiWhitespace(rest.substr(tail + kTail.size())),
         Dimension::kDuration, &delay->tail);
     if (!bad.ok() || delay->tail < 0) {
-      return bad.ok() ? Mistake{"the tail of a delay cannot be negative",
-                                "write \"1ms..3ms + exp 500us\""}
+      return bad.ok() ? InputError{"the tail of a delay cannot be negative",
+                                   "write \"1ms..3ms + exp 500us\""}
                       : bad;
     }
     if (delay->tail > kLongest) return too_long();
@@ -85,7 +85,7 @@ Mistake ParseDelay(Slice text, Delay* delay) {
     rest = absl::StripTrailingAsciiWhitespace(rest);
   }
   Range<std::int64_t> range;
-  Mistake bad = ParseRange(rest, Dimension::kDuration, &range);
+  InputError bad = ParseRange(rest, Dimension::kDuration, &range);
   if (!bad.ok()) {
     return bad;
   }
@@ -119,7 +119,7 @@ void DelayCodec::Read(const DocValue& value, const Field& field, Delay* out,
     return;
   }
   Delay delay;
-  Mistake bad = ParseDelay(value.text, &delay);
+  InputError bad = ParseDelay(value.text, &delay);
   if (!bad.ok()) {
     log->Error(value.span, std::move(bad.message), std::move(bad.help));
     return;
@@ -248,7 +248,8 @@ void ReadLevelCodec::Read(const DocValue& value, const Field& field,
   ReadLevelSpec level;
   if (auto bound = Argument(value.text, "bounded")) {
     level.kind = ReadLevelSpec::Kind::kBounded;
-    Mistake bad = ParseQuantity(*bound, Dimension::kDuration, &level.staleness);
+    InputError bad =
+        ParseQuantity(*bound, Dimension::kDuration, &level.staleness);
     if (!bad.ok() || level.staleness <= 0) {
       Malformed(value, "a read level",
                 "the bound is a duration above zero: \"bounded(100ms)\"", log);

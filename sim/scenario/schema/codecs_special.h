@@ -112,7 +112,7 @@ inline constexpr Slice kWriteLevels[] = {"default", "mem",    "os",  "local",
                                          "k",       "quorum", "all", "any"};
 
 // "1ms..3ms + exp 500us"
-Mistake ParseDelay(Slice text, Delay* delay);
+InputError ParseDelay(Slice text, Delay* delay);
 std::string FormatDelay(const Delay& delay);
 
 // Letters, digits, '-', '_' and '.', not empty: fault ids and tags.

@@ -20,11 +20,11 @@
 
 #include "engine/base/types.h"
 #include "engine/env/trace.h"
+#include "sim/scenario/fault_spec.h"
 #include "sim/world/core/world.h"
 #include "sim/world/fault/fault_target.h"
 #include "sim/world/fault/injector.h"
 #include "sim/world/fault/ledger.h"
-#include "sim/scenario/fault_spec.h"
 
 namespace wringer::sim {
 
@@ -72,7 +72,8 @@ class FaultDriver {
   // Grows whenever a fault fires or ends.
   std::uint64_t changes() const { return changes_; }
 
-  // ---- triggers: sim/kv/cluster reports them; cheap if no fault uses them ----
+  // ---- triggers: sim/kv/cluster reports them; cheap if no fault uses them
+  // ----
   bool WaitsFor(FaultEvent event) const {
     return !by_event_[std::size_t(event)].empty();
   }

@@ -8,9 +8,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "sim/scenario/fault_spec.h"
 #include "sim/world/fault/ledger.h"
 #include "sim/world/fault/nemesis.h"
-#include "sim/scenario/fault_spec.h"
 
 namespace wringer::sim {
 

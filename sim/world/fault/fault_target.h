@@ -1,6 +1,6 @@
 // The interface through which faults act on the cluster: which nodes exist,
-// which one leads, and what can be done to a node. Implemented by sim/kv/cluster
-// and, for tests, by a small fake.
+// which one leads, and what can be done to a node. Implemented by
+// sim/kv/cluster and, for tests, by a small fake.
 //
 // The functions that change a node are never called from a node's handler or
 // fiber, so the node is always between two of its steps.
@@ -15,10 +15,10 @@
 #include "engine/base/group.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
+#include "sim/scenario/fault_spec.h"
 #include "sim/world/core/node_runtime.h"
 #include "sim/world/core/world.h"
 #include "sim/world/net/sim_network.h"
-#include "sim/scenario/fault_spec.h"
 
 namespace wringer::sim {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "engine/base/types.h"
-#include "sim/world/fault/fault_target.h"
 #include "sim/scenario/fault_spec.h"
+#include "sim/world/fault/fault_target.h"
 
 namespace wringer::sim {
 

@@ -17,8 +17,8 @@
 
 #include "engine/env/file_system.h"
 #include "engine/env/trace.h"
-#include "sim/world/core/world.h"
 #include "sim/scenario/fault_spec.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 

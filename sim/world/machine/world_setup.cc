@@ -5,8 +5,8 @@
 #include "absl/algorithm/container.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
-#include "sim/world/fault/resolve.h"
 #include "sim/scenario/names.h"
+#include "sim/world/fault/resolve.h"
 
 namespace wringer::sim {
 namespace {

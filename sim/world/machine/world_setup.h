@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "sim/scenario/scenario.h"
 #include "sim/world/disk/sim_disk.h"
 #include "sim/world/fault/fault_target.h"
 #include "sim/world/net/sim_network.h"
-#include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
 

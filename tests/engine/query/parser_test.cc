@@ -9,7 +9,7 @@
 namespace wringer::query {
 namespace {
 
-std::string MistakeIn(Slice text) {
+std::string InputErrorIn(Slice text) {
   const absl::StatusOr<Query> query = Parse(text);
   EXPECT_TRUE(absl::IsInvalidArgument(query.status())) << text;
   return std::string(query.status().message());
@@ -59,24 +59,24 @@ TEST(Parser, GoesOnBehindAKeyInTheOrderOfTheRows) {
 }
 
 TEST(Parser, AMistakeHasAPlaceAndARemedy) {
-  EXPECT_EQ(MistakeIn("scan user:* wehre city = 'Oslo'"),
+  EXPECT_EQ(InputErrorIn("scan user:* wehre city = 'Oslo'"),
             "unknown word \"wehre\" at 13: scan user:* >wehre< city = 'Oslo'; "
             "did you mean \"where\"?");
-  EXPECT_EQ(MistakeIn("scan user:* by city"),
+  EXPECT_EQ(InputErrorIn("scan user:* by city"),
             "\"by\" needs count, sum, min or max at 13: scan user:* >by< city; "
             "remove it, or choose another verb");
-  EXPECT_EQ(MistakeIn("scan user:* where city = Oslo"),
+  EXPECT_EQ(InputErrorIn("scan user:* where city = Oslo"),
             "expected a number or a text in quotes at 26: scan user:* where "
             "city = >Oslo<; write 'Oslo'");
   EXPECT_EQ(
-      MistakeIn("count user:7"),
+      InputErrorIn("count user:7"),
       "\"user:7\" is no range at 7: count >user:7<; write * for all keys, "
       "user:* for a prefix, or [from, to)");
-  EXPECT_EQ(MistakeIn("count *\n where a = 'x"),
+  EXPECT_EQ(InputErrorIn("count *\n where a = 'x"),
             "a text does not end at 20: count *? where a = >'x<; close it with "
             "', and write '' for a quote in it");
   EXPECT_EQ(
-      MistakeIn("scan"),
+      InputErrorIn("scan"),
       "expected keys at the end: scan><; write * for all keys, user:* for "
       "a prefix, or [from, to)");
   for (const Slice text :
@@ -86,11 +86,11 @@ TEST(Parser, AMistakeHasAPlaceAndARemedy) {
         "count * where a in ()", "count * where (a = 1", "count * within 5",
         "count * within 2h", "count * at quorum", "count #",
         "count * where a = 99999999999999999999"}) {
-    MistakeIn(text);
+    InputErrorIn(text);
   }
   std::string deep = "count * where ";
   for (int i = 0; i < 10'000; ++i) deep += i % 2 == 0 ? "(" : "not ";
-  EXPECT_NE(MistakeIn(deep).find("nested too deeply"), std::string::npos);
+  EXPECT_NE(InputErrorIn(deep).find("nested too deeply"), std::string::npos);
 }
 
 TEST(Condition, ComparesNumbersAsNumbersAndTextsAsBytes) {

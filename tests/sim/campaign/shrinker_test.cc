@@ -24,8 +24,8 @@ class FakeProber final : public Prober {
   using Fails = std::function<bool(const Scenario&)>;
   explicit FakeProber(Fails fails) : fails_(std::move(fails)) {}
 
-  std::optional<Sight> Look(const Scenario& scenario) override {
-    Sight sight;
+  std::optional<ProbeResult> Look(const Scenario& scenario) override {
+    ProbeResult sight;
     sight.same = Try(scenario);
     return sight;
   }
@@ -393,11 +393,11 @@ TEST(ParallelProber, AnswersTheSameWithAnyNumberOfWorkers) {
     ParallelProber prober(
         {.workers = workers},
         [](const Scenario& s) {
-          Sight sight;
+          ProbeResult sight;
           sight.same = s.cluster.nodes >= 4;
           return sight;
         },
-        [](const JobResult&) { return Sight{}; }, nullptr);
+        [](const JobResult&) { return ProbeResult{}; }, nullptr);
     EXPECT_EQ(prober.FirstFailing(proposals), 3u) << workers;
     EXPECT_TRUE(prober.Look(proposals[5])->same);
   }
@@ -405,8 +405,8 @@ TEST(ParallelProber, AnswersTheSameWithAnyNumberOfWorkers) {
 
 TEST(ParallelProber, TriesNothingTwice) {
   ParallelProber prober(
-      {.workers = 1}, [](const Scenario&) { return Sight{}; },
-      [](const JobResult&) { return Sight{}; }, nullptr);
+      {.workers = 1}, [](const Scenario&) { return ProbeResult{}; },
+      [](const JobResult&) { return ProbeResult{}; }, nullptr);
   prober.Look(Scenario{});
   prober.Look(Scenario{});
   EXPECT_EQ(prober.runs(), 1u);
@@ -416,12 +416,12 @@ TEST(ParallelProber, TriesNothingTwice) {
 TEST(ParallelProber, ADeathOfTheEngineIsAnAnswer) {
   ParallelProber prober(
       {.workers = 1},
-      [](const Scenario& s) -> Sight {
+      [](const Scenario& s) -> ProbeResult {
         if (s.cluster.nodes > 3) std::abort();
         return {};
       },
       [](const JobResult& death) {
-        Sight sight;
+        ProbeResult sight;
         sight.same = death.fate == JobFate::kCrashed && death.signal != 0;
         return sight;
       },
@@ -434,8 +434,9 @@ TEST(ParallelProber, ADeathOfTheEngineIsAnAnswer) {
 TEST(ParallelProber, StopsWhenItIsTold) {
   bool go_on = true;
   ParallelProber prober(
-      {.workers = 1}, [](const Scenario&) { return Sight{}; },
-      [](const JobResult&) { return Sight{}; }, [&go_on] { return go_on; });
+      {.workers = 1}, [](const Scenario&) { return ProbeResult{}; },
+      [](const JobResult&) { return ProbeResult{}; },
+      [&go_on] { return go_on; });
   EXPECT_TRUE(prober.Look(Scenario{}));
   go_on = false;
   Scenario other;

@@ -10,9 +10,9 @@
 #include "gtest/gtest.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/design/expectation.h"
+#include "sim/kv/run/settling.h"
 #include "sim/kv/swarm/features.h"
 #include "sim/run/run.h"
-#include "sim/kv/run/settling.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/random_kinds.h"
 

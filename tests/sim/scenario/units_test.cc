@@ -10,12 +10,12 @@ namespace {
 
 std::int64_t Value(Slice text, Dimension dimension) {
   std::int64_t value = -1;
-  const Mistake bad = ParseQuantity(text, dimension, &value);
+  const InputError bad = ParseQuantity(text, dimension, &value);
   EXPECT_TRUE(bad.ok()) << text << ": " << bad.message;
   return value;
 }
 
-Mistake Bad(Slice text, Dimension dimension) {
+InputError Bad(Slice text, Dimension dimension) {
   std::int64_t value = 0;
   return ParseQuantity(text, dimension, &value);
 }
@@ -78,7 +78,7 @@ TEST(Units, NumbersTooLargeAreRefused) {
 TEST(Units, GarbageIsRefusedWithAHelpText) {
   for (Slice text : {"", "s", ".5s", "5.s", "--5s", "5 s", "5sec", "5S", "1e3s",
                      "5m", "5s5s", "0x5s"}) {
-    const Mistake bad = Bad(text, Dimension::kDuration);
+    const InputError bad = Bad(text, Dimension::kDuration);
     EXPECT_FALSE(bad.ok()) << text;
     EXPECT_FALSE(bad.help.empty()) << text;
   }
@@ -104,7 +104,7 @@ TEST(Units, RangesMayBePointsButNotRunBackwards) {
   EXPECT_EQ(range.high, 5 * kMillisecond);
   EXPECT_TRUE(ParseRange("7s", Dimension::kDuration, &range).ok());
   EXPECT_EQ(range.low, range.high);
-  const Mistake bad = ParseRange("3ms..1ms", Dimension::kDuration, &range);
+  const InputError bad = ParseRange("3ms..1ms", Dimension::kDuration, &range);
   EXPECT_EQ(bad.help, "write the smaller end first: \"1ms..3ms\"");
 }
 

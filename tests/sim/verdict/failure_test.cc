@@ -4,8 +4,8 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
-#include "sim/explain/run_and_judge.h"
 #include "sim/campaign/fingerprint.h"
+#include "sim/explain/run_and_judge.h"
 
 namespace wringer::sim {
 namespace {
@@ -110,28 +110,31 @@ TEST(FailureOfADeath, HasTheFingerprintThatASweepGivesIt) {
   }
 }
 
-TEST(Sight, IsOfTheSameClassAndFingerprintOnly) {
+TEST(ProbeResult, IsOfTheSameClassAndFingerprintOnly) {
   const Failure wanted = FailureOf(VerdictOf("safety/lost-ack"));
-  EXPECT_TRUE(SightOf(Loaded(), VerdictOf("safety/lost-ack"), wanted).same);
-  EXPECT_FALSE(SightOf(Loaded(), VerdictOf("safety/stale-read"), wanted).same);
-  EXPECT_FALSE(SightOf(Loaded(), Verdict{}, wanted).same);
+  EXPECT_TRUE(
+      ProbeResultOf(Loaded(), VerdictOf("safety/lost-ack"), wanted).same);
+  EXPECT_FALSE(
+      ProbeResultOf(Loaded(), VerdictOf("safety/stale-read"), wanted).same);
+  EXPECT_FALSE(ProbeResultOf(Loaded(), Verdict{}, wanted).same);
 }
 
-TEST(Sight, AClusterThatNoLongerSettlesIsAnotherFailure) {
+TEST(ProbeResult, AClusterThatNoLongerSettlesIsAnotherFailure) {
   const Failure settled = FailureOf(VerdictOf("safety/lost-ack"));
   const Verdict stuck = VerdictOf("safety/lost-ack", true);
-  EXPECT_FALSE(SightOf(Loaded(), stuck, settled).same);
-  EXPECT_TRUE(SightOf(Loaded(), stuck, FailureOf(stuck)).same);
+  EXPECT_FALSE(ProbeResultOf(Loaded(), stuck, settled).same);
+  EXPECT_TRUE(ProbeResultOf(Loaded(), stuck, FailureOf(stuck)).same);
 }
 
-TEST(Sight, CountsTimeByTheClockOfTheScenario) {
+TEST(ProbeResult, CountsTimeByTheClockOfTheScenario) {
   const Verdict verdict = VerdictOf("safety/lost-ack");
   const Failure wanted = FailureOf(verdict);
-  EXPECT_EQ(SightOf(Loaded(), verdict, wanted).seen_at, 3'700 * kMillisecond);
-  EXPECT_EQ(SightOf(Loaded(), verdict, wanted).story_key, 17u);
+  EXPECT_EQ(ProbeResultOf(Loaded(), verdict, wanted).seen_at,
+            3'700 * kMillisecond);
+  EXPECT_EQ(ProbeResultOf(Loaded(), verdict, wanted).story_key, 17u);
   RunResult early = Loaded();
   early.load_ended = 2 * kSecond;  // seen only by the final reads
-  EXPECT_EQ(SightOf(early, verdict, wanted).seen_at, -1);
+  EXPECT_EQ(ProbeResultOf(early, verdict, wanted).seen_at, -1);
 }
 
 TEST(FindingName, SaysClassKeyAndFingerprint) {

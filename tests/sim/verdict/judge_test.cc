@@ -5,7 +5,7 @@
 #include "gtest/gtest.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/excuses.h"
+#include "sim/verdict/waived_answers.h"
 #include "tests/reports/sketch.h"
 
 namespace wringer::sim {
@@ -63,7 +63,7 @@ TEST_F(JudgeTest, AFaultExcusesNothingThatWasSeenBeforeIt) {
   s_.Get("x", reports::kInitialTag, 50, 51);
   const Verdict verdict = Judged();
   EXPECT_NE(verdict.failing(), nullptr);
-  EXPECT_EQ(verdict.excused_from, 100 * kMillisecond);
+  EXPECT_EQ(verdict.waived_from, 100 * kMillisecond);
 }
 
 TEST_F(JudgeTest, AStrongReadMustNotBeAnsweredAsALocalOne) {
@@ -98,7 +98,7 @@ TEST_F(JudgeTest, NorDoesItExcuseEarlierTransactions) {
 
 TEST_F(JudgeTest, NorDoesItExcuseEarlierScans) {
   s_.Put("x", 1, 2);
-  s_[0].witness = {.index = 1};
+  s_[0].place = {.index = 1};
   reports::Scan scan{.op_id = 99, .read_given = reports::ReadLevel::kStrong};
   scan.parts = {{.keys = {{}}}};  // all keys, but it returns no row
   s_.history.CompleteScan(s_.history.CallScan(scan, {1000, 50 * kMillisecond}),
@@ -133,13 +133,13 @@ TEST_F(JudgeTest, AWriteMayBeLostOnlyIfTheNextLeaderNeverHadIt) {
 // checker would assume an order of writes that no replica has.
 TEST_F(JudgeTest, AWriteThatAFailoverDroppedHasNoPlaceInTheLog) {
   const OpIndex write = s_.Put("x", 110, 111);
-  s_[write].witness = {.index = 5, .sub = 0, .term = 1};
+  s_[write].place = {.index = 5, .sub = 0, .term = 1};
   Drops(write, /*by_failover=*/true);
   result_.history = std::move(s_.history);
   result_.history.Seal();
   Coverage coverage;
-  const reports::History rest = WithoutExcused(0, result_, &coverage);
-  EXPECT_FALSE(rest.op(write).witness.present());
+  const reports::History rest = WithoutWaived(0, result_, &coverage);
+  EXPECT_FALSE(rest.op(write).place.present());
 }
 
 // A primary refuses a compare-and-set and is replaced. The next one never had

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "engine/posix/world.h"
 #include "engine/server/daemon/monitor/gate.h"
 #include "engine/server/daemon/monitor/report.h"
-#include "engine/posix/world.h"
 
 namespace wringer::daemon {
 

@@ -5,8 +5,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "engine/server/daemon/users/passwords.h"
 #include "engine/posix/proof.h"
+#include "engine/server/daemon/users/passwords.h"
 #include "engine/server/resp/writer.h"
 
 namespace wringer::daemon {

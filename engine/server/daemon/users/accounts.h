@@ -18,10 +18,10 @@
 #include <utility>
 #include <vector>
 
+#include "engine/posix/world.h"
 #include "engine/server/daemon/users/user_store.h"
 #include "engine/server/gateway/commands/accounts.h"
 #include "engine/server/gateway/gateway.h"
-#include "engine/posix/world.h"
 
 namespace wringer::daemon {
 

@@ -19,10 +19,10 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "engine/server/daemon/users/user_list.h"
-#include "engine/server/gateway/cluster.h"
 #include "engine/posix/world.h"
 #include "engine/replica/replica.h"
+#include "engine/server/daemon/users/user_list.h"
+#include "engine/server/gateway/cluster.h"
 
 namespace wringer::daemon {
 

@@ -5,11 +5,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/query/index.h"
+#include "engine/query/parser.h"
 #include "engine/server/gateway/connection.h"
 #include "engine/server/gateway/glob.h"
 #include "engine/server/gateway/listing.h"
-#include "engine/query/index.h"
-#include "engine/query/parser.h"
 
 namespace wringer::gateway {
 

@@ -7,10 +7,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
+#include "engine/query/index.h"
 #include "engine/server/gateway/commands/accounts.h"
 #include "engine/server/gateway/connection.h"
 #include "engine/server/gateway/times.h"
-#include "engine/query/index.h"
 
 namespace wringer::gateway {
 

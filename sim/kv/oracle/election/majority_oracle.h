@@ -26,16 +26,16 @@
 #include <vector>
 
 #include "engine/base/marks.h"
-#include "sim/world/core/world.h"
 #include "sim/kv/oracle/log/held_logs.h"
 #include "sim/kv/oracle/oracle.h"
+#include "sim/world/core/world.h"
 
 namespace wringer::sim {
 
 class MajorityOracle final : public HeldLogs {
  public:
   // `nodes`: the voting group. `world` is needed if one of them is a witness.
-  MajorityOracle(const OraclePromises& promises, std::vector<NodeId> nodes,
+  MajorityOracle(const OracleGuarantees& promises, std::vector<NodeId> nodes,
                  const ReplicaProbe* probe, FindingLog* log,
                  const World* world = nullptr)
       : HeldLogs(std::move(nodes), probe),

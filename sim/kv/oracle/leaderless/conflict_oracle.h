@@ -17,8 +17,8 @@
 // and was removed, a node that was down may bring the deleted value back.
 //
 // Counters and sets (keys such as "counter/0") are not judged by versions.
-// CompareMerges in sim/kv/workload compares their final values with what clients
-// did.
+// CompareMerges in sim/kv/workload compares their final values with what
+// clients did.
 //
 // This oracle applies to designs in which each coordinator stores every key.
 #ifndef WR_SIM_KV_ORACLE_LEADERLESS_CONFLICT_ORACLE_H_

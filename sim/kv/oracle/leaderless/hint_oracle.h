@@ -37,7 +37,7 @@ class HintOracle final : public Oracle {
  public:
   // `mirror` must get every event before this oracle does. `mirror`, `world`
   // and `log` must outlive the oracle.
-  HintOracle(const CopyPromises& promises, StoreMirror* mirror,
+  HintOracle(const CopyGuarantees& promises, StoreMirror* mirror,
              const World* world, FindingLog* log)
       : promises_(promises), mirror_(mirror), world_(world), log_(log) {}
 
@@ -73,7 +73,7 @@ class HintOracle final : public Oracle {
   // The number of copies that `answer` must have, by its write level.
   std::size_t Need(const replica::WriteAnswered& answer) const;
 
-  const CopyPromises promises_;
+  const CopyGuarantees promises_;
   StoreMirror* const mirror_;
   const World* const world_;
   FindingLog* const log_;

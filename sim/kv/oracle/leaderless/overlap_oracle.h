@@ -51,7 +51,7 @@ class OverlapOracle final : public Oracle {
   // `mirror` gives the owners of a key. A node keeps a tombstone for
   // `keeps_tombstones` after the deletion, by its own clock; 0: forever.
   // Pointers must outlive the oracle.
-  OverlapOracle(const CopyPromises& promises, Nanos keeps_tombstones,
+  OverlapOracle(const CopyGuarantees& promises, Nanos keeps_tombstones,
                 StoreMirror* mirror, const World* world, FindingLog* log)
       : promises_(promises),
         keeps_tombstones_(keeps_tombstones),
@@ -118,7 +118,7 @@ class OverlapOracle final : public Oracle {
   static Version Least(const std::vector<Since>& values, std::uint64_t from,
                        std::uint64_t to);
 
-  const CopyPromises promises_;
+  const CopyGuarantees promises_;
   const Nanos keeps_tombstones_;
   StoreMirror* const mirror_;
   const World* const world_;

@@ -19,7 +19,7 @@ namespace wringer::sim {
 
 class VersionOracle final : public Oracle {
  public:
-  VersionOracle(const OraclePromises& promises, FindingLog* log)
+  VersionOracle(const OracleGuarantees& promises, FindingLog* log)
       : promises_(promises), log_(log) {}
 
   void OnStoreChanged(const replica::StoreChanged& change) override;
@@ -35,7 +35,7 @@ class VersionOracle final : public Oracle {
     std::uint64_t numbered = 0;  // last version assigned since the boot
   };
 
-  const OraclePromises promises_;
+  const OracleGuarantees promises_;
   FindingLog* const log_;
   ByNode<Clock> clocks_;
 };

@@ -24,7 +24,7 @@ namespace wringer::sim {
 // when the first replica executes it.
 class LockOracle final : public Oracle {
  public:
-  LockOracle(const OraclePromises& promises, FindingLog* log)
+  LockOracle(const OracleGuarantees& promises, FindingLog* log)
       : final_(promises.applied_is_final), log_(log) {}
 
   void OnApplied(const replica::EntryApplied& applied) override;

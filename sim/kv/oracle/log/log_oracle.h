@@ -25,7 +25,7 @@ namespace wringer::sim {
 
 class LogOracle final : public Oracle {
  public:
-  LogOracle(const OraclePromises& promises, FindingLog* log)
+  LogOracle(const OracleGuarantees& promises, FindingLog* log)
       : holds_(promises.one_leader), witness_(promises.witness), log_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;

@@ -13,8 +13,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/server/daemon/status_server.h"
-#include "tests/engine/server/gateway/fake_accounts.h"
 #include "tests/engine/posix/temporary_folder.h"
+#include "tests/engine/server/gateway/fake_accounts.h"
 
 namespace wringer::daemon {
 namespace {

@@ -13,12 +13,12 @@
 #include <string>
 #include <thread>
 
+#include "engine/posix/address.h"
+#include "engine/posix/small_files.h"
 #include "engine/server/deploy/deployment_spec.h"
 #include "engine/server/deploy/node_state.h"
 #include "engine/server/deploy/program.h"
 #include "engine/server/deploy/tasks.h"
-#include "engine/posix/address.h"
-#include "engine/posix/small_files.h"
 #include "tests/engine/posix/temporary_folder.h"
 
 namespace wringer::deploy {

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/server/gateway/connection.h"
 #include "engine/query/page.h"
+#include "engine/server/gateway/connection.h"
 #include "engine/txn/multi_read.h"
 #include "tests/engine/server/gateway/fake_accounts.h"
 

@@ -22,7 +22,7 @@ struct Listener final : GroupListener {
   int roles = 0;
 };
 
-struct Witness final : Oracle {
+struct Recorder final : Oracle {
   void OnDeath(const DeathNotice& death) override {
     wiped.push_back(death.disk_wiped);
   }
@@ -64,9 +64,9 @@ TEST(GroupWatch, RemembersTheLeaderOfTheGreatestTermAndTheOneBefore) {
 
 TEST(GroupWatch, OnlyALaterSilentLossExplainsThatATermBeginsTwice) {
   Listener listener;
-  Witness witness;
+  Recorder observer;
   GroupWatch watch({.group = kFirstDataGroup}, &listener);
-  watch.AddObserver(&witness);
+  watch.AddObserver(&observer);
   const auto lead = [&](NodeId node, std::uint64_t term) {
     std::vector<replication::LogEntry> entries(1);
     entries[0].term = Term(term);
@@ -85,40 +85,40 @@ TEST(GroupWatch, OnlyALaterSilentLossExplainsThatATermBeginsTwice) {
   lead(kOne, 1);  // it still leads
   lead(kOne, 2);
   lead(kTwo, 2);
-  EXPECT_TRUE(witness.reused.empty());
+  EXPECT_TRUE(observer.reused.empty());
   lead(kTwo, 1);
-  EXPECT_EQ(witness.reused, std::vector<Term>{Term(1)});
+  EXPECT_EQ(observer.reused, std::vector<Term>{Term(1)});
 }
 
 TEST(GroupWatch, AReplicaThatSetItsLogAsideDiesWithAnEmptyDisk) {
   Listener listener;
-  Witness witness;
+  Recorder observer;
   GroupWatch watch({.group = kFirstDataGroup}, &listener);
-  watch.AddObserver(&witness);
+  watch.AddObserver(&observer);
   // Damage leaves the log as it is; after a divergence the log goes as well.
   watch.OnStateLost(kOne, absl::DataLossError("bad page"));
   watch.OnDeath({.node = kOne, .incarnation = {}});
   watch.OnStateLost(kOne, absl::AbortedError("executed what others lost"));
   watch.OnDeath({.node = kOne, .incarnation = {}});
   watch.OnDeath({.node = kOne, .incarnation = {}});
-  EXPECT_EQ(witness.damaged, 1);
-  EXPECT_EQ(witness.wiped, (std::vector<bool>{false, true, false}));
+  EXPECT_EQ(observer.damaged, 1);
+  EXPECT_EQ(observer.wiped, (std::vector<bool>{false, true, false}));
 }
 
 TEST(GroupWatch, AReplicaWithoutALogLosesAllWithItsData) {
   Listener listener;
-  Witness witness;
+  Recorder observer;
   GroupWatch watch({.group = kFirstDataGroup, .has_log = false}, &listener);
-  watch.AddObserver(&witness);
+  watch.AddObserver(&observer);
   watch.OnStateLost(kOne, absl::DataLossError("bad page"));
   watch.OnDeath({.node = kOne, .incarnation = {}});
-  EXPECT_EQ(witness.damaged, 1);
-  EXPECT_EQ(witness.wiped, std::vector<bool>{true});
+  EXPECT_EQ(observer.damaged, 1);
+  EXPECT_EQ(observer.wiped, std::vector<bool>{true});
 }
 
 TEST(GroupWatch, ViewObserversGetNothingElse) {
   Listener listener;
-  Witness viewer;
+  Recorder viewer;
   GroupWatch watch({.group = kClusterGroup}, &listener);
   watch.AddViewObserver(&viewer);
   watch.OnRole(Leads(kOne, 1));

@@ -49,7 +49,7 @@ TEST(Translate, AnUnsyncedWalMeansDurableInThePageCacheOnly) {
       NodeOptionsOf(scenario, NodeId(1), true, 7);
   EXPECT_EQ(node.log.wal.sync, wal::SyncPolicy::kNone);
   EXPECT_EQ(node.replication.durable_means, wire::WriteLevelKind::kOs);
-  EXPECT_FALSE(OraclePromisesOf(scenario).synced);
+  EXPECT_FALSE(OracleGuaranteesOf(scenario).synced);
 }
 
 TEST(Translate, TheConfigGroupSyncsWhateverTheReplicasDo) {
@@ -105,12 +105,12 @@ TEST(Translate, EveryDeviceAndFileSystemOfScenariosExists) {
 
 TEST(Translate, AsynchronousDesignsDoNotPromiseFinalEntries) {
   Scenario scenario;
-  EXPECT_TRUE(OraclePromisesOf(scenario).applied_is_final);
+  EXPECT_TRUE(OracleGuaranteesOf(scenario).applied_is_final);
   scenario.replication.primary_backup.ack = AckRule::kAsync;
-  EXPECT_FALSE(OraclePromisesOf(scenario).applied_is_final);
+  EXPECT_FALSE(OracleGuaranteesOf(scenario).applied_is_final);
   scenario = Scenario();
   scenario.replication.primary_backup.failover = FailoverRule::kUnfenced;
-  EXPECT_FALSE(OraclePromisesOf(scenario).one_leader);
+  EXPECT_FALSE(OracleGuaranteesOf(scenario).one_leader);
 }
 
 }  // namespace

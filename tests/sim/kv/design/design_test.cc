@@ -140,7 +140,7 @@ TEST(Design, ARegionAcknowledgesAlone) {
   Scenario s = ScenarioOf(ReplicationModel::kQuorum);
   s.cluster.nodes = 5;
   QuorumOptions& q = s.replication.quorum;
-  EXPECT_FALSE(DesignOf(s).PromisesOfCopies(s).leaders_by_region);
+  EXPECT_FALSE(DesignOf(s).GuaranteesOfCopies(s).leaders_by_region);
   EXPECT_EQ(s.workload.mix.merge, 0u);
   q.scope = QuorumScope::kRegion;
   DesignOf(s).Fit(&s);
@@ -148,7 +148,7 @@ TEST(Design, ARegionAcknowledgesAlone) {
   EXPECT_EQ(q.w, 1u);
   EXPECT_EQ(q.r, 1u);
   EXPECT_GT(s.workload.mix.merge, 0u);
-  EXPECT_TRUE(DesignOf(s).PromisesOfCopies(s).leaders_by_region);
+  EXPECT_TRUE(DesignOf(s).GuaranteesOfCopies(s).leaders_by_region);
   EXPECT_TRUE(DesignOf(s).ReadsMayMissWrites(s));
   EXPECT_EQ(DesignOf(s).CopiesWhenAcknowledged(s), 1u);
   EXPECT_EQ(DesignOf(s).Title(s), "Multi-leader replication");
@@ -162,7 +162,7 @@ TEST(Design, OnlySomeVersionsKeepWhatWasWrittenAtTheSameTime) {
   Scenario s = ScenarioOf(ReplicationModel::kQuorum);
   VersionScheme& versions = s.replication.quorum.versions;
   const auto keeps = [&] {
-    return DesignOf(s).PromisesOfCopies(s).keeps_concurrent;
+    return DesignOf(s).GuaranteesOfCopies(s).keeps_concurrent;
   };
   const auto adds = [&] {
     return Has(CapabilitiesOf(s)->operations, wire::OpKind::kBatch);

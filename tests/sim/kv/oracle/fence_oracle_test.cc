@@ -36,7 +36,7 @@ class FenceOracleTest : public testing::Test {
 
   World world_;
   FindingLog log_;
-  FenceOracle oracle_{OraclePromises{}, &log_};
+  FenceOracle oracle_{OracleGuarantees{}, &log_};
 };
 
 TEST_F(FenceOracleTest, OnePrimaryAnEpochIsFine) {
@@ -80,7 +80,7 @@ TEST_F(FenceOracleTest, LeadingAnEpochGrantedToAnotherIsFound) {
 }
 
 TEST_F(FenceOracleTest, UnfencedDesignsAreHeldToNoGrant) {
-  OraclePromises promises;
+  OracleGuarantees promises;
   promises.one_leader = false;
   FenceOracle lenient(promises, &log_);
   replication::ClusterView view;

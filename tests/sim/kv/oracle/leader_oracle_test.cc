@@ -7,7 +7,7 @@ namespace {
 
 class LeaderOracleTest : public testing::Test {
  protected:
-  explicit LeaderOracleTest(const OraclePromises& promises = {})
+  explicit LeaderOracleTest(const OracleGuarantees& promises = {})
       : world_({.seed = 1}), log_(&world_), oracle_(promises, &log_) {}
 
   void Leads(std::uint32_t node, std::uint64_t term,

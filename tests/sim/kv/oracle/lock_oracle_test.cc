@@ -53,7 +53,7 @@ class LockOracleTest : public testing::Test {
 
   World world_{{.seed = 1}};
   FindingLog log_{&world_};
-  LockOracle oracle_{OraclePromises{}, &log_};
+  LockOracle oracle_{OracleGuarantees{}, &log_};
   std::uint64_t index_ = 0;
 };
 

@@ -15,7 +15,7 @@ class LogOracleTest : public testing::Test {
  protected:
   LogOracleTest() : world_({.seed = 1}), log_(&world_) {}
 
-  void HoldTo(const OraclePromises& promises) {
+  void HoldTo(const OracleGuarantees& promises) {
     oracle_ = std::make_unique<LogOracle>(promises, &log_);
   }
   // Appends entries (term, payload) from `index` on, after an entry of term
@@ -44,7 +44,7 @@ class LogOracleTest : public testing::Test {
   World world_;
   FindingLog log_;
   std::unique_ptr<LogOracle> oracle_ =
-      std::make_unique<LogOracle>(OraclePromises(), &log_);
+      std::make_unique<LogOracle>(OracleGuarantees(), &log_);
 };
 
 TEST_F(LogOracleTest, OneEntryManyTimesIsFine) {

@@ -14,7 +14,7 @@ class PromiseOracleTest : public testing::Test, public FakeProbe {
   }
 
   PromiseOracle Make(bool synced) {
-    OraclePromises promises;
+    OracleGuarantees promises;
     promises.synced = synced;
     return PromiseOracle(promises, this, &log_);
   }

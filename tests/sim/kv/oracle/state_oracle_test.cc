@@ -12,7 +12,7 @@ class StateOracleTest : public testing::Test {
  protected:
   StateOracleTest() : world_({.seed = 1}), log_(&world_) {}
 
-  void HoldTo(const OraclePromises& promises) {
+  void HoldTo(const OracleGuarantees& promises) {
     oracle_ = std::make_unique<StateOracle>(promises, &log_);
   }
   void Apply(NodeId node, std::uint64_t term, std::uint64_t index,
@@ -34,7 +34,7 @@ class StateOracleTest : public testing::Test {
   World world_;
   FindingLog log_;
   std::unique_ptr<StateOracle> oracle_ =
-      std::make_unique<StateOracle>(OraclePromises(), &log_);
+      std::make_unique<StateOracle>(OracleGuarantees(), &log_);
 };
 
 TEST_F(StateOracleTest, EqualLogsAndStatesAreFine) {
@@ -59,7 +59,7 @@ TEST_F(StateOracleTest, AnotherTermAtOneIndexIsFoundWhereExecutedIsFinal) {
 }
 
 TEST_F(StateOracleTest, AsynchronousDesignsMayReplaceAnEntryInALaterTerm) {
-  OraclePromises weak;
+  OracleGuarantees weak;
   weak.applied_is_final = false;
   HoldTo(weak);
   Apply(kN1, 1, 1, 10, 100);
@@ -71,7 +71,7 @@ TEST_F(StateOracleTest, AsynchronousDesignsMayReplaceAnEntryInALaterTerm) {
 
 TEST_F(StateOracleTest, DamageMayTakeTheEndOfAnOnlyCopyAndOfNoOther) {
   for (const bool only : {true, false}) {
-    OraclePromises promises;
+    OracleGuarantees promises;
     promises.only_copy = only;
     HoldTo(promises);
     Apply(kN1, 1, 1, 10, 100);
@@ -84,7 +84,7 @@ TEST_F(StateOracleTest, DamageMayTakeTheEndOfAnOnlyCopyAndOfNoOther) {
 
 TEST_F(StateOracleTest, AWipedOnlyCopyBeginsAnew) {
   for (const bool only : {true, false}) {
-    OraclePromises promises;
+    OracleGuarantees promises;
     promises.only_copy = only;
     HoldTo(promises);
     Apply(kN1, 1, 1, 10, 100);

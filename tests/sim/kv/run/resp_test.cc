@@ -27,7 +27,7 @@ TEST(RespTest, CommandsThatAreSentTogetherShareLogEntries) {
   for (const reports::Operation& op : result.history.ops()) {
     if (op.client > 4 || !op.WriteAcknowledged()) continue;
     ++writes;
-    places.insert(op.witness.index);
+    places.insert(op.place.index);
   }
   EXPECT_GT(writes, 100u);
   EXPECT_LT(places.size(), writes);

@@ -57,7 +57,7 @@ TEST(RunTest, EveryCallHasItsReturnAndTheTagOfWhatItSaw) {
     EXPECT_LT(op.call_seq, op.return_seq);
     EXPECT_LE(op.call_ns, op.return_ns);
     if (op.WriteAcknowledged()) {
-      EXPECT_NE(op.witness.index, 0u);
+      EXPECT_NE(op.place.index, 0u);
     }
   }
 }

@@ -65,8 +65,8 @@ TEST(Recorder, AnAnsweredReadSaysWhatItSaw) {
   EXPECT_EQ(op.observed_tag, 3u);
   EXPECT_EQ(op.observed_digest, Hash64("v3:"));
   EXPECT_EQ(op.read_given, reports::ReadLevel::kStrong);
-  EXPECT_EQ(op.witness.index, 17u);
-  EXPECT_EQ(op.witness.sub, reports::Witness::kAfterAll);
+  EXPECT_EQ(op.place.index, 17u);
+  EXPECT_EQ(op.place.sub, reports::LogPlace::kAfterAll);
   EXPECT_EQ(op.attempts, 2);
   EXPECT_EQ(b.history.name(op.node), "n2");
   EXPECT_TRUE(b.listener.acked.empty());
@@ -81,7 +81,7 @@ TEST(Recorder, AnAcknowledgedWriteClaimsTheLevelDelivered) {
   EXPECT_EQ(op.copies_asked, 2);
   EXPECT_EQ(op.write_given, reports::WriteLevel::kLocal);
   EXPECT_EQ(op.written_digest, Hash64("v5:"));
-  EXPECT_EQ(op.witness.sub, 0u);
+  EXPECT_EQ(op.place.sub, 0u);
   EXPECT_TRUE(op.WriteAcknowledged());
   EXPECT_EQ(b.listener.acked, std::vector<NodeId>{NodeId(2)});
 }
@@ -108,7 +108,7 @@ TEST(Recorder, ARefusedCompareSawSomethingElseAndChangedNothing) {
   const reports::Operation& op = b.history.op(0);
   EXPECT_TRUE(op.Observes());
   EXPECT_EQ(op.observed_tag, 4u);
-  EXPECT_EQ(op.witness.sub, reports::Witness::kAfterAll);
+  EXPECT_EQ(op.place.sub, reports::LogPlace::kAfterAll);
   EXPECT_TRUE(b.listener.acked.empty());
 }
 

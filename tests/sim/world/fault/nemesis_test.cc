@@ -5,8 +5,8 @@
 #include <set>
 
 #include "gtest/gtest.h"
-#include "sim/world/fault/fault_plan.h"
 #include "sim/scenario/random_kinds.h"
+#include "sim/world/fault/fault_plan.h"
 
 namespace wringer::sim {
 namespace {

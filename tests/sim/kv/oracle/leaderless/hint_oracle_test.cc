@@ -18,11 +18,11 @@ class HintOracleTest : public testing::Test {
   HintOracleTest() : world_({.seed = 1}), log_(&world_) {}
 
   HintOracle& Judge(bool hints_count = false, bool synced = true) {
-    oracle_.emplace(CopyPromises{.n = 3,
-                                 .w = 2,
-                                 .hints_count = hints_count,
-                                 .hint_ttl = 10 * kSecond,
-                                 .synced = synced},
+    oracle_.emplace(CopyGuarantees{.n = 3,
+                                   .w = 2,
+                                   .hints_count = hints_count,
+                                   .hint_ttl = 10 * kSecond,
+                                   .synced = synced},
                     &mirror_, &world_, &log_);
     return *oracle_;
   }

@@ -23,7 +23,7 @@ class OverlapOracleTest : public testing::Test {
   }
 
   void Start(bool synced, Nanos keeps_tombstones = 0) {
-    oracle_.emplace(CopyPromises{.n = 3, .w = 2, .r = 2, .synced = synced},
+    oracle_.emplace(CopyGuarantees{.n = 3, .w = 2, .r = 2, .synced = synced},
                     keeps_tombstones, &mirror_, &world_, &log_);
   }
   void Holds(std::uint32_t node, Version version, bool tombstone = false) {

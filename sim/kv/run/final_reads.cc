@@ -1,4 +1,4 @@
-#include "sim/kv/run/final_look.h"
+#include "sim/kv/run/final_reads.h"
 
 #include <utility>
 
@@ -6,7 +6,7 @@
 
 namespace wringer::sim {
 
-void FinalLook::StartReads() {
+void FinalReads::StartReads() {
   OpSource& source = cluster_->source();
   std::vector<PlannedOp> gets;
   for (std::uint64_t key = 0; key < source.key_count(); ++key) {
@@ -22,7 +22,7 @@ void FinalLook::StartReads() {
       [state = state_] { state->reads_done = true; });
 }
 
-std::vector<std::uint64_t> FinalLook::UnreadKeys() const {
+std::vector<std::uint64_t> FinalReads::UnreadKeys() const {
   const std::uint64_t first = ScriptOpId(kFinalReadIds, 0).value();
   const std::uint64_t keys = cluster_->source().key_count();
   std::vector<std::uint64_t> unread;
@@ -33,7 +33,7 @@ std::vector<std::uint64_t> FinalLook::UnreadKeys() const {
   return unread;
 }
 
-void FinalLook::StartDumps() {
+void FinalReads::StartDumps() {
   const std::vector<const SimNode*> core = core_->Core();
   state_->dumps.clear();
   state_->groups_read.clear();
@@ -68,7 +68,7 @@ void FinalLook::StartDumps() {
 // dump omits them, because no client can read them. It also omits keys with a
 // '/' (IsTxnKey) that no transaction in the history uses, such as the counters
 // and sets of `merge` operations.
-void FinalLook::StartDump(SimNode* node, GroupId group, std::size_t place) {
+void FinalReads::StartDump(SimNode* node, GroupId group, std::size_t place) {
   ++state_->dumps_open;
   // An engine that detects damage reports an error instead of returning the
   // data. That is correct behaviour and not a finding, but the data is then
@@ -99,14 +99,14 @@ void FinalLook::StartDump(SimNode* node, GroupId group, std::size_t place) {
       });
 }
 
-void FinalLook::Audit(RunOracles* oracles) const {
+void FinalReads::Audit(RunOracles* oracles) const {
   for (const Dump& dump : state_->dumps) {
     if (!dump.audit.ok()) oracles->OnAudit(dump.node, dump.audit);
   }
 }
 
-void FinalLook::Write(Nanos healed, std::optional<Nanos> converged_after,
-                      std::optional<Nanos> limit, NodeId speaker) {
+void FinalReads::Write(Nanos healed, std::optional<Nanos> converged_after,
+                       std::optional<Nanos> limit, NodeId speaker) {
   reports::FinalState& final_state = history_->final_state();
   final_state.recorded = true;
   final_state.healed_ns = healed;
@@ -129,7 +129,7 @@ void FinalLook::Write(Nanos healed, std::optional<Nanos> converged_after,
   }
 }
 
-std::map<reports::KeyId, reports::Tag> FinalLook::TxnVersions(
+std::map<reports::KeyId, reports::Tag> FinalReads::TxnVersions(
     std::set<reports::KeyId>* expired) const {
   std::map<reports::KeyId, reports::Tag> versions;
   if (history_->transactions().empty()) return versions;
@@ -147,7 +147,7 @@ std::map<reports::KeyId, reports::Tag> FinalLook::TxnVersions(
   return versions;
 }
 
-std::set<std::pair<std::string, OpId>> FinalLook::Tombstones() const {
+std::set<std::pair<std::string, OpId>> FinalReads::Tombstones() const {
   std::set<std::pair<std::string, OpId>> tombstones;
   for (const Dump& dump : state_->dumps) {
     for (const SimNode::StoredItem& item : dump.items) {
@@ -157,7 +157,7 @@ std::set<std::pair<std::string, OpId>> FinalLook::Tombstones() const {
   return tombstones;
 }
 
-std::vector<reports::KeyOwners> FinalLook::FindOwners() const {
+std::vector<reports::KeyOwners> FinalReads::FindOwners() const {
   std::vector<reports::KeyOwners> all;
   StoreMirror* stores = cluster_->stores();
   if (stores == nullptr && !cluster_->sharded()) return all;

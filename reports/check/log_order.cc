@@ -1,4 +1,4 @@
-#include "reports/check/witness_order.h"
+#include "reports/check/log_order.h"
 
 #include <algorithm>
 #include <tuple>
@@ -24,8 +24,8 @@ bool ClaimedOrder(const History& history, OpSpan ops,
   for (const OpIndex i : ops) {
     const Operation& op = history.op(i);
     if (!op.Writes() && !op.Observes()) continue;
-    if (op.witness.present()) {
-      order->push_back({op.witness.index, op.witness.sub, i});
+    if (op.place.present()) {
+      order->push_back({op.place.index, op.place.sub, i});
     } else if (op.outcome == Outcome::kOk) {
       return false;
     }
@@ -70,7 +70,7 @@ bool Legal(const HistoryIndex& index, const std::vector<Place>& order) {
 // groups may use the same log index, so this also compares the client and the
 // call time.
 bool InOneTransaction(const Operation& a, const Operation& b) {
-  return a.witness.index == b.witness.index && a.client == b.client &&
+  return a.place.index == b.place.index && a.client == b.client &&
          a.call_ns == b.call_ns;
 }
 
@@ -87,9 +87,9 @@ MissedOwnWrite FindMissedOwnWrite(const History& history, OpSpan ops) {
   std::vector<Place> inside;
   for (const OpIndex i : ops) {
     const Operation& op = history.op(i);
-    const Witness& at = op.witness;
+    const LogPlace& at = op.place;
     const bool in_multi =
-        at.present() && at.sub > 0 && at.sub != Witness::kAfterAll;
+        at.present() && at.sub > 0 && at.sub != LogPlace::kAfterAll;
     if (in_multi && op.outcome == Outcome::kOk) {
       inside.push_back({at.index, at.sub, i});
     }
@@ -109,22 +109,21 @@ MissedOwnWrite FindMissedOwnWrite(const History& history, OpSpan ops) {
   return {};
 }
 
-WitnessVerdict CheckWitnessOrder(const HistoryIndex& index, OpSpan ops) {
+LogOrderVerdict CheckLogOrder(const HistoryIndex& index, OpSpan ops) {
   std::vector<Place> order;
   if (!ClaimedOrder(index.history(), ops, &order)) {
-    return WitnessVerdict::kMissing;
+    return LogOrderVerdict::kMissing;
   }
-  if (Legal(index, order)) return WitnessVerdict::kProof;
+  if (Legal(index, order)) return LogOrderVerdict::kProof;
   // A write of unknown outcome may have taken effect at a position that was
   // never reported. The reported order is then incomplete, and not wrong.
   for (const OpIndex i : ops) {
     const Operation& op = index.history().op(i);
-    if (op.outcome == Outcome::kUnknown && op.Writes() &&
-        !op.witness.present()) {
-      return WitnessVerdict::kMissing;
+    if (op.outcome == Outcome::kUnknown && op.Writes() && !op.place.present()) {
+      return LogOrderVerdict::kMissing;
     }
   }
-  return WitnessVerdict::kRefuted;
+  return LogOrderVerdict::kRefuted;
 }
 
 }  // namespace wringer::reports

@@ -6,21 +6,21 @@
 // called. Success is a proof, even if the reported order is not trusted.
 // Failure proves nothing, and the caller continues with the check in zones.h.
 // The time is O(n log n), because of the sort.
-#ifndef WR_REPORTS_CHECK_WITNESS_ORDER_H_
-#define WR_REPORTS_CHECK_WITNESS_ORDER_H_
+#ifndef WR_REPORTS_CHECK_LOG_ORDER_H_
+#define WR_REPORTS_CHECK_LOG_ORDER_H_
 
 #include "reports/check/facts/index.h"
 
 namespace wringer::reports {
 
-enum class WitnessVerdict : std::uint8_t {
+enum class LogOrderVerdict : std::uint8_t {
   kProof,    // the reported order is legal
   kRefuted,  // the reported order is complete, but not legal
   kMissing,  // a relevant operation has no reported position
 };
 
 // `ops` are the operations of one key that must be ordered; see linearizable.h.
-WitnessVerdict CheckWitnessOrder(const HistoryIndex& index, OpSpan ops);
+LogOrderVerdict CheckLogOrder(const HistoryIndex& index, OpSpan ops);
 
 // A MULTI (a Redis transaction) takes effect as a whole, and each of its
 // commands sees the earlier ones. FindMissedOwnWrite returns a read that did
@@ -35,4 +35,4 @@ MissedOwnWrite FindMissedOwnWrite(const History& history, OpSpan ops);
 
 }  // namespace wringer::reports
 
-#endif  // WR_REPORTS_CHECK_WITNESS_ORDER_H_
+#endif  // WR_REPORTS_CHECK_LOG_ORDER_H_

@@ -1,4 +1,4 @@
-#include "sim/explain/report/second_look.h"
+#include "sim/explain/report/page_recorder.h"
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
@@ -21,10 +21,10 @@ constexpr Word kWords[] = {
 
 }  // namespace
 
-// Forwards the events of one group to the SecondLook.
-class SecondLook::GroupLook final : public sim::Oracle {
+// Forwards the events of one group to the PageRecorder.
+class PageRecorder::GroupLook final : public sim::Oracle {
  public:
-  GroupLook(GroupId group, SecondLook* look) : group_(group), look_(look) {}
+  GroupLook(GroupId group, PageRecorder* look) : group_(group), look_(look) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override {
     look_->Append(group_, appended);
@@ -41,16 +41,16 @@ class SecondLook::GroupLook final : public sim::Oracle {
 
  private:
   const GroupId group_;
-  SecondLook* const look_;
+  PageRecorder* const look_;
 };
 
-SecondLook::SecondLook(const std::vector<Entry>& entries,
-                       std::vector<NodeId> nodes)
+PageRecorder::PageRecorder(const std::vector<Entry>& entries,
+                           std::vector<NodeId> nodes)
     : nodes_(std::move(nodes)) {
   for (const Entry& entry : entries) entries_.push_back({entry});
 }
 
-void SecondLook::OnTrace(const sim::TraceLine& line) {
+void PageRecorder::OnTrace(const sim::TraceLine& line) {
   if (line.in_preload) return;
   for (const auto& [word, kind] : kWords) {
     if (line.word != word) continue;
@@ -62,11 +62,11 @@ void SecondLook::OnTrace(const sim::TraceLine& line) {
   }
 }
 
-void SecondLook::Begin(NodeId node, ReportWork::Kind kind) {
+void PageRecorder::Begin(NodeId node, ReportWork::Kind kind) {
   begun_.try_emplace({node, kind}, world_->scenario_now());
 }
 
-void SecondLook::End(NodeId node, ReportWork::Kind kind, std::string detail) {
+void PageRecorder::End(NodeId node, ReportWork::Kind kind, std::string detail) {
   const auto begun = begun_.find({node, kind});
   const Nanos now = world_->scenario_now();
   const Nanos from = begun == begun_.end() ? now : begun->second;
@@ -80,25 +80,25 @@ void SecondLook::End(NodeId node, ReportWork::Kind kind, std::string detail) {
                     .detail = std::move(detail)});
 }
 
-void SecondLook::Attach(const sim::World* world, LookAt look) {
+void PageRecorder::Attach(const sim::World* world, LookAt look) {
   world_ = world;
   look_ = std::move(look);
 }
 
-sim::Oracle* SecondLook::AttachGroup(const sim::FirstGroup& group) {
+sim::Oracle* PageRecorder::AttachGroup(const sim::FirstGroup& group) {
   for (const NodeId node : group.nodes) Join(group.group, node);
   groups_.push_back(std::make_unique<GroupLook>(group.group, this));
   return groups_.back().get();
 }
 
-void SecondLook::Join(GroupId group, NodeId node) {
+void PageRecorder::Join(GroupId group, NodeId node) {
   first_group_.try_emplace(node, group);
   for (Tracked& entry : entries_) {
     if (entry.group == group) entry.copies.try_emplace(node);
   }
 }
 
-void SecondLook::Lose(Copy* copy, Nanos at, std::string how) {
+void PageRecorder::Lose(Copy* copy, Nanos at, std::string how) {
   if (copy->in_log && copy->durable_at >= 0 && copy->gone_at < 0) {
     copy->gone_at = at;
     copy->end = std::move(how);
@@ -107,8 +107,8 @@ void SecondLook::Lose(Copy* copy, Nanos at, std::string how) {
   copy->in_log = false;
 }
 
-void SecondLook::Append(GroupId group,
-                        const replica::EntriesAppended& appended) {
+void PageRecorder::Append(GroupId group,
+                          const replica::EntriesAppended& appended) {
   const replication::LogEntry& first = appended.entries->front();
   const replication::LogEntry& last = appended.entries->back();
   for (Tracked& entry : entries_) {
@@ -133,8 +133,8 @@ void SecondLook::Append(GroupId group,
 // A snapshot has replaced the log up to `installed.position`. It contains a
 // tracked entry if its last term is the term of that entry, or of an entry that
 // came after it in some log.
-void SecondLook::Install(GroupId group,
-                         const replica::SnapshotInstalledAt& installed) {
+void PageRecorder::Install(GroupId group,
+                           const replica::SnapshotInstalledAt& installed) {
   End(installed.node, ReportWork::kInstall, "");
   const Nanos now = world_->scenario_now();
   for (Tracked& entry : entries_) {
@@ -149,7 +149,7 @@ void SecondLook::Install(GroupId group,
   }
 }
 
-void SecondLook::OnDeath(const sim::DeathNotice& death) {
+void PageRecorder::OnDeath(const sim::DeathNotice& death) {
   died_at_[death.node] = world_->scenario_now();
   std::erase_if(begun_, [&death](const auto& work) {
     return work.first.first == death.node;
@@ -162,7 +162,7 @@ void SecondLook::OnDeath(const sim::DeathNotice& death) {
 
 // Log entries that the disk lost in a crash are detected only after recovery,
 // when the replica starts to serve.
-void SecondLook::Serve(GroupId group, const replica::ReplicaView& view) {
+void PageRecorder::Serve(GroupId group, const replica::ReplicaView& view) {
   Join(group, view.id);
   const auto died = died_at_.find(view.id);
   for (Tracked& entry : entries_) {
@@ -174,7 +174,7 @@ void SecondLook::Serve(GroupId group, const replica::ReplicaView& view) {
   }
 }
 
-void SecondLook::AfterEvent(const sim::EventRecord& event) {
+void PageRecorder::AfterEvent(const sim::EventRecord& event) {
   last_ = world_->scenario_now();
   for (Tracked& entry : entries_) {
     const auto it = entry.copies.find(event.node);
@@ -188,7 +188,8 @@ void SecondLook::AfterEvent(const sim::EventRecord& event) {
   }
 }
 
-std::vector<reports::ReportCopy> SecondLook::CopiesOf(std::size_t story) const {
+std::vector<reports::ReportCopy> PageRecorder::CopiesOf(
+    std::size_t story) const {
   const auto entry = absl::c_find_if(
       entries_, [story](const Entry& one) { return one.story == story; });
   if (entry == entries_.end()) return {};

@@ -2,8 +2,8 @@
 // each disk held the writes that the stories are about, and the background work
 // of the nodes. It watches a second execution of the run, because the stories
 // are known only after the first.
-#ifndef WR_SIM_EXPLAIN_REPORT_SECOND_LOOK_H_
-#define WR_SIM_EXPLAIN_REPORT_SECOND_LOOK_H_
+#ifndef WR_SIM_EXPLAIN_REPORT_PAGE_RECORDER_H_
+#define WR_SIM_EXPLAIN_REPORT_PAGE_RECORDER_H_
 
 #include <map>
 #include <memory>
@@ -14,12 +14,12 @@
 
 #include "engine/base/types.h"
 #include "reports/report/run_report.h"
+#include "sim/kv/oracle/run_observer.h"
 #include "sim/world/core/trace.h"
-#include "sim/kv/oracle/witness.h"
 
 namespace wringer::cli {
 
-class SecondLook final : public sim::RunWitness {
+class PageRecorder final : public sim::RunObserver {
  public:
   static constexpr std::size_t kWorksMost = 4'000;
 
@@ -31,7 +31,7 @@ class SecondLook final : public sim::RunWitness {
   };
 
   // Tracks the copies of `entries` on all of `nodes`.
-  SecondLook(const std::vector<Entry>& entries, std::vector<NodeId> nodes);
+  PageRecorder(const std::vector<Entry>& entries, std::vector<NodeId> nodes);
 
   // RunOptions::trace_sink must call this for every storage trace line.
   void OnTrace(const sim::TraceLine& line);
@@ -86,4 +86,4 @@ class SecondLook final : public sim::RunWitness {
 
 }  // namespace wringer::cli
 
-#endif  // WR_SIM_EXPLAIN_REPORT_SECOND_LOOK_H_
+#endif  // WR_SIM_EXPLAIN_REPORT_PAGE_RECORDER_H_

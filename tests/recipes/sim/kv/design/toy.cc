@@ -34,20 +34,20 @@ class Toy final : public Design {
     diagnostics->Error("cluster.nodes", "model \"toy\" is one node",
                        "set cluster.nodes to 1");
   }
-  Mistake NeedsEveryNode(const Scenario& s) const override {
+  InputError NeedsEveryNode(const Scenario& s) const override {
     return NeedsAllItsNodes(s);
   }
   std::uint32_t CopiesOfAKey(const Scenario&) const override { return 1; }
   WriteLevels WriteLevelsOf(const Scenario&) const override {
     return {WriteLevelSpec::Kind::kDefault, WriteLevelSpec::Kind::kLocal};
   }
-  Mistake CheckReadLevel(const Scenario& s) const override {
+  InputError CheckReadLevel(const Scenario& s) const override {
     if (s.workload.levels.read.kind == ReadLevelSpec::Kind::kStrong) return {};
     return NoSuchReads(s, "it is a toy", "use \"strong\"");
   }
   bool TakesAdvice(const Scenario&) const override { return false; }
 
-  OraclePromises Promises(const Scenario&) const override {
+  OracleGuarantees Promises(const Scenario&) const override {
     return {.only_copy = true};
   }
   Expectations ExpectationsOf(const Scenario&) const override {

@@ -23,7 +23,7 @@ Filmed FilmOf(const Scenario& scenario,
               SceneRecorder::Options options = {.most_messages = 1'000'000}) {
   SceneRecorder recorder(scenario, options);
   RunOptions run;
-  run.witnesses.push_back(&recorder);
+  run.run_observers.push_back(&recorder);
   Filmed filmed{MustRun(scenario, std::move(run)), {}};
   filmed.scene = recorder.Take(filmed.result.load_began);
   return filmed;

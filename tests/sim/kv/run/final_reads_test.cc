@@ -1,5 +1,5 @@
 // Tests that the last look at a cluster shows one moment.
-#include "sim/kv/run/final_look.h"
+#include "sim/kv/run/final_reads.h"
 
 #include <memory>
 
@@ -10,7 +10,7 @@ namespace {
 
 // The replicas are read before the history is written. What changes in between
 // must not change which nodes had to hold a key.
-TEST(FinalLookTest, TheOwnersOfKeysAreThoseOfTheMomentOfTheDumps) {
+TEST(FinalReadsTest, TheOwnersOfKeysAreThoseOfTheMomentOfTheDumps) {
   Scenario scenario = Small();
   scenario.replication.model = ReplicationModel::kRaft;
   scenario.cluster.groups = 2;
@@ -30,7 +30,7 @@ TEST(FinalLookTest, TheOwnersOfKeysAreThoseOfTheMomentOfTheDumps) {
   };
   ASSERT_TRUE(run_until([&] { return (*cluster)->Ready(); }));
 
-  FinalLook look(cluster->get(), &core, &history);
+  FinalReads look(cluster->get(), &core, &history);
   look.StartDumps();
   ASSERT_TRUE(run_until([&] { return look.dumps_done(); }));
   core.GiveUp({NodeId(3)});

@@ -1,4 +1,4 @@
-#include "sim/verdict/excuses.h"
+#include "sim/verdict/waived_answers.h"
 
 #include <iterator>
 #include <utility>
@@ -26,9 +26,9 @@ bool Promises(const Operation& op) {
           op.read_given != ReadLevel::kBounded);
 }
 
-class Excuses {
+class WaivedAnswers {
  public:
-  Excuses(std::int64_t from_ns, const RunResult& result)
+  WaivedAnswers(std::int64_t from_ns, const RunResult& result)
       : history_(result.history), from_ns_(from_ns) {
     for (const LogForks::Dropped& dropped : result.forks->dropped) {
       if (dropped.by_failover && dropped.takes_effect) {
@@ -143,22 +143,22 @@ bool ForksExplain(const RunResult& result) {
   return result.forks.has_value();
 }
 
-History WithoutExcused(std::int64_t from_ns, const RunResult& result,
-                       Coverage* coverage) {
-  const Excuses excuses(from_ns, result);
+History WithoutWaived(std::int64_t from_ns, const RunResult& result,
+                      Coverage* coverage) {
+  const WaivedAnswers waived(from_ns, result);
   History rest = result.history;
   *coverage = CoverageOf(rest, /*judged=*/true);
   for (reports::OpIndex i = 0; i < rest.size(); ++i) {
     Operation& op = rest.op(i);
     const bool promises = Promises(op);
-    if (excuses.Repeats(op)) op.witness = {};
-    const bool lost_write = op.WriteAcknowledged() && excuses.Drops(op);
-    if (lost_write || excuses.SucceedsLater(op)) {
+    if (waived.Repeats(op)) op.place = {};
+    const bool lost_write = op.WriteAcknowledged() && waived.Drops(op);
+    if (lost_write || waived.SucceedsLater(op)) {
       if (op.kind == reports::OpKind::kGet) op.kind = reports::OpKind::kDelete;
       op.outcome = Outcome::kUnknown;
       op.return_seq = reports::kNeverSeq;
-      op.witness = {};  // the final log has another entry at that index
-    } else if (op.Observes() && (excuses.Drops(op) || excuses.Misled(op))) {
+      op.place = {};  // the final log has another entry at that index
+    } else if (op.Observes() && (waived.Drops(op) || waived.Misled(op))) {
       op.outcome = Outcome::kFail;
     } else {
       continue;

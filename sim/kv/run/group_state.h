@@ -1,8 +1,8 @@
 // Implements ClusterState for one group of a running cluster. Derived classes
 // add the methods that tell which nodes are lost, and how. Without shards there
 // is one group, on all nodes.
-#ifndef WR_SIM_KV_RUN_CLUSTER_LOOK_H_
-#define WR_SIM_KV_RUN_CLUSTER_LOOK_H_
+#ifndef WR_SIM_KV_RUN_GROUP_STATE_H_
+#define WR_SIM_KV_RUN_GROUP_STATE_H_
 
 #include <optional>
 #include <set>
@@ -14,10 +14,10 @@
 
 namespace wringer::sim {
 
-class ClusterLook : public ClusterState {
+class GroupState : public ClusterState {
  public:
   // REQUIRES: `cluster` and `group` outlive this object.
-  ClusterLook(const Cluster* cluster, const client::GroupNodes* group)
+  GroupState(const Cluster* cluster, const client::GroupNodes* group)
       : cluster_(cluster), group_(group) {}
 
   GroupId group() const { return group_->group; }
@@ -63,11 +63,11 @@ class ClusterLook : public ClusterState {
 };
 
 // The state of a group as if the nodes in `lost` had failed permanently.
-class ClusterWithout final : public ClusterLook {
+class ClusterWithout final : public GroupState {
  public:
   ClusterWithout(const Cluster* cluster, const client::GroupNodes* group,
                  const std::set<NodeId>* lost)
-      : ClusterLook(cluster, group), lost_(*lost) {}
+      : GroupState(cluster, group), lost_(*lost) {}
 
   bool IsLost(NodeId node) const override { return lost_.contains(node); }
   bool Refuses(NodeId) const override { return false; }
@@ -79,4 +79,4 @@ class ClusterWithout final : public ClusterLook {
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_KV_RUN_CLUSTER_LOOK_H_
+#endif  // WR_SIM_KV_RUN_GROUP_STATE_H_

@@ -15,8 +15,8 @@
 // All other answers must be as correct as without faults. If the logs do not
 // show what was lost, we find the first fault under which the design allows
 // violations. From that time on, these violations are excused.
-#ifndef WR_SIM_VERDICT_EXCUSES_H_
-#define WR_SIM_VERDICT_EXCUSES_H_
+#ifndef WR_SIM_VERDICT_WAIVED_ANSWERS_H_
+#define WR_SIM_VERDICT_WAIVED_ANSWERS_H_
 
 #include <cstdint>
 
@@ -49,8 +49,8 @@ bool ForksExplain(const RunResult& result);
 // again, so that different entries have the same position. In that case the
 // returned history is cut at the first fault that destroyed data.
 // REQUIRES: ForksExplain(result).
-reports::History WithoutExcused(std::int64_t from_ns, const RunResult& result,
-                                Coverage* coverage);
+reports::History WithoutWaived(std::int64_t from_ns, const RunResult& result,
+                               Coverage* coverage);
 
 // The history until `ns`; see History::CutAt.
 reports::History Before(std::int64_t ns, const RunResult& result,
@@ -58,4 +58,4 @@ reports::History Before(std::int64_t ns, const RunResult& result,
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_VERDICT_EXCUSES_H_
+#endif  // WR_SIM_VERDICT_WAIVED_ANSWERS_H_

@@ -1,7 +1,7 @@
 // The final check of a settled cluster: a client reads every key once more, and
 // every replica's data is dumped from its engine.
-#ifndef WR_SIM_KV_RUN_FINAL_LOOK_H_
-#define WR_SIM_KV_RUN_FINAL_LOOK_H_
+#ifndef WR_SIM_KV_RUN_FINAL_READS_H_
+#define WR_SIM_KV_RUN_FINAL_READS_H_
 
 #include <cstdint>
 #include <map>
@@ -30,11 +30,11 @@ inline OpId ScriptOpId(std::uint64_t series, std::uint64_t number) {
   return OpId((series << 40) + number + 1);
 }
 
-class FinalLook {
+class FinalReads {
  public:
   // REQUIRES: all arguments outlive this object.
-  FinalLook(Cluster* cluster, const Recoverability* core,
-            reports::History* history)
+  FinalReads(Cluster* cluster, const Recoverability* core,
+             reports::History* history)
       : cluster_(cluster),
         core_(core),
         history_(history),
@@ -81,7 +81,7 @@ class FinalLook {
     std::vector<SimNode::StoredItem> items;
     absl::Status audit;
   };
-  // Shared with the callbacks that fill it, which may outlive FinalLook.
+  // Shared with the callbacks that fill it, which may outlive FinalReads.
   struct State {
     bool reads_done = false;
     std::size_t dumps_open = 0;
@@ -100,4 +100,4 @@ class FinalLook {
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_KV_RUN_FINAL_LOOK_H_
+#endif  // WR_SIM_KV_RUN_FINAL_READS_H_
