@@ -5,7 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
-#include "engine/settings/design.h"
+#include "engine/design/design.h"
 #include "engine/settings/enum_names.h"
 #include "engine/storage/names.h"
 

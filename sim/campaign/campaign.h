@@ -38,7 +38,7 @@
 #include "sim/campaign/seed_plan.h"
 #include "sim/campaign/tally.h"
 #include "sim/campaign/worker_pool.h"
-#include "sim/kv/swarm/seed_guide.h"
+#include "sim/campaign/seed_guide.h"
 
 namespace wringer::sim {
 

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/settings/units.h"
-#include "sim/campaign/world_swarm.h"
+#include "sim/black_box/world_swarm.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/kv/swarm/features.h"

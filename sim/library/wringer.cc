@@ -8,7 +8,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sim/campaign/world_swarm.h"
+#include "sim/black_box/world_swarm.h"
 #include "sim/cli/command_line.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/run_and_judge.h"

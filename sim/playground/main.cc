@@ -24,7 +24,7 @@
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/report/run_report_of.h"
-#include "sim/kv/scene/scene_recorder.h"
+#include "sim/kv/record/cluster_scene.h"
 #include "sim/playground/film.h"
 #include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"

@@ -16,10 +16,10 @@
 #include "engine/base/run_context.h"
 #include "engine/base/types.h"
 #include "engine/server/deploy/deployment_spec.h"
-#include "sim/scenario/design_spec.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/expect_spec.h"
 #include "sim/scenario/fault_spec.h"
-#include "sim/scenario/guest_spec.h"
+#include "sim/programs/programs_spec.h"
 #include "sim/scenario/workload_spec.h"
 #include "sim/scenario/world_spec.h"
 

@@ -4,7 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "sim/kv/design/expectation.h"
-#include "sim/scenario/synced_store.h"
+#include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim {
 namespace {

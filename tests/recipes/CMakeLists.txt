@@ -39,7 +39,7 @@ recipe_line(engine/replication/factory.cc "\nnamespace wringer::replication {"
             "#include \"tests/recipes/engine/replication/toy/toy.h\"")
 recipe_line(engine/replication/factory.cc "    {\"single\", "
             "    {\"toy\", Make<toy::Toy>, toy::ToyCapabilities},")
-recipe_line(engine/settings/design.h "};\n\nstruct ReplicationSpec" "  kToy,")
+recipe_line(engine/design/design.h "};\n\nstruct ReplicationSpec" "  kToy,")
 recipe_line(engine/settings/names.cc "    {\"chain\","
             "    {\"toy\", \"one node\"},")
 # The last enumerator stands beside the names.

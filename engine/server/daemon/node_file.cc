@@ -7,7 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/settings/binder.h"
-#include "engine/settings/check_design.h"
+#include "engine/design/check_design.h"
 #include "engine/settings/codecs.h"
 #include "engine/settings/parse_toml.h"
 #include "engine/settings/passwords.h"

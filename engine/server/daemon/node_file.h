@@ -17,7 +17,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 #include "engine/server/gateway/users/user.h"
-#include "engine/settings/design.h"
+#include "engine/design/design.h"
 
 namespace wringer::daemon {
 

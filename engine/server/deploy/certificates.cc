@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/posix/small_files.h"
-#include "engine/server/deploy/program.h"
+#include "engine/posix/subprocess.h"
 #include "engine/server/deploy/tasks.h"
 
 namespace wringer::deploy {

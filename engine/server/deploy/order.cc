@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "engine/server/deploy/notes.h"
-#include "engine/server/deploy/program.h"
+#include "engine/posix/subprocess.h"
 
 namespace wringer::deploy {
 

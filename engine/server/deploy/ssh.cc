@@ -9,7 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "engine/server/deploy/program.h"
+#include "engine/posix/subprocess.h"
 #include "engine/server/deploy/tasks.h"
 #include "engine/settings/shell_quoted.h"
 

@@ -24,7 +24,7 @@
 #include "engine/posix/address.h"
 #include "engine/posix/small_files.h"
 #include "engine/server/deploy/processes.h"
-#include "engine/server/deploy/program.h"
+#include "engine/posix/subprocess.h"
 
 namespace wringer::deploy {
 namespace {

@@ -18,7 +18,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "engine/server/deploy/program.h"
+#include "engine/posix/subprocess.h"
 #include "sim/campaign/worker_pool.h"
 
 namespace wringer::sim {

@@ -22,7 +22,7 @@
 #include "absl/strings/str_split.h"
 #include "reports/history/json_reader.h"
 #include "reports/history/json_writer.h"
-#include "sim/cli/campaign/subprocess.h"
+#include "sim/campaign/sweep/host.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
 #include "sim/campaign/campaign.h"
-#include "sim/cli/campaign/build_id.h"
+#include "sim/campaign/sweep/build_id.h"
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"

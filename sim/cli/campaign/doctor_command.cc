@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "reports/history/json_writer.h"
-#include "sim/cli/campaign/doctor_checks.h"
+#include "sim/kv/doctor/doctor_checks.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/terminal.h"
 

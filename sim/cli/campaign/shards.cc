@@ -11,7 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
-#include "sim/cli/campaign/subprocess.h"
+#include "sim/campaign/sweep/host.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 

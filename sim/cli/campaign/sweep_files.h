@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/campaign/results_dir.h"
-#include "sim/cli/campaign/sweep_outcome.h"
+#include "sim/campaign/sweep/sweep_outcome.h"
 
 namespace wringer::cli {
 

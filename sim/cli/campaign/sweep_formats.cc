@@ -10,7 +10,7 @@
 #include "reports/history/json_writer.h"
 #include "reports/render/annotations.h"
 #include "reports/render/junit.h"
-#include "sim/cli/campaign/build_id.h"
+#include "sim/campaign/sweep/build_id.h"
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/report/program.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "reports/render/style.h"
-#include "sim/cli/campaign/sweep_outcome.h"
+#include "sim/campaign/sweep/sweep_outcome.h"
 
 namespace wringer::cli {
 

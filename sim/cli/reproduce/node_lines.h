@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/kv/oracle/run_observer.h"
+#include "sim/kv/oracle/cluster_observer.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {

@@ -19,7 +19,7 @@
 #include "sim/campaign/shrink/ranges.h"
 #include "sim/campaign/shrink/shrinker.h"
 #include "sim/campaign/worker_pool.h"
-#include "sim/cli/campaign/subprocess.h"
+#include "sim/campaign/sweep/host.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/reproduce/shrink_text.h"

@@ -4,7 +4,7 @@
 #include "engine/base/marks.h"
 #include "reports/history/json_writer.h"
 #include "reports/render/style.h"
-#include "sim/cli/score/score_board.h"
+#include "sim/campaign/score/score_board.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 

@@ -19,7 +19,7 @@
 #include "sim/explain/report/remedies.h"
 #include "sim/explain/report/settings.h"
 #include "sim/explain/report/words.h"
-#include "sim/kv/workload/load_curve.h"
+#include "sim/scenario/load_curve.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/signature.h"

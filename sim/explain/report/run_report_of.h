@@ -8,9 +8,9 @@
 
 #include "engine/base/slice.h"
 #include "reports/report/run_report.h"
-#include "sim/explain/report/page_recorder.h"
+#include "sim/kv/record/page_recorder.h"
 #include "sim/explain/report/print_run.h"
-#include "sim/kv/scene/scene_recorder.h"
+#include "sim/kv/record/cluster_scene.h"
 
 namespace wringer::cli {
 

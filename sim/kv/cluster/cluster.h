@@ -23,7 +23,7 @@
 #include "sim/kv/cluster/config_host.h"
 #include "sim/kv/cluster/directory_mirror.h"
 #include "sim/kv/cluster/group_watch.h"
-#include "sim/kv/cluster/halt.h"
+#include "sim/run/halt.h"
 #include "sim/kv/cluster/role_recorder.h"
 #include "sim/kv/cluster/shard_operator.h"
 #include "sim/kv/cluster/sim_node.h"

@@ -15,7 +15,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "engine/settings/check_design.h"
+#include "engine/design/check_design.h"
 #include "engine/settings/document.h"
 #include "sim/kv/design/common.h"
 #include "sim/kv/design/draw.h"

@@ -9,7 +9,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "engine/settings/check_design.h"
+#include "engine/design/check_design.h"
 #include "sim/kv/design/common.h"
 #include "sim/kv/design/draw.h"
 #include "sim/kv/oracle/promises.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/oracle/promises.h"
-#include "sim/scenario/synced_store.h"
+#include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim {
 namespace {

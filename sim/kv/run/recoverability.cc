@@ -3,7 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "sim/kv/design/common.h"
 #include "sim/kv/run/healthy_core.h"
-#include "sim/scenario/synced_store.h"
+#include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim {
 

@@ -12,7 +12,7 @@
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/run/recoverability.h"
 #include "sim/kv/run/trouble.h"
-#include "sim/kv/workload/load_curve.h"
+#include "sim/scenario/load_curve.h"
 #include "sim/run/liveness_facts.h"
 #include "sim/world/fault/fault_driver.h"
 

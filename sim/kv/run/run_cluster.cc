@@ -25,7 +25,7 @@
 #include "sim/run/run_loop.h"
 #include "sim/run/run_parts.h"
 #include "sim/scenario/names.h"
-#include "sim/scenario/synced_store.h"
+#include "sim/kv/scenario/synced_store.h"
 #include "sim/world/fault/fault_plan.h"
 
 namespace wringer::sim {

@@ -10,7 +10,7 @@
 #include "sim/kv/design/design.h"
 #include "sim/kv/run/shadow_recovery.h"
 #include "sim/kv/workload/recorder.h"
-#include "sim/scenario/synced_store.h"
+#include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim {
 namespace {

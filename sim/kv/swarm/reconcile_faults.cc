@@ -12,7 +12,7 @@
 #include "sim/kv/design/expectation.h"
 #include "sim/kv/swarm/draws.h"
 #include "sim/scenario/random_kinds.h"
-#include "sim/scenario/synced_store.h"
+#include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim::swarm {
 namespace {

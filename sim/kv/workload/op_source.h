@@ -25,7 +25,7 @@
 #include "engine/base/types.h"
 #include "engine/wire/messages.h"
 #include "sim/kv/workload/key_picker.h"
-#include "sim/kv/workload/load_curve.h"
+#include "sim/scenario/load_curve.h"
 #include "sim/kv/workload/merge_plan.h"
 #include "sim/kv/workload/txn_source.h"
 #include "sim/scenario/workload_spec.h"

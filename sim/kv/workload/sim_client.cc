@@ -6,7 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "engine/client/batches.h"
-#include "sim/kv/workload/load_curve.h"
+#include "sim/scenario/load_curve.h"
 
 namespace wringer::sim {
 namespace {

@@ -11,7 +11,7 @@
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/random_kinds.h"
-#include "sim/scenario/synced_store.h"
+#include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim {
 namespace {

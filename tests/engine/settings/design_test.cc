@@ -1,6 +1,6 @@
 // The tables of storage, WAL and replication, which scenarios and real nodes
 // share.
-#include "engine/settings/design.h"
+#include "engine/design/design.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 
 #include "absl/strings/match.h"
 #include "engine/settings/binder.h"
-#include "engine/settings/check_design.h"
+#include "engine/design/check_design.h"
 #include "engine/settings/dump.h"
 #include "engine/settings/names.h"
 #include "engine/settings/parse_toml.h"

@@ -1,6 +1,6 @@
 // The guide prefers seeds whose designs still show something new, and chooses
 // the same seeds with any number of workers and after an interruption.
-#include "sim/kv/swarm/seed_guide.h"
+#include "sim/campaign/seed_guide.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "gtest/gtest.h"
-#include "sim/cli/compare/compared_run.h"
-#include "sim/cli/compare/tested.h"
+#include "sim/campaign/compare/compared_run.h"
+#include "sim/campaign/compare/tested.h"
 #include "sim/scenario/file/scenario_file.h"
 
 namespace wringer::cli {

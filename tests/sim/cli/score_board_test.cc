@@ -1,5 +1,5 @@
 // Tests how far each mutant came, and how many runs its detection took.
-#include "sim/cli/score/score_board.h"
+#include "sim/campaign/score/score_board.h"
 
 #include <cstdint>
 #include <string>

@@ -1,5 +1,5 @@
 // Tests the result of a sweep: its exit code and its text.
-#include "sim/cli/campaign/sweep_outcome.h"
+#include "sim/campaign/sweep/sweep_outcome.h"
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"

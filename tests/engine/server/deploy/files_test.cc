@@ -17,7 +17,7 @@
 #include "engine/posix/small_files.h"
 #include "engine/server/deploy/deployment_spec.h"
 #include "engine/server/deploy/node_state.h"
-#include "engine/server/deploy/program.h"
+#include "engine/posix/subprocess.h"
 #include "engine/server/deploy/tasks.h"
 #include "tests/engine/posix/temporary_folder.h"
 

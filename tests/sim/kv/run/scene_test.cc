@@ -3,8 +3,8 @@
 #include <map>
 #include <set>
 
-#include "sim/kv/scene/message_reader.h"
-#include "sim/kv/scene/scene_recorder.h"
+#include "sim/kv/record/message_reader.h"
+#include "sim/kv/record/cluster_scene.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {

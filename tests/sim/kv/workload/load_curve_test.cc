@@ -1,4 +1,4 @@
-#include "sim/kv/workload/load_curve.h"
+#include "sim/scenario/load_curve.h"
 
 #include <cstdint>
 

@@ -1,0 +1,272 @@
+#include "sim/campaign/compare/cells.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/status_macros.h"
+#include "sim/cli/load.h"
+
+namespace wringer::cli {
+namespace {
+
+using Axis = sim::MatrixSpec::Axis;
+
+// A comparison of more designs would be too large to read.
+constexpr std::size_t kCellsMost = 200;
+
+// Adds quotes, unless `word` is a boolean, has only digits and underscores, or
+// begins like a TOML string, array or table.
+std::string AsToml(Slice word) {
+  word = absl::StripAsciiWhitespace(word);
+  if (word.empty()) return "\"\"";
+  const bool literal = word == "true" || word == "false" ||
+                       word.find_first_of("\"[{") == 0 ||
+                       word.find_first_not_of("0123456789_") == Slice::npos;
+  return literal ? std::string(word) : absl::StrCat("\"", word, "\"");
+}
+
+// The short label of a value: "lsm", "8MiB", "5", "yes".
+std::string LabelOf(const std::string& toml) {
+  if (toml == "true") return "yes";
+  if (toml == "false") return "no";
+  if (toml.size() > 2 && toml.front() == '"') {
+    return toml.substr(1, toml.size() - 2);
+  }
+  return toml;
+}
+
+// The value as typed after --set: with quotes only where they are needed.
+std::string TypedValue(const std::string& toml) {
+  const std::string label = LabelOf(toml);
+  const bool quoted = toml.front() == '"';
+  const bool plain =
+      absl::c_all_of(
+          label,
+          [](char c) {
+            return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+                   c == '_' || c == '-';
+          }) &&
+      absl::c_any_of(label, [](char c) {
+        return absl::ascii_isalpha(static_cast<unsigned char>(c));
+      });
+  return quoted && plain ? label : toml;
+}
+
+// The part of a cell's name that describes one value. Adds the key if the
+// value alone is unclear.
+std::string WordOf(const std::string& key, const std::string& label) {
+  const std::string last = key.substr(key.rfind('.') + 1);
+  if (label == "yes") return last;
+  if (label == "no") return absl::StrCat("no ", last);
+  const bool speaks = absl::ascii_isalpha(static_cast<unsigned char>(label[0]));
+  return speaks ? label : absl::StrCat(last, " ", label);
+}
+
+absl::StatusOr<std::vector<Axis>> AxesOf(const CompareOptions& options,
+                                         const sim::Scenario& base) {
+  std::vector<Axis> axes;
+  for (const std::string& text : options.axes) {
+    WR_ASSIGN_OR_RETURN(Axis axis, ParseAxis(text));
+    if (absl::c_any_of(axes,
+                       [&](const Axis& a) { return a.key == axis.key; })) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          axis.key, " is an axis twice: give all its values in one --axis"));
+    }
+    axes.push_back(std::move(axis));
+  }
+  if (axes.empty() && base.matrix) axes = base.matrix->axes;
+  std::size_t cells = 1;
+  for (const Axis& axis : axes) cells *= axis.values.size();
+  if (axes.empty()) {
+    return absl::InvalidArgumentError(
+        "nothing to compare: the scenario has no [matrix]; give "
+        "--axis storage.engine=btree,lsm");
+  }
+  if (cells > kCellsMost) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        cells, " designs are too many to compare: at most ", kCellsMost));
+  }
+  return axes;
+}
+
+// The first error that explains why the combination is invalid.
+std::string FirstError(const sim::ParseResult& result) {
+  for (const settings::Diagnostic& diagnostic : result.diagnostics) {
+    if (diagnostic.severity != settings::Severity::kError) continue;
+    return diagnostic.help.empty()
+               ? diagnostic.message
+               : absl::StrCat(diagnostic.message, ": ", diagnostic.help);
+  }
+  return "the scenario cannot be read";
+}
+
+class MatrixMaker {
+ public:
+  MatrixMaker(const CompareOptions& options, const std::vector<Axis>& axes)
+      : options_(options), axes_(axes) {
+    for (const Axis& axis : axes) matrix_.axes.push_back(axis.key);
+  }
+
+  DesignMatrix Make() {
+    Vary({});
+    return std::move(matrix_);
+  }
+
+ private:
+  void Vary(std::vector<std::string> values) {
+    if (values.size() == axes_.size()) {
+      Add(std::move(values));
+      return;
+    }
+    for (const std::string& value : axes_[values.size()].values) {
+      std::vector<std::string> more = values;
+      more.push_back(value);
+      Vary(std::move(more));
+    }
+  }
+
+  void Add(std::vector<std::string> values) {
+    DesignCell cell{.values = std::move(values),
+                    .labels = {},
+                    .settings = options_.settings,
+                    .scenario = {}};
+    for (std::size_t i = 0; i < axes_.size(); ++i) {
+      cell.labels.push_back(LabelOf(cell.values[i]));
+      cell.settings.push_back(
+          absl::StrCat(axes_[i].key, "=", TypedValue(cell.values[i])));
+    }
+    sim::ParseResult read = Load(options_.scenario, cell.settings);
+    if (!read.ok()) {
+      matrix_.left_out.push_back(absl::StrCat(
+          NameOfCell(matrix_.axes, cell.labels), ": ", FirstError(read)));
+      return;
+    }
+    for (const settings::Diagnostic& warning : read.diagnostics) Keep(warning);
+    cell.scenario = *std::move(read.scenario);
+    matrix_.cells.push_back(std::move(cell));
+  }
+
+  // Keeps a warning if it is new and about the value of an axis.
+  void Keep(const settings::Diagnostic& warning) {
+    const std::string& line = warning.source_line;
+    const bool known = absl::c_any_of(matrix_.warnings, [&](const auto& other) {
+      return other.message == warning.message;
+    });
+    if (!known &&
+        absl::c_linear_search(matrix_.axes, line.substr(0, line.find('=')))) {
+      matrix_.warnings.push_back(warning);
+    }
+  }
+
+  const CompareOptions& options_;
+  const std::vector<Axis>& axes_;
+  DesignMatrix matrix_;
+};
+
+// Returns kInvalidArgument if a value of an axis is invalid: no design can run
+// with it, and a scenario with only this setting is invalid, too.
+absl::Status CheckValues(const std::vector<Axis>& axes,
+                         const DesignMatrix& matrix) {
+  for (std::size_t i = 0; i < axes.size(); ++i) {
+    for (const std::string& value : axes[i].values) {
+      const bool runs = absl::c_any_of(
+          matrix.cells,
+          [&](const DesignCell& cell) { return cell.values[i] == value; });
+      if (runs) continue;
+      const std::string setting =
+          absl::StrCat(axes[i].key, "=", TypedValue(value));
+      const sim::ParseResult alone =
+          sim::ParseScenario("format = 1\nname = \"one value\"\n", "--axis",
+                             {.settings = {setting}});
+      if (alone.ok()) continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat(setting, ": ", FirstError(alone)));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Returns the first cell that has all `wanted` values. Other axes may have any
+// value.
+absl::StatusOr<std::size_t> FindBaseline(
+    const DesignMatrix& matrix,
+    const std::vector<std::pair<std::string, std::string>>& wanted) {
+  for (std::size_t i = 0; i < matrix.cells.size(); ++i) {
+    const bool fits = absl::c_all_of(wanted, [&](const auto& setting) {
+      const auto axis = absl::c_find(matrix.axes, setting.first);
+      return axis != matrix.axes.end() &&
+             matrix.cells[i].values[static_cast<std::size_t>(
+                 axis - matrix.axes.begin())] == setting.second;
+    });
+    if (fits) return i;
+  }
+  std::vector<std::string> words;
+  for (const auto& [key, value] : wanted) {
+    words.push_back(absl::StrCat(key, "=", value));
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("no design of this comparison has ",
+                   absl::StrJoin(words, " and "), " as the baseline needs"));
+}
+
+}  // namespace
+
+absl::StatusOr<Axis> ParseAxis(const std::string& text) {
+  const std::size_t equals = text.find('=');
+  if (equals == std::string::npos || equals == 0 || equals + 1 == text.size()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("\"", text,
+                     "\" is not an axis: give KEY=A,B, such as "
+                     "storage.engine=btree,lsm"));
+  }
+  Axis axis{text.substr(0, equals), {}};
+  std::size_t from = equals + 1;
+  int depth = 0;
+  bool quoted = false;
+  for (std::size_t at = from; at <= text.size(); ++at) {
+    const char c = at < text.size() ? text[at] : ',';
+    if (c == '"') quoted = !quoted;
+    if (!quoted && (c == '[' || c == '{')) ++depth;
+    if (!quoted && (c == ']' || c == '}')) --depth;
+    if (at < text.size() && (c != ',' || quoted || depth > 0)) continue;
+    axis.values.push_back(AsToml(Slice(text).substr(from, at - from)));
+    from = at + 1;
+  }
+  return axis;
+}
+
+absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
+                                         const sim::Scenario& base) {
+  WR_ASSIGN_OR_RETURN(const std::vector<Axis> axes, AxesOf(options, base));
+  DesignMatrix matrix = MatrixMaker(options, axes).Make();
+  WR_RETURN_IF_ERROR(CheckValues(axes, matrix));
+  if (matrix.cells.empty()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("none of these designs can run: ", matrix.left_out[0]));
+  }
+  std::vector<std::pair<std::string, std::string>> baseline;
+  for (const std::string& text : options.baseline) {
+    WR_ASSIGN_OR_RETURN(const Axis axis, ParseAxis(text));
+    baseline.emplace_back(axis.key, axis.values[0]);
+  }
+  // The baseline of the file is valid only for the axes of the file.
+  if (baseline.empty() && options.axes.empty() && base.matrix) {
+    baseline = base.matrix->baseline;
+  }
+  WR_ASSIGN_OR_RETURN(matrix.baseline, FindBaseline(matrix, baseline));
+  return matrix;
+}
+
+std::string NameOfCell(const std::vector<std::string>& axes,
+                       const std::vector<std::string>& labels) {
+  std::vector<std::string> words;
+  for (std::size_t i = 0; i < labels.size(); ++i) {
+    words.push_back(WordOf(axes[i], labels[i]));
+  }
+  return absl::StrJoin(words, ", ");
+}
+
+}  // namespace wringer::cli

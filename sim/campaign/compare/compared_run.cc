@@ -1,0 +1,370 @@
+#include "sim/campaign/compare/compared_run.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "engine/base/hash.h"
+#include "reports/compare/measure_history.h"
+#include "sim/campaign/compare/tested.h"
+#include "sim/explain/liveness_words.h"
+#include "sim/explain/service_level_words.h"
+#include "sim/explain/verdict_words.h"
+#include "sim/scenario/regions.h"
+#include "sim/kv/scenario/synced_store.h"
+#include "sim/verdict/judge.h"
+#include "sim/verdict/safety_rules.h"
+#include "sim/verdict/streams.h"
+
+namespace wringer::cli {
+namespace {
+
+using reports::CheckResult;
+using reports::ComparedRun;
+using reports::GuaranteeState;
+using reports::kNoValue;
+using reports::Measure;
+
+// How many numbers EncodeComparedRun writes before the texts: seed, digest,
+// four fault fields, four flags, the lengths of the first two texts,
+// guarantees and measures.
+constexpr std::size_t kNumbers =
+    12 + reports::kGuaranteeCount + reports::kMeasureCount;
+
+GuaranteeState StateOf(reports::CheckStatus status) {
+  switch (status) {
+    case reports::CheckStatus::kHolds:
+      return GuaranteeState::kHolds;
+    case reports::CheckStatus::kViolated:
+      return GuaranteeState::kViolated;
+    case reports::CheckStatus::kInconclusive:
+      return GuaranteeState::kUndecided;
+    case reports::CheckStatus::kNotApplicable:
+      break;
+  }
+  return GuaranteeState::kUntested;
+}
+
+void FillGuarantees(const sim::Scenario& scenario, const sim::RunResult& result,
+                    ComparedRun* run) {
+  for (const CheckResult& check : MeasureGuarantees(scenario, result)) {
+    const auto place = reports::FindGuarantee(check.id);
+    if (!place) continue;
+    const GuaranteeState state = StateOf(check.status);
+    run->guarantees[*place] = state;
+    if (check.id == "lost-acks" && state != GuaranteeState::kUntested) {
+      run->values[std::size_t(Measure::kLostAcks)] =
+          static_cast<std::int64_t>(check.violations);
+    }
+  }
+  // A scan is a read too, so a wrong scan violates linearizability. The setting
+  // `consistency = "linearizable"` in [expect] has the same rule.
+  const auto state_of = [run](Slice id) -> GuaranteeState& {
+    return run->guarantees[*reports::FindGuarantee(id)];
+  };
+  if (state_of("scans") == GuaranteeState::kViolated) {
+    state_of("linearizable") = GuaranteeState::kViolated;
+  }
+}
+
+// The average `amount` per operation, times `scale`.
+std::int64_t PerOperation(std::uint64_t amount, std::uint64_t of,
+                          std::uint64_t scale) {
+  if (of == 0) return kNoValue;
+  return static_cast<std::int64_t>(amount * scale / of);
+}
+
+void MeasureCosts(const sim::RunMetrics& metrics, ComparedRun* run) {
+  constexpr std::uint64_t kThousand = 1'000;
+  const auto set = [run](Measure measure, std::int64_t value) {
+    run->values[std::size_t(measure)] = value;
+  };
+  const sim::LoadWork& load = metrics.load;
+  set(Measure::kMessages,
+      PerOperation(load.messages, load.operations, kThousand));
+  set(Measure::kNetwork, PerOperation(load.message_bytes, load.operations, 1));
+  set(Measure::kSyncs, PerOperation(load.syncs, load.writes, kThousand));
+  set(Measure::kDiskWritten,
+      PerOperation(load.file_bytes_written, load.writes, 1));
+  set(Measure::kWriteAmplification,
+      PerOperation(load.device_bytes_written, load.value_bytes_written,
+                   kThousand));
+  set(Measure::kDeviceRead,
+      PerOperation(load.device_bytes_read, load.operations, 1));
+  set(Measure::kDiskUsed, static_cast<std::int64_t>(metrics.disk_bytes_used));
+}
+
+// True if the last role of a target of the fault, before it, was leader.
+bool HitsLeader(const reports::History& history,
+                const sim::LedgerEntry& entry) {
+  return absl::c_any_of(entry.nodes, [&](NodeId node) {
+    const std::string name = NodeName(node);
+    bool leads = false;
+    for (const reports::NodeEvent& event : history.node_events()) {
+      if (event.ns >= entry.fired_at || history.name(event.node) != name)
+        continue;
+      leads = event.kind == reports::NodeEventKind::kLeader;
+    }
+    return leads;
+  });
+}
+
+void CountFaults(const sim::RunResult& result, ComparedRun* run) {
+  std::string hits;
+  for (const sim::LedgerEntry& entry : result.ledger.entries()) {
+    if (entry.fired) {
+      run->kinds_fired |= BitOf(entry.fault.kind);
+      run->hit_leader = run->hit_leader || HitsLeader(result.history, entry);
+    }
+    ++run->faults_planned;
+    run->faults_effective +=
+        entry.verdict() == sim::FaultVerdict::kEffective ? 1u : 0u;
+    absl::StrAppend(&hits, entry.fault.id, " ", entry.target, " ",
+                    entry.fired_at, "\n");
+  }
+  run->faults_hash = Hash64(hits);
+}
+
+// The scenario as far as it says what its user needs. The other entries of
+// [expect] describe one design.
+sim::Scenario WithNeedsOnly(sim::Scenario scenario) {
+  sim::ExpectSpec& expect = scenario.expect;
+  expect.violation.reset();
+  expect.also.clear();
+  expect.marks.clear();
+  expect.survives = true;
+  return scenario;
+}
+
+std::string TextOf(const sim::JudgedRun& run, const sim::Violation& violation) {
+  return absl::StrCat(violation.id, ": ", SummaryOf(run, violation));
+}
+
+// Returns a failure that rules out any design: a guarantee of the design itself
+// is broken, or the run exceeded its limits. Returns "" if there is none.
+// `run`: judged without [expect].
+std::string DefectOf(const sim::JudgedRun& run) {
+  for (const sim::Violation& broken : run.verdict.violations) {
+    const sim::Rule rule = broken.result.rule;
+    // The first three are in ComparedRun::dead. A lock without fencing tokens
+    // is the guarantee "fencing" of the comparison.
+    const bool no_bug =
+        rule == sim::Rule::kSurvives || rule == sim::Rule::kServes ||
+        rule == sim::Rule::kCarriesLoad ||
+        (rule == sim::Rule::kFencing && !run.scenario.workload.fencing) ||
+        broken.id == "safety/late-convergence";
+    if (!broken.excused && !no_bug) return TextOf(run, broken);
+  }
+  if (run.result.end == sim::RunEnd::kEventLimit) {
+    return "the run passed its limit of events";
+  }
+  const std::vector<NodeId>& refusing = run.result.refusing;
+  if (!refusing.empty() && !sim::SyncsItsStore(run.scenario.storage)) {
+    return absl::StrCat(NodeName(refusing[0]),
+                        " stopped for good: its storage engine never syncs");
+  }
+  return "";
+}
+
+// Notes a guarantee or limit of [expect] that the run broke, or else one that
+// it could not decide.
+void NoteUnmet(const sim::JudgedRun& run, ComparedRun* compared) {
+  for (const sim::Violation& broken : run.verdict.violations) {
+    const bool limit =
+        Info(broken.result.rule).kind == sim::RuleKind::kExpectation;
+    const bool told = !compared->defect.empty() || !compared->dead.empty();
+    if (broken.excused || (told && !limit)) continue;
+    compared->unmet = limit ? SummaryOf(run, broken) : TextOf(run, broken);
+    return;
+  }
+  for (const sim::RuleResult& result : run.verdict.rules) {
+    if (result.status != sim::RuleStatus::kUndecided || result.waiver) continue;
+    if (IsOfCheck(result)) {
+      const CheckResult& check = run.verdict.checks[result.evidence];
+      compared->unmet =
+          absl::StrCat(check.name, ": undecided, ", check.summary);
+      return;
+    }
+    if (Info(result.rule).kind == sim::RuleKind::kExpectation ||
+        result.rule == sim::Rule::kFaultsAreSeen) {
+      const reports::VerdictLine line = ServiceLevelLine(run, result);
+      compared->unmet = absl::StrCat(line.name, ": ", line.text);
+      compared->unmeasured =
+          run.verdict.service_level.unmeasured.contains(result.rule);
+      return;
+    }
+  }
+}
+
+// Uses the judge of `wringer run`: first without [expect], so that all designs
+// have the same rules, and then with the user's needs.
+void FillVerdicts(const sim::Scenario& scenario, const sim::RunResult& result,
+                  ComparedRun* run) {
+  sim::Scenario plain = scenario;
+  plain.expect = {};
+  const sim::Verdict by_design = Judge(plain, result);
+  run->defect = DefectOf({plain, result, by_design});
+  run->dead = sim::WhyNotRecovered({plain, result, by_design});
+  const sim::Scenario needs = WithNeedsOnly(scenario);
+  if (needs.expect == plain.expect) return;
+  NoteUnmet({needs, result, Judge(needs, result)}, run);
+}
+
+// True if a client's timeout may have set the length of the outage: the outage
+// is about as long as `timeout`, and a retry after that timeout ended it. Then
+// the cluster may have recovered earlier.
+bool ClientDecides(const sim::RunResult& result,
+                   const reports::Interval& outage, Nanos timeout) {
+  if (outage.length() < timeout / 2 || outage.length() > 2 * timeout) {
+    return false;
+  }
+  const auto& ops = result.history.ops();
+  return absl::c_any_of(ops, [&](const reports::Operation& op) {
+    return op.return_ns == outage.to_ns && op.attempts > 1 &&
+           op.outcome == reports::Outcome::kOk &&
+           op.return_ns - op.call_ns >= timeout;
+  });
+}
+
+// Measures availability. With several groups, takes the worst value.
+void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
+                    Nanos timeout, ComparedRun* run) {
+  for (const reports::ServedStream& stream : streams.all()) {
+    const reports::Service& service = stream.service;
+    std::int64_t& served = run->values[std::size_t(
+        stream.reads ? Measure::kCanRead : Measure::kCanWrite)];
+    std::int64_t& outage = run->values[std::size_t(
+        stream.reads ? Measure::kReadOutage : Measure::kWriteOutage)];
+    const std::int64_t share =
+        service.Available(service.asked())
+            .value_or(service.TimeServed(service.asked()));
+    served = served == kNoValue ? share : std::min(served, share);
+    run->ends_in_outage |=
+        !stream.reads && sim::OutageUntil(service, streams.end());
+    if (service.longest_wait().length() <= outage) continue;
+    outage = service.longest_wait().length();
+    if (!stream.reads) {
+      run->client_decides =
+          ClientDecides(result, service.longest_wait(), timeout);
+    }
+  }
+}
+
+// A permanent fault may cause an outage that ends after the load. Its whole
+// length counts.
+void MeasureOutages(const sim::Scenario& scenario, const sim::RunResult& result,
+                    ComparedRun* run) {
+  const Nanos timeout = scenario.workload.timeout;
+  MeasureStreams(sim::Streams(result), result, timeout, run);
+  if (result.liveness.healed <= result.load_ended) return;
+  ComparedRun whole;
+  whole.values.fill(kNoValue);
+  MeasureStreams(sim::Streams(result, result.liveness.healed), result, timeout,
+                 &whole);
+  for (const Measure outage : {Measure::kWriteOutage, Measure::kReadOutage}) {
+    run->values[std::size_t(outage)] = whole.values[std::size_t(outage)];
+  }
+  run->client_decides = whole.client_decides;
+  run->ends_in_outage = whole.ends_in_outage;
+}
+
+}  // namespace
+
+ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
+                          fiber::StackReserve* stacks) {
+  ComparedRun run{.seed = seed};
+  run.values.fill(kNoValue);
+  sim::RunOptions options;
+  options.seed = seed;
+  options.stacks = stacks;
+  const auto result = sim::Run(scenario, options);
+  if (!result.ok()) {
+    run.defect = std::string(result.status().message());
+    return run;
+  }
+  run.digest = result->digest;
+  FillVerdicts(scenario, *result, &run);
+  FillGuarantees(scenario, *result, &run);
+  MeasureOutages(scenario, *result, &run);
+  reports::MeasureHistory(
+      result->history, /*from_ns=*/0, result->load_ended,
+      sim::TopologyOf(scenario) != nullptr ? sim::kRegions : 0, &run.values);
+  MeasureCosts(result->metrics, &run);
+  if (result->conflicts) {
+    run.values[std::size_t(Measure::kConflicts)] =
+        static_cast<std::int64_t>(result->conflicts->all_lost());
+  }
+  run.values[std::size_t(Measure::kSettles)] =
+      result->converged_after.value_or(kNoValue);
+  CountFaults(*result, &run);
+  return run;
+}
+
+std::string EncodeComparedRun(const ComparedRun& run) {
+  std::string text = absl::StrCat(
+      run.seed, " ", run.digest, " ", run.faults_planned, " ",
+      run.faults_effective, " ", run.faults_hash, " ",
+      run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0, " ",
+      run.unmeasured ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size(), " ",
+      run.kinds_fired, " ", run.hit_leader ? 1 : 0);
+  for (const GuaranteeState state : run.guarantees) {
+    absl::StrAppend(&text, " ", static_cast<int>(state));
+  }
+  for (const std::int64_t value : run.values)
+    absl::StrAppend(&text, " ", value);
+  return absl::StrCat(text, " ", run.dead, run.unmet, run.defect);
+}
+
+absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
+  const std::vector<std::string> words =
+      absl::StrSplit(text, absl::MaxSplits(' ', kNumbers));
+  const absl::Status damaged =
+      absl::DataLossError("a worker returned an invalid answer");
+  if (words.size() != kNumbers + 1) return damaged;
+  ComparedRun run;
+  std::uint64_t client_decides = 0;
+  std::uint64_t ends_in_outage = 0;
+  std::uint64_t unmeasured = 0;
+  std::uint64_t hit_leader = 0;
+  std::uint64_t dead_bytes = 0;
+  std::uint64_t unmet_bytes = 0;
+  std::uint64_t* const head[] = {&run.seed,           &run.digest,
+                                 &run.faults_planned, &run.faults_effective,
+                                 &run.faults_hash,    &client_decides,
+                                 &ends_in_outage,     &unmeasured,
+                                 &dead_bytes,         &unmet_bytes,
+                                 &run.kinds_fired,    &hit_leader};
+  std::size_t at = 0;
+  for (std::uint64_t* number : head) {
+    if (!absl::SimpleAtoi(words[at++], number)) return damaged;
+  }
+  for (GuaranteeState& state : run.guarantees) {
+    int number = 0;
+    if (!absl::SimpleAtoi(words[at++], &number) || number < 0 ||
+        number > static_cast<int>(GuaranteeState::kUndecided)) {
+      return damaged;
+    }
+    state = GuaranteeState(number);
+  }
+  for (std::int64_t& value : run.values) {
+    if (!absl::SimpleAtoi(words[at++], &value)) return damaged;
+  }
+  const std::string& texts = words[at];
+  if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
+      client_decides > 1 || ends_in_outage > 1 || unmeasured > 1 ||
+      hit_leader > 1)
+    return damaged;
+  run.client_decides = client_decides == 1;
+  run.ends_in_outage = ends_in_outage == 1;
+  run.unmeasured = unmeasured == 1;
+  run.hit_leader = hit_leader == 1;
+  run.dead = texts.substr(0, dead_bytes);
+  run.unmet = texts.substr(dead_bytes, unmet_bytes);
+  run.defect = texts.substr(dead_bytes + unmet_bytes);
+  return run;
+}
+
+}  // namespace wringer::cli

@@ -1,0 +1,162 @@
+#include "sim/campaign/compare/tested.h"
+
+#include <map>
+#include <optional>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "engine/settings/units.h"
+#include "sim/kv/design/expectation.h"
+#include "sim/kv/design/risk.h"
+#include "sim/scenario/names.h"
+#include "sim/scenario/regions.h"
+#include "sim/scenario/schema/schema.h"
+
+namespace wringer::cli {
+namespace {
+
+// The value of a key, as in a scenario file but without quotes.
+std::string ValueAt(const sim::Scenario& scenario, Slice path) {
+  const sim::Table* table = &sim::ScenarioTable();
+  const void* object = &scenario;
+  for (const Slice key : absl::StrSplit(path, '.')) {
+    const sim::Field* field = table->Find(key);
+    if (field == nullptr || object == nullptr) return "";
+    if (field->form == sim::Field::Form::kTable) {
+      object = field->find(object);
+      table = &field->table();
+      continue;
+    }
+    const std::optional<std::string> text = field->write(object);
+    if (!text) return "unlimited";
+    const bool quoted = text->size() >= 2 && text->front() == '"';
+    return quoted ? text->substr(1, text->size() - 2) : *text;
+  }
+  return "";
+}
+
+std::string CommonValue(const std::vector<DesignCell>& cells, Slice path) {
+  const std::string first = ValueAt(cells[0].scenario, path);
+  const bool same = absl::c_all_of(cells, [&](const DesignCell& cell) {
+    return ValueAt(cell.scenario, path) == first;
+  });
+  return same ? first : "varied";
+}
+
+std::string MixText(const std::vector<DesignCell>& cells) {
+  std::vector<std::string> parts;
+  for (const char* kind : {"get", "put", "delete", "cas", "scan", "merge",
+                           "transfer", "multi", "pair", "lock"}) {
+    const std::string weight =
+        CommonValue(cells, absl::StrCat("workload.mix.", kind));
+    if (weight != "0") parts.push_back(absl::StrCat(kind, " ", weight));
+  }
+  return absl::StrJoin(parts, ", ");
+}
+
+// "1-2 84ms, 1-3 158ms, 2-3 226ms".
+std::string RoundTrips(const sim::Topology& regions) {
+  return absl::StrCat("1-2 ", sim::DurationText(regions.round_trip[0]),
+                      ", 1-3 ", sim::DurationText(regions.round_trip[1]),
+                      ", 2-3 ", sim::DurationText(regions.round_trip[2]));
+}
+
+using Kinds = std::map<sim::FaultKind, std::size_t>;
+
+// "1 crash, 2 power-loss".
+std::string FaultsText(const Kinds& kinds, bool random) {
+  std::vector<std::string> parts;
+  for (const auto& [kind, count] : kinds) {
+    parts.push_back(absl::StrCat(count, " ", sim::NameOf(kind)));
+  }
+  if (random) parts.push_back("random ones");
+  return parts.empty() ? "none" : absl::StrJoin(parts, ", ");
+}
+
+// True if `expect` has entries that a comparison ignores.
+bool IsPartlyIgnored(const sim::ExpectSpec& expect) {
+  return expect.violation || !expect.marks.empty() || !expect.survives ||
+         expect.lost_acks > 0u;
+}
+
+}  // namespace
+
+std::string NotTried(std::uint64_t kinds_fired) {
+  using enum sim::FaultKind;
+  std::vector<std::string> missing;
+  for (const std::vector<sim::FaultKind>& named :
+       {std::vector{kCrash},
+        {kPowerLoss},
+        {kPartition},
+        {kClockStep, kClockDrift, kClockFreeze},
+        {kWipe}}) {
+    const bool tried = absl::c_any_of(named, [&](sim::FaultKind kind) {
+      return (kinds_fired & BitOf(kind)) != 0;
+    });
+    if (!tried) missing.push_back(sim::TextOf(sim::InfoOf(named[0]).breaks));
+  }
+  return absl::StrJoin(missing, ", ");
+}
+
+bool IsLoad(Slice key) {
+  // These keys belong to the design. workload.through is not among them: it
+  // changes the load, because Redis clients send several requests at once.
+  for (const char* design :
+       {"workload.levels.", "workload.route", "workload.timeout",
+        "workload.retries", "workload.backoff", "workload.fencing"}) {
+    if (absl::StartsWith(key, design)) return false;
+  }
+  return absl::StartsWith(key, "workload.") ||
+         absl::StartsWith(key, "faults.") || absl::StartsWith(key, "clocks.") ||
+         absl::StartsWith(key, "run.");
+}
+
+std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
+                                       std::uint64_t kinds_fired) {
+  const auto value = [&](Slice path) { return CommonValue(cells, path); };
+  Kinds kinds;
+  for (const sim::FaultSpec& fault : cells[0].scenario.faults.timeline) {
+    if (fault.kind != sim::FaultKind::kHeal) ++kinds[fault.kind];
+  }
+  const bool random = cells[0].scenario.faults.random.has_value();
+  const bool same = absl::c_all_of(cells, [&](const DesignCell& cell) {
+    return cell.scenario.faults == cells[0].scenario.faults;
+  });
+  const std::string clients = value("workload.clients");
+  const std::string nodes = value("cluster.nodes");
+  std::vector<std::string> lines = {
+      absl::StrCat(
+          "Workload: ", clients, clients == "1" ? " client" : " clients",
+          ", pace ", value("workload.pace"), ", ", MixText(cells), " on ",
+          value("workload.keys.count"), " keys, values of ",
+          value("workload.values"), ", ", value("run.length"), " a run."),
+      absl::StrCat("Hardware, simulated: ", nodes,
+                   nodes == "1" ? " node" : " nodes", ", disk ",
+                   value("disk.device"), ", network ", value("network.profile"),
+                   ", one core a node."),
+      absl::StrCat("Clocks: offset ", value("clocks.offset"), ", drift ",
+                   value("clocks.drift"), "."),
+      absl::StrCat(same ? "Faults planned for each run: "
+                        : "Faults of the first column (the others differ): ",
+                   FaultsText(kinds, random), ".")};
+  if (const sim::Topology* regions = sim::TopologyOf(cells[0].scenario)) {
+    lines.push_back(absl::StrCat("Regions 1, 2 and 3: ", regions->places,
+                                 ". Median round trips: ", RoundTrips(*regions),
+                                 " (Azure, April 2024)."));
+  }
+  const std::string missing = NotTried(kinds_fired);
+  if (!missing.empty()) {
+    lines.push_back(absl::StrCat("Not tried: ", missing, "."));
+  }
+  if (IsPartlyIgnored(cells[0].scenario.expect)) {
+    lines.push_back(
+        "Of [expect], violation, also, marks and survives do not apply, and "
+        "only --where can allow lost writes.");
+  }
+  return lines;
+}
+
+}  // namespace wringer::cli

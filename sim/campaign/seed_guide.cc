@@ -1,0 +1,124 @@
+#include "sim/campaign/seed_guide.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "sim/kv/swarm/draws.h"
+#include "sim/scenario/names.h"
+
+namespace wringer::sim {
+namespace {
+
+// After each round, the results of earlier rounds keep 3/4 of their weight.
+std::uint64_t Fade(std::uint64_t yield) { return yield / 4 * 3; }
+
+// One run in kUnguided ignores the guide, so that every design still runs.
+constexpr std::uint64_t kUnguided = 4;
+
+// The id of a fault without its number: "swarm-rot" for "swarm-rot-2".
+std::string SituationOf(const FaultSpec& fault) {
+  std::string id = fault.id;
+  const std::size_t last = id.find_last_not_of("0123456789-");
+  id.resize(last == std::string::npos ? 0 : last + 1);
+  return id;
+}
+
+}  // namespace
+
+std::vector<std::string> PropertiesOf(const Scenario& s) {
+  std::set<std::string> traits = {
+      std::string(NameOf(s.replication.model)),
+      s.storage.engine,
+      absl::StrCat(s.storage.engine, " with ", NameOf(s.replication.model)),
+      absl::StrCat("sync ", NameOf(s.wal.sync)),
+      absl::StrCat("reads ", static_cast<int>(s.workload.levels.read.kind)),
+      absl::StrCat("writes ", static_cast<int>(s.workload.levels.write.kind))};
+  traits.insert(s.tags.begin(), s.tags.end());  // the feature is one of them
+  const auto add = [&traits](bool has, const char* trait) {
+    if (has) traits.insert(trait);
+  };
+  add(s.cluster.groups > 1, "several groups");
+  add(s.cluster.sessions < ClusterSpec().sessions, "few sessions");
+  add(s.workload.through == ClientPath::kResp, "Redis clients");
+  add(s.workload.mix.transfer > 0, "transfers");
+  add(s.workload.mix.scan > 0, "scans");
+  add(swarm::HasLargeState(s.workload), "large state");
+  add(s.storage.scrub > 0, "scrub");
+  for (const FaultSpec& fault : s.faults.timeline) {
+    traits.insert(SituationOf(fault));
+    traits.insert(std::string(NameOf(fault.kind)));
+  }
+  return {traits.begin(), traits.end()};
+}
+
+SeedGuide::SeedGuide(std::uint64_t first,
+                     std::function<Scenario(std::uint64_t)> draw)
+    : draw_(std::move(draw)), next_(first) {
+  Choose();
+}
+
+void SeedGuide::Learn(std::uint64_t seed, std::vector<std::string> marks) {
+  std::sort(marks.begin(), marks.end());
+  reached_[seed] = std::move(marks);
+}
+
+bool SeedGuide::Advance() {
+  const bool complete = std::all_of(
+      round_.begin(), round_.end(),
+      [this](std::uint64_t seed) { return reached_.contains(seed); });
+  if (!complete) return false;
+  for (auto& [trait, yield] : yields_) {
+    yield.runs = Fade(yield.runs);
+    yield.fresh = Fade(yield.fresh);
+  }
+  for (const std::uint64_t seed : round_) {
+    const auto run = reached_.find(seed);
+    const std::uint64_t fresh = CountFresh(run->second) * kOne;
+    for (const std::string& trait : PropertiesOf(draw_(seed))) {
+      Yield& yield = yields_[trait];
+      yield.runs += kOne;
+      yield.fresh += fresh;
+    }
+    reached_.erase(run);
+  }
+  Choose();
+  return true;
+}
+
+void SeedGuide::Choose() {
+  round_.clear();
+  for (std::size_t i = 0; i < kRound; ++i) {
+    std::uint64_t best = next_;
+    std::uint64_t most = 0;
+    for (std::uint64_t j = 0; i % kUnguided != 0 && j < kCandidates; ++j) {
+      const std::uint64_t promise = Promise(next_ + j);
+      if (promise <= most) continue;
+      most = promise;
+      best = next_ + j;
+    }
+    round_.push_back(best);
+    next_ += kCandidates;
+  }
+}
+
+std::uint64_t SeedGuide::Promise(std::uint64_t seed) const {
+  std::uint64_t most = 0;
+  for (const std::string& trait : PropertiesOf(draw_(seed))) {
+    const auto known = yields_.find(trait);
+    const Yield yield = known == yields_.end() ? Yield() : known->second;
+    most = std::max(most, yield.rate());
+  }
+  return most;
+}
+
+std::size_t SeedGuide::CountFresh(const std::vector<std::string>& marks) {
+  const std::size_t before = pairs_.size();
+  for (std::size_t i = 0; i < marks.size(); ++i) {
+    for (std::size_t j = i; j < marks.size(); ++j) {
+      pairs_.emplace(marks[i], marks[j]);
+    }
+  }
+  return pairs_.size() - before;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,26 @@
+// Runs other programs and waits for them: git, cmake and our own scripts.
+#ifndef WR_SIM_CAMPAIGN_SWEEP_HOST_H_
+#define WR_SIM_CAMPAIGN_SWEEP_HOST_H_
+
+#include <string>
+#include <vector>
+
+#include "engine/posix/subprocess.h"
+
+namespace wringer::cli {
+
+using deploy::Ended;
+using deploy::RunProgram;
+
+// Whether the program is on PATH.
+bool IsOnPath(const std::string& program);
+
+// The number of processors of this machine, at least 1.
+int Cores();
+
+// The first line of a program's output, or "" if it failed.
+std::string FirstLineOf(const std::vector<std::string>& words);
+
+}  // namespace wringer::cli
+
+#endif  // WR_SIM_CAMPAIGN_SWEEP_HOST_H_

@@ -1,0 +1,101 @@
+// The result of a sweep, from which summary, files and exit code are made.
+#ifndef WR_SIM_CAMPAIGN_SWEEP_SWEEP_OUTCOME_H_
+#define WR_SIM_CAMPAIGN_SWEEP_SWEEP_OUTCOME_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sim/campaign/campaign.h"
+#include "sim/campaign/findings_file.h"
+#include "sim/campaign/results_dir.h"
+#include "sim/campaign/seed_plan.h"
+#include "sim/campaign/tally.h"
+#include "sim/cli/commands.h"
+
+namespace wringer::cli {
+
+struct SweepOutcome {
+  const sim::SeedPlan* plan = nullptr;
+  const sim::Tally* tally = nullptr;
+  std::uint64_t resumed = 0;
+  std::uint64_t torn = 0;
+  // Runs without a record; see Campaign::lost.
+  std::vector<sim::PlannedRun> lost;
+  // Parts of the campaign (shards) that did not finish their runs.
+  std::vector<sim::Shard> missing;
+  std::int64_t real_ns = 0;  // elapsed real time of this process
+  int workers = 1;
+  bool interrupted = false;
+  // This process only collected results, and planned runs are missing. Always
+  // false if the sweep began with --for or --runs.
+  bool unfinished = false;
+
+  std::string command;   // repeats the sweep
+  std::string folder;    // results folder; empty: nothing was saved
+  std::string baseline;  // the results compared with; empty: none
+  // True if the user gave the baseline. Then the kinds of failure in the
+  // baseline do not fail this sweep.
+  bool baseline_asked = false;
+  std::vector<sim::ComparedKind> kinds;
+  // Replay commands, by ComparedKind::Id(). If further scenarios fail in the
+  // same way, their key is that id, a space and the scenario's path.
+  std::map<std::string, std::string> replays;
+  // Replay commands for Tally::undecided, in the same order.
+  std::vector<std::string> undecided_replays;
+
+  // Paths of the HTML pages about failures, by ComparedKind::Id().
+  std::map<std::string, std::string> pages;
+  // Kinds of failure whose repeated run had another digest or fingerprint.
+  std::vector<std::string> unstable;
+
+  // Kinds of fault that never had an effect; see kFiredOften.
+  std::vector<std::string> without_effect;
+  // Marks expected by scenarios and never reached.
+  std::vector<std::string> marks_missed;
+  // Timeline faults that fired in no run.
+  std::vector<std::string> never_fired;
+
+  // Scenarios in which every run tested nothing (Verdict::untested).
+  std::vector<std::string> untested;
+  // Planted bugs that no run of their scenario executed: "PATH: name".
+  std::vector<std::string> unreached;
+  // The swarm changes a --set value that does not fit the drawn design. For
+  // each such setting: in how many of the first `sampled` runs this happened.
+  std::map<std::string, std::uint64_t> changed_settings;
+  std::uint64_t sampled = 0;
+
+  std::size_t Count(sim::KindStatus status) const;
+  // The number of planned scenarios that did not run at all.
+  std::size_t NeverRan() const;
+  // The number of kinds that make the sweep fail.
+  std::size_t Blamed() const;
+  // True if the swarm changed one of the settings in every sampled run.
+  bool SettingNeverHeld() const;
+  bool SelfTestFailed() const {
+    return !without_effect.empty() || !marks_missed.empty() ||
+           !never_fired.empty();
+  }
+  ExitCode exit_code() const;
+};
+
+// The sweep fails if a kind of fault never had an effect, and was idle at least
+// this often. Masked faults do not count.
+inline constexpr std::uint64_t kFiredOften = 20;
+
+// Returns the marks that a scenario expects but none of its runs reached, as
+// "PATH: mark". Ignores scenarios that have a fixed seed, did not run, or had
+// only inconclusive runs.
+std::vector<std::string> MarksMissed(const sim::SeedPlan& plan,
+                                     const sim::Tally& tally);
+// Returns the marks that no run reached. Ignores the marks of replication
+// models that the plan does not use. Sets `*possible` to the number of marks
+// that are not ignored.
+std::vector<std::string> MarksNotReached(const sim::SeedPlan& plan,
+                                         const sim::Tally& tally,
+                                         std::size_t* possible);
+
+}  // namespace wringer::cli
+
+#endif  // WR_SIM_CAMPAIGN_SWEEP_SWEEP_OUTCOME_H_
