@@ -7,6 +7,26 @@
 namespace wringer::settings {
 namespace {
 
+// The name of a storage engine. The engine factory has the list of names.
+struct StorageEngineCodec {
+  using Type = std::string;
+  static constexpr Slice kType = "choice";
+  static constexpr bool kTextual = true;
+  static void Read(const DocValue& value, const Field& field, std::string* out,
+                   DiagnosticLog* log) {
+    const EnumNames& names = StorageEngineChoices();
+    if (auto i = ReadChoice(value, field, names, log)) {
+      *out = std::string(names.at(*i).name);
+    }
+  }
+  static std::optional<std::string> Write(const std::string& value) {
+    return Quoted(value);
+  }
+  static std::string Json(const Field&) {
+    return JsonChoice(StorageEngineChoices().Built());
+  }
+};
+
 using failure_detector::DetectorKind;
 using failure_detector::DetectorOptions;
 using replication::AckedBy;

@@ -12,6 +12,7 @@
 #include "engine/base/quantities.h"
 #include "engine/failure_detector/options.h"
 #include "engine/replication/options.h"
+#include "engine/settings/names.h"
 #include "engine/storage/options.h"
 #include "engine/wal/options.h"
 
@@ -69,6 +70,9 @@ struct OverloadSpec {
 // Builds all options of the engine except its directory and `journal`.
 storage::EngineOptions EngineOptionsOf(const StorageSpec& storage,
                                        const wal::WalOptions& wal);
+
+// The storage engines that the factory knows.
+const EnumNames& StorageEngineChoices();
 
 struct Table;
 const Table& StorageTable();

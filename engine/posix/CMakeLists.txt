@@ -3,7 +3,7 @@ find_package(Threads REQUIRED)
 # `wringer deploy` links this part, which needs no event loop and no OpenSSL.
 wringer_library(
   engine_posix_calls
-  SOURCES address.cc errors.cc small_files.cc
+  SOURCES address.cc errors.cc small_files.cc subprocess.cc
   DEPS engine_base absl::status absl::statusor
   PRIVATE_DEPS absl::strings)
 

@@ -11,7 +11,7 @@
 #include "engine/base/slice.h"
 #include "engine/posix/small_files.h"
 
-namespace wringer::deploy {
+namespace wringer::posix {
 namespace {
 
 std::string ReadToEnd(int fd) {
@@ -90,4 +90,4 @@ void Become(const Subprocess& program, int out) {
   ::_exit(127);
 }
 
-}  // namespace wringer::deploy
+}  // namespace wringer::posix

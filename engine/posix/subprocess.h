@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace wringer::deploy {
+namespace wringer::posix {
 
 struct Subprocess {
   std::vector<std::string> words;  // the program is searched on PATH
@@ -31,6 +31,6 @@ Ended RunProgram(const Subprocess& program);
 // is negative. Call it in the child after fork().
 [[noreturn]] void Become(const Subprocess& program, int out);
 
-}  // namespace wringer::deploy
+}  // namespace wringer::posix
 
 #endif  // WR_ENGINE_POSIX_SUBPROCESS_H_

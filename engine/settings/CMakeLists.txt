@@ -4,9 +4,7 @@ wringer_library(
   engine_settings
   SOURCES
     binder.cc
-    check_design.cc
     codecs.cc
-    design.cc
     diagnostic.cc
     document.cc
     dump.cc

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <string>
@@ -206,26 +207,6 @@ struct ChoiceCodec {
   }
 };
 
-// The name of a storage engine. The engine factory has the list of names.
-struct StorageEngineCodec {
-  using Type = std::string;
-  static constexpr Slice kType = "choice";
-  static constexpr bool kTextual = true;
-  static void Read(const DocValue& value, const Field& field, std::string* out,
-                   DiagnosticLog* log) {
-    const EnumNames& names = StorageEngineChoices();
-    if (auto i = ReadChoice(value, field, names, log)) {
-      *out = std::string(names.at(*i).name);
-    }
-  }
-  static std::optional<std::string> Write(const std::string& value) {
-    return Quoted(value);
-  }
-  static std::string Json(const Field&) {
-    return JsonChoice(StorageEngineChoices().Built());
-  }
-};
-
 template <typename T>
 struct FlagSetCodec {
   using Type = T;
@@ -296,10 +277,19 @@ struct MemberTraits<T C::*> {
 };
 
 // Follows a path of member pointers: Follow<&A::b, &B::c>(a) is a.b.c. An empty
-// path gives the object itself. (A fold over the operator `.*`.)
-template <auto... kPath, typename Object>
+// path gives the object itself. A step may also be a function object that
+// returns a reference.
+template <typename Object>
+Object& Follow(Object& object) {
+  return object;
+}
+template <auto kFirst, auto... kRest, typename Object>
 auto& Follow(Object& object) {
-  return (object.*....*kPath);
+  if constexpr (sizeof...(kRest) == 0) {
+    return std::invoke(kFirst, object);
+  } else {
+    return Follow<kRest...>(std::invoke(kFirst, object));
+  }
 }
 
 // The struct in which a path of member pointers starts.
@@ -345,10 +335,11 @@ Field Whole(Slice key, Slice about, Slice example = "") {
 }
 
 // A nested table. An optional member is created when `enter` is called.
-template <auto kMember>
+template <auto... kPath>
 Field SubTable(Slice key, const Table& (*table)()) {
-  using Object = typename StartOf<kMember>::Class;
-  using Member = typename MemberTraits<decltype(kMember)>::Type;
+  using Object = typename StartOf<kPath...>::Class;
+  using Member = std::remove_reference_t<decltype(Follow<kPath...>(
+      std::declval<Object&>()))>;
   Field f;
   f.key = key;
   f.type = "table";
@@ -359,28 +350,29 @@ Field SubTable(Slice key, const Table& (*table)()) {
                   m.has_value();
                 }) {
     f.enter = [](void* object) -> void* {
-      Member& member = static_cast<Object*>(object)->*kMember;
+      Member& member = Follow<kPath...>(*static_cast<Object*>(object));
       return member ? &*member : &member.emplace();
     };
     f.find = [](const void* object) -> const void* {
-      const Member& member = static_cast<const Object*>(object)->*kMember;
+      const Member& member =
+          Follow<kPath...>(*static_cast<const Object*>(object));
       return member ? &*member : nullptr;
     };
   } else {
     f.enter = [](void* object) -> void* {
-      return &(static_cast<Object*>(object)->*kMember);
+      return &Follow<kPath...>(*static_cast<Object*>(object));
     };
     f.find = [](const void* object) -> const void* {
-      return &(static_cast<const Object*>(object)->*kMember);
+      return &Follow<kPath...>(*static_cast<const Object*>(object));
     };
   }
   return f;
 }
 
 // An array of tables: a vector member, one row per element.
-template <auto kMember>
+template <auto... kPath>
 Field Rows(Slice key, const Table& (*table)(), Slice about) {
-  using Object = typename StartOf<kMember>::Class;
+  using Object = typename StartOf<kPath...>::Class;
   Field f;
   f.key = key;
   f.type = "array of tables";
@@ -388,13 +380,13 @@ Field Rows(Slice key, const Table& (*table)(), Slice about) {
   f.form = Field::Form::kRows;
   f.table = table;
   f.append = [](void* object) -> void* {
-    return &(static_cast<Object*>(object)->*kMember).emplace_back();
+    return &Follow<kPath...>(*static_cast<Object*>(object)).emplace_back();
   };
   f.count = [](const void* object) {
-    return (static_cast<const Object*>(object)->*kMember).size();
+    return Follow<kPath...>(*static_cast<const Object*>(object)).size();
   };
   f.row = [](const void* object, std::size_t i) -> const void* {
-    return &(static_cast<const Object*>(object)->*kMember)[i];
+    return &Follow<kPath...>(*static_cast<const Object*>(object))[i];
   };
   return f;
 }

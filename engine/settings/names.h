@@ -39,9 +39,6 @@ struct EnumNames {
 template <typename E>
 const EnumNames& NamesOf();
 
-// The storage engines that the factory knows.
-const EnumNames& StorageEngineChoices();
-
 template <typename E>
 Slice NameOf(E value) {
   return NamesOf<E>().at(static_cast<std::size_t>(value)).name;

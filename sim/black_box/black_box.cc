@@ -87,8 +87,14 @@ absl::Status BlackBox::SetUp() {
     }
   }
   SetLinks(scenario_, this);
+  const NodeAccess access{
+      .describe = [this](NodeId id) { return Up(id) ? "up" : "down"; },
+      .disk =
+          [this](NodeId id) {
+            return machines_.contains(id) ? &machine(id).disk() : nullptr;
+          }};
   for (RunObserver* run_observer : options_.run_observers) {
-    run_observer->Attach(&world_, [](NodeId) { return std::nullopt; });
+    run_observer->Attach(&world_, access);
     world_.AddObserver(run_observer);
     network_.AddWatcher(run_observer);
   }

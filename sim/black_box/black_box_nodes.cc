@@ -71,7 +71,7 @@ void BlackBox::Restart(NodeId node) {
   Note(node, NodeEventKind::kPeer, "up");
   StartNode(&machine(node));
   for (RunObserver* run_observer : options_.run_observers) {
-    run_observer->OnBoot(node, machine(node).runtime().incarnation());
+    run_observer->OnNodeStarted(node);
   }
   if (again) driver_->OnEvent(FaultEvent::kNodeUp, node);
 }
@@ -87,10 +87,10 @@ DeathReport BlackBox::Kill(NodeId node, Death death,
   const DeathReport report = StopNode(&victim, death, choice);
   victim.node_disk().TellLosses();
   for (RunObserver* run_observer : options_.run_observers) {
-    run_observer->OnDeath({.node = node,
-                           .incarnation = victim.runtime().incarnation(),
-                           .power_lost = death != Death::kProcess,
-                           .disk_wiped = death == Death::kWipe});
+    run_observer->OnNodeStopped({.node = node,
+                                 .incarnation = victim.runtime().incarnation(),
+                                 .power_lost = death != Death::kProcess,
+                                 .disk_wiped = death == Death::kWipe});
   }
   if (!was_up) return report;
   states_.erase(node);

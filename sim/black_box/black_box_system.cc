@@ -1,6 +1,8 @@
 #include "sim/black_box/black_box_system.h"
 
 #include "absl/strings/str_cat.h"
+#include "sim/black_box/world_swarm.h"
+#include "sim/run/record/recorders.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
 
@@ -39,6 +41,18 @@ void BlackBoxSystem::SetDefaults(const DocValue&, Scenario* scenario) const {
 
 std::vector<CrossCheck> BlackBoxSystem::Checks() const {
   return {{RefuseCommands, {"faults"}}};
+}
+
+const Recorders& BlackBoxSystem::recorders() const {
+  static const Recorders kOfTheWorld;
+  return kOfTheWorld;
+}
+
+Scenario BlackBoxSystem::DrawSwarm(const Scenario& base, std::uint64_t seed,
+                                   const SwarmChoice& choice) const {
+  Scenario set = base;
+  if (choice.adjust) choice.adjust(&set);
+  return DrawWorldSwarm(set, seed, choice.beyond);
 }
 
 }  // namespace wringer::sim

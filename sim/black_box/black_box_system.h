@@ -18,6 +18,9 @@ class BlackBoxSystem : public System {
                    Scenario* scenario) const override;
   std::vector<CrossCheck> Checks() const override;
   SystemTraits TraitsOf(const Scenario&) const override { return {}; }
+  const Recorders& recorders() const override;
+  Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
+                     const SwarmChoice& choice) const override;
 };
 
 }  // namespace wringer::sim

@@ -12,7 +12,6 @@ wringer_library(
   SOURCES
     campaign.cc
     capsule.cc
-    causal_path.cc
     findings_file.cc
     fingerprint.cc
     materialise.cc
@@ -21,8 +20,8 @@ wringer_library(
     run_index.cc
     run_record.cc
     seed_corpus.cc
+    seed_guide.cc
     seed_plan.cc
-    self_test.cc
     shards/shard_runner.cc
     shrink/ddmin.cc
     shrink/edits.cc
@@ -33,23 +32,19 @@ wringer_library(
     shrink/shrinker.cc
     tally.cc
     worker_pool.cc
-    world_swarm.cc
   HEADERS
     shrink/prober.h
   DEPS
     engine_base
-    engine_deploy
-    engine_replica
-    engine_replication
+    engine_posix_calls
     reports_history
-    sim_cluster
     sim_core
-    sim_design
     sim_fault
-    sim_oracle
     sim_run
     sim_scenario
-    sim_swarm
-    sim_workload
   PRIVATE_DEPS
     SQLite::SQLite3)
+
+add_subdirectory(sweep)
+add_subdirectory(compare)
+add_subdirectory(score)

@@ -35,10 +35,10 @@
 #include "sim/campaign/results_dir.h"
 #include "sim/campaign/run_index.h"
 #include "sim/campaign/run_record.h"
+#include "sim/campaign/seed_guide.h"
 #include "sim/campaign/seed_plan.h"
 #include "sim/campaign/tally.h"
 #include "sim/campaign/worker_pool.h"
-#include "sim/campaign/seed_guide.h"
 
 namespace wringer::sim {
 

@@ -5,51 +5,11 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
-#include "sim/kv/workload/op_source.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
-
-ScriptKind KindOf(const PlannedOp& op) {
-  if (op.merge) return ScriptKind::kMerge;
-  switch (op.kind) {
-    case wire::OpKind::kPut:
-      return ScriptKind::kPut;
-    case wire::OpKind::kDelete:
-      return ScriptKind::kDelete;
-    case wire::OpKind::kCas:
-      return ScriptKind::kCas;
-    case wire::OpKind::kQuery:
-      return ScriptKind::kScan;
-    case wire::OpKind::kTxn:
-      return op.txn.kind;
-    case wire::OpKind::kGet:
-    case wire::OpKind::kRegisterSession:
-    case wire::OpKind::kBatch:
-    case wire::OpKind::kRead:
-    case wire::OpKind::kShard:
-    case wire::OpKind::kFormat:
-    case wire::OpKind::kMeasure:
-    case wire::OpKind::kExpire:
-    case wire::OpKind::kPurge:
-    case wire::OpKind::kUsers:
-      break;
-  }
-  return ScriptKind::kGet;
-}
-
-ScriptedOp RowOf(const PlannedOp& op, std::uint32_t client, Nanos at) {
-  ScriptedOp row;
-  row.id = op.id.value();
-  row.client = client;
-  row.at = at;
-  row.kind = KindOf(op);
-  row.key = op.key_number;
-  if (!op.value.empty() && !op.merge) row.value = op.size;
-  return row;
-}
 
 // True if `matches` holds for the role of a target of the fault.
 template <typename Matches>
@@ -96,7 +56,7 @@ bool CanBePinned(const Scenario& scenario, const FaultSpec& planned,
                  const LedgerEntry& entry) {
   const auto is_config = [](Role role) { return role == Role::kConfig; };
   const bool after_election =
-      scenario.cluster.groups > 1 && WaitsForAnyElection(planned.trigger) &&
+      TraitsOf(scenario).sharded && WaitsForAnyElection(planned.trigger) &&
       HasRole(planned, [](Role role) { return role == Role::kLeader; });
   return entry.verdict() == FaultVerdict::kEffective && !after_election &&
          !HasRole(entry.fault, IsDrawn) &&
@@ -121,24 +81,6 @@ std::vector<FaultSpec> FaultsOf(const Scenario& scenario,
 
 }  // namespace
 
-std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
-                                     const RunResult& result) {
-  const WorkloadSpec& spec = scenario.workload;
-  if (!spec.script.empty()) return spec.script;
-  const OpSource source(spec, result.seed);
-  std::vector<ScriptedOp> rows;
-  for (std::uint32_t client = 1; client <= spec.clients; ++client) {
-    const std::vector<Nanos>& due = result.schedule[client];
-    for (std::size_t i = 0; i < due.size(); ++i) {
-      rows.push_back(RowOf(source.Make(client, i), client, due[i]));
-    }
-  }
-  absl::c_stable_sort(rows, [](const ScriptedOp& a, const ScriptedOp& b) {
-    return std::tie(a.at, a.client) < std::tie(b.at, b.client);
-  });
-  return rows;
-}
-
 Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed) {
   Scenario listed = scenario;
   listed.seed = seed;
@@ -154,9 +96,8 @@ Scenario Materialise(const Scenario& scenario, const RunResult& result) {
   // With names in place of roles, a node may be on both sides of a partition.
   if (ParseScenario(DumpScenario(named), "named").ok()) listed = named;
   WorkloadSpec& workload = listed.workload;
-  const bool scripts = SystemOf(scenario).HasKey("workload.script");
-  if (!scripts || !workload.script.empty()) return listed;
-  workload.script = OperationsOf(scenario, result);
+  if (!workload.script.empty()) return listed;
+  workload.script = SystemOf(scenario).ScriptOf(scenario, result);
   if (workload.script.empty()) return listed;  // the clients never started
   workload.script_of = workload.clients;
   workload.operations.reset();

@@ -24,12 +24,6 @@ Scenario Materialise(const Scenario& scenario, const RunResult& result);
 // planned targets. Operations are still drawn. The digest does not change.
 Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed);
 
-// The operations of the run's clients, ordered by time, without preloading and
-// final reads. Includes each client's next operation at the end of the
-// workload. That operation is never called, but its timer is part of the run.
-std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
-                                     const RunResult& result);
-
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_MATERIALISE_H_

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "sim/kv/swarm/draws.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -15,41 +15,11 @@ std::uint64_t Fade(std::uint64_t yield) { return yield / 4 * 3; }
 // One run in kUnguided ignores the guide, so that every design still runs.
 constexpr std::uint64_t kUnguided = 4;
 
-// The id of a fault without its number: "swarm-rot" for "swarm-rot-2".
-std::string SituationOf(const FaultSpec& fault) {
-  std::string id = fault.id;
-  const std::size_t last = id.find_last_not_of("0123456789-");
-  id.resize(last == std::string::npos ? 0 : last + 1);
-  return id;
+std::vector<std::string> PropertiesOf(const Scenario& scenario) {
+  return SystemOf(scenario).PropertiesOf(scenario);
 }
 
 }  // namespace
-
-std::vector<std::string> PropertiesOf(const Scenario& s) {
-  std::set<std::string> traits = {
-      std::string(NameOf(s.replication.model)),
-      s.storage.engine,
-      absl::StrCat(s.storage.engine, " with ", NameOf(s.replication.model)),
-      absl::StrCat("sync ", NameOf(s.wal.sync)),
-      absl::StrCat("reads ", static_cast<int>(s.workload.levels.read.kind)),
-      absl::StrCat("writes ", static_cast<int>(s.workload.levels.write.kind))};
-  traits.insert(s.tags.begin(), s.tags.end());  // the feature is one of them
-  const auto add = [&traits](bool has, const char* trait) {
-    if (has) traits.insert(trait);
-  };
-  add(s.cluster.groups > 1, "several groups");
-  add(s.cluster.sessions < ClusterSpec().sessions, "few sessions");
-  add(s.workload.through == ClientPath::kResp, "Redis clients");
-  add(s.workload.mix.transfer > 0, "transfers");
-  add(s.workload.mix.scan > 0, "scans");
-  add(swarm::HasLargeState(s.workload), "large state");
-  add(s.storage.scrub > 0, "scrub");
-  for (const FaultSpec& fault : s.faults.timeline) {
-    traits.insert(SituationOf(fault));
-    traits.insert(std::string(NameOf(fault.kind)));
-  }
-  return {traits.begin(), traits.end()};
-}
 
 SeedGuide::SeedGuide(std::uint64_t first,
                      std::function<Scenario(std::uint64_t)> draw)

@@ -71,10 +71,6 @@ class SeedGuide {
   std::set<std::pair<std::string, std::string>> pairs_;
 };
 
-// Short labels for the features of a scenario: "raft", "lsm", "several groups",
-// "swarm-moment-late".
-std::vector<std::string> PropertiesOf(const Scenario& scenario);
-
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_SEED_GUIDE_H_

@@ -3,39 +3,21 @@ add_compile_options(${WR_RARE_FLAGS})
 wringer_library(
   sim_cli
   SOURCES
-    campaign/bisect_command.cc
-    campaign/build_id.cc
-    campaign/corpus_command.cc
     campaign/corpus_files.cc
-    campaign/doctor_checks.cc
-    campaign/doctor_command.cc
-    score/score_board.cc
-    score/score_command.cc
-    score/score_text.cc
     campaign/shards.cc
-    campaign/subprocess.cc
     campaign/sweep_command.cc
     campaign/sweep_files.cc
     campaign/sweep_formats.cc
-    campaign/sweep_outcome.cc
     campaign/sweep_page.cc
     campaign/sweep_plan.cc
     campaign/sweep_report.cc
     campaign/sweep_screen.cc
-    check/check_command.cc
-    check/check_page.cc
-    check/check_txns.cc
-    run/crashcheck_command.cc
-    run/crashcheck_scenario.cc
     divergence_report.cc
     errors.cc
     examples.cc
     reproduce/explain_command.cc
     reproduce/explanation.cc
     load.cc
-    query/query_command.cc
-    query/query_text.cc
-    reproduce/log_differences.cc
     reproduce/node_lines.cc
     reproduce/replay_command.cc
     finding_folder.cc
@@ -46,18 +28,16 @@ wringer_library(
     reproduce/shrink_text.cc
     swarm_flags.cc
     reproduce/stop_point.cc
-    playground_command.cc
     terminal.cc
     run/trace_options.cc
     run/verify_command.cc
     run/wall_limit.cc
   HEADERS
     compare_designs.h
+    commands.h
     crashcheck_program.h
   DEPS
     $<BUILD_INTERFACE:CLI11::CLI11>
-    engine_deploy
-    engine_query
     sim_report
     reports_check
     reports_history
@@ -65,14 +45,35 @@ wringer_library(
     reports_report
     reports_stats
     reports_transactions
-    sim_cluster
     sim_core
-    sim_crashcheck
-    sim_design
     sim_campaign
     sim_run
     sim_scenario
+    sim_sweep
     sim_verdict)
+
+# The commands that only `wringer` has. They may use our database.
+wringer_library(
+  sim_cli_tools
+  SOURCES
+    campaign/bisect_command.cc
+    campaign/corpus_command.cc
+    campaign/doctor_command.cc
+    check/check_command.cc
+    check/check_page.cc
+    check/check_txns.cc
+    playground_command.cc
+    query/query_command.cc
+    query/query_text.cc
+    run/crashcheck_command.cc
+    run/crashcheck_scenario.cc
+    score/score_command.cc
+    score/score_text.cc
+  DEPS
+    sim_cli
+    sim_crashcheck
+    sim_kv_doctor
+    sim_score)
 
 add_subdirectory(compare)
 add_subdirectory(deploy)
@@ -83,11 +84,12 @@ wringer_library(
   sim_cli_main
   SOURCES campaign_flags.cc help_texts.cc main.cc
   HEADERS command_line.h
-  DEPS sim_cli sim_cli_compare sim_cli_deploy sim_cli_program sim_kv
+  DEPS sim_cli
   PRIVATE_DEPS $<BUILD_INTERFACE:CLI11::CLI11>)
 
 add_executable(wringer wringer.cc)
-target_link_libraries(wringer PRIVATE wringer_options sim_cli_main sim_programs)
+target_link_libraries(wringer PRIVATE wringer_options sim_cli_main sim_cli_compare
+  sim_cli_deploy sim_cli_program sim_cli_tools sim_kv sim_programs)
 # The linker keeps the first copy of each template function, such as those of
 # std::string. Without this list it would keep the slow copies of this folder.
 foreach(library engine_replica engine_client engine_storage_lsm sim_disk sim_oracle)

@@ -7,20 +7,11 @@
 #include "absl/strings/str_join.h"
 #include "engine/settings/units.h"
 #include "sim/cli/terminal.h"
-#include "sim/kv/design/design.h"
-#include "sim/kv/swarm/features.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
-
-std::vector<std::string> ModelNames() {
-  std::vector<std::string> names;
-  for (const sim::ReplicationModel model : sim::AllModels()) {
-    names.emplace_back(settings::NameOf(model));
-  }
-  return names;
-}
 
 template <typename T>
 void AddQuantity(CLI::App* app, const char* name, settings::Dimension dimension,
@@ -79,6 +70,12 @@ int CheckAndSweep(const CommonOptions& common, const SweepOptions& sweep) {
       "give scenarios or directories, or --swarm, or --resume RESULTS");
 }
 
+}  // namespace
+
+void AddOff(CLI::App* app, const char* flag, bool* on, const char* about) {
+  app->add_flag_callback(flag, [on] { *on = false; }, about);
+}
+
 void AddSweep(CommandLine* line) {
   const auto sweep = std::make_shared<SweepOptions>();
   CLI::App* app = line->Add("sweep", "Run many seeds in worker processes",
@@ -126,76 +123,6 @@ void AddSweep(CommandLine* line) {
   line->AddCommon(app);
 }
 
-void AddScore(CommandLine* line) {
-  const auto score = std::make_shared<ScoreOptions>();
-  CLI::App* app =
-      line->Add("score", "Test how many planted bugs the swarm finds",
-                ScoreMutants, score);
-  AddRepeated(app, "--mutant", &score->mutants, "A planted bug to score (all)");
-  AddRepeated(app, "--may-miss", &score->may_miss,
-              "A planted bug that may stay undetected");
-  AddCount(app, "--runs", &score->runs,
-           "Runs of each planted bug, at most (100)");
-  app->add_option("--first-seed", score->first_seed, "First seed (1)");
-  AddDuration(app, "--for", &score->real_ns, "Real time to spend");
-  AddCount(app, "-j", &score->workers, "Workers (one per core)");
-  AddFeature(app, &score->feature);
-  AddSettings(app, &score->settings);
-  line->AddCommon(app);
-}
-
-void AddDoctor(CommandLine* line) {
-  const auto doctor = std::make_shared<DoctorOptions>();
-  CLI::App* app =
-      line->Add("doctor", "Check that this build gives reliable verdicts",
-                Doctor, doctor);
-  app->add_flag("--deep", doctor->deep,
-                "Also compare the digests of all compilers");
-  line->AddCommon(app);
-}
-
-void AddCorpus(CommandLine* line) {
-  const auto corpus = std::make_shared<CorpusOptions>();
-  CLI::App* app =
-      line->Add("corpus", "Keep regressions and seeds, and run them again",
-                CorpusTool, corpus);
-  app->add_option("verb", corpus->verb)
-      ->required()
-      ->option_text("list|add|verify|prune");
-  app->add_option("files", corpus->files, "add: scenarios or capsules");
-  app->add_option("--dir", corpus->folder, "Directory of the regressions");
-  app->add_option("--seeds-file", corpus->seeds_file, "File of the seeds");
-  AddSeed(app, &corpus->seed, "add: keep this seed of the file");
-  app->add_option("--name", corpus->name, "add: the regression's file name");
-  app->add_option("--fixed-in", corpus->fixed_in, "add: the fixing commit");
-  app->add_flag(
-      "--force", corpus->force,
-      "add: even if it still fails; prune: drop seeds of missing files");
-  line->AddCommon(app);
-}
-
-void AddBisect(CommandLine* line) {
-  const auto bisect = std::make_shared<BisectOptions>();
-  CLI::App* app = line->Add("bisect", "Find the commit that broke a scenario",
-                            Bisect, bisect);
-  app->add_option("scenario", bisect->scenario, "A capsule or a scenario")
-      ->required();
-  app->add_option("--good", bisect->good, "A revision in which it passed");
-  app->add_option("--bad", bisect->bad, "A revision in which it fails (HEAD)");
-  AddSeed(app, &bisect->seed);
-  AddSettings(app, &bisect->settings);
-  app->add_option(
-      "--violation", bisect->violation,
-      "Violation to look for (that of the capsule or of the bad revision)");
-  app->add_option("--build", bisect->build, "Command that builds a revision");
-  app->add_option("--tool", bisect->tool,
-                  "Path of the tool that --build makes");
-  app->add_flag("--step", bisect->step, "Judge the revision checked out here");
-  line->AddCommon(app);
-}
-
-}  // namespace
-
 std::string CheckCount(const std::string& text) {
   std::uint32_t count = 0;
   if (absl::SimpleAtoi(text, &count)) return "";
@@ -237,16 +164,17 @@ void AddSwarm(CLI::App* app, SwarmFlags* flags) {
   app->add_flag("--beyond", flags->beyond,
                 "Also draw faults that the design does not promise to survive")
       ->needs(swarm);
+  const sim::SwarmNames names = sim::DefaultSystem().swarm_names();
+  if (names.models.empty()) return;
   app->add_option("--model", flags->model, "Draw only this replication model")
-      ->check(CLI::IsMember(ModelNames()))
+      ->check(CLI::IsMember(names.models))
       ->needs(swarm);
   AddFeature(app, &flags->feature)->needs(swarm);
 }
 
 CLI::Option* AddFeature(CLI::App* app, std::string* feature) {
-  std::vector<std::string> names;
-  for (const sim::Feature& one : sim::AllFeatures())
-    names.emplace_back(one.name);
+  const std::vector<std::string> names =
+      sim::DefaultSystem().swarm_names().features;
   return app
       ->add_option("--feature", *feature,
                    absl::StrCat("Give all runs of the swarm to one feature: ",
@@ -312,14 +240,6 @@ int CommandLine::Run() const {
     return Complain(absl::StrCat("WRINGER_SEED: ", CheckSeed(seed)));
   }
   return actions_.at(app->get_name())();
-}
-
-void AddCampaignCommands(CommandLine* line) {
-  AddSweep(line);
-  AddScore(line);
-  AddDoctor(line);
-  AddCorpus(line);
-  AddBisect(line);
 }
 
 }  // namespace wringer::cli

@@ -1,5 +1,5 @@
 // Helpers that declare commands and their flags. Also declares the flags of
-// sweep, score, doctor, corpus and bisect. The commands get plain options.
+// sweep. The commands get plain options.
 #ifndef WR_SIM_CLI_CAMPAIGN_FLAGS_H_
 #define WR_SIM_CLI_CAMPAIGN_FLAGS_H_
 
@@ -25,6 +25,10 @@ void AddCount(CLI::App* app, const char* name, T* count, const char* about) {
 // Adds an option that takes one value each time it is given.
 CLI::Option* AddRepeated(CLI::App* app, const char* name,
                          std::vector<std::string>* values, const char* about);
+
+// Adds a flag that sets `*on` to false. CLI11's own notation for this,
+// "!--flag", would show "--flag{false}" to users.
+void AddOff(CLI::App* app, const char* flag, bool* on, const char* about);
 
 // --set KEY=VALUE.
 void AddSettings(CLI::App* app, std::vector<std::string>* settings);
@@ -75,7 +79,21 @@ class CommandLine {
   std::map<std::string, std::function<int()>> actions_;  // by name
 };
 
-void AddCampaignCommands(CommandLine* line);
+void AddSweep(CommandLine* line);
+
+// What a program adds to the commands that every system has.
+struct Extras {
+  std::function<void(CommandLine*)> add_commands;
+  // Called when all commands exist: gives them their help texts.
+  std::function<void(CLI::App* top)> describe;
+  // Replays a finding that is no scenario; nullopt if `path` is none.
+  std::function<std::optional<int>(const CommonOptions&,
+                                   const std::string& path)>
+      replay;
+};
+
+// Runs the command, and returns the exit code.
+int Main(int argc, char** argv, const Extras& extras);
 
 }  // namespace wringer::cli
 

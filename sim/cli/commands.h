@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/campaign/sweep/options.h"
 #include "sim/explain/report/exit_code.h"
 
 namespace wringer::cli {
@@ -23,15 +24,6 @@ struct CommonOptions {
   bool quiet = false;
   int verbose = 0;
   std::string out = "results";  // findings are saved here
-};
-
-// For commands that can draw their scenario from the seed.
-struct SwarmFlags {
-  bool on = false;        // --swarm
-  bool beyond = false;    // --beyond: also more faults than the design survives
-  std::string model;      // --model: draw only this replication model
-  std::string feature{};  // --feature: give all runs to this feature
-  bool operator==(const SwarmFlags&) const = default;
 };
 
 // Output files for a run. A file is not written if its name is empty.
@@ -67,15 +59,6 @@ struct VerifyOptions {
   SwarmFlags swarm;
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
-};
-
-// How a campaign (the runs of a sweep or a comparison) is spread over processes
-// and machines. Here a shard is one such process, not a range of keys.
-struct ShardFlags {
-  std::string runner;        // --runner: local, slurm or parallel
-  std::uint64_t shards = 0;  // --shards; 0: this process makes all runs
-  std::string hosts;         // --sshlogin: a file of hosts for parallel
-  std::string shard;         // --shard K/N: make only these runs
 };
 
 struct SweepOptions {

@@ -8,15 +8,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "sim/campaign/sweep/files.h"
 #include "sim/cli/commands.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {
-
-// Removes [deployment] if it has passwords, because commands copy the scenario
-// into their results. The table does not change a simulated run.
-sim::ParseResult WithoutPasswords(sim::ParseResult result);
 
 // Reads a scenario and applies WithoutPasswords. If the file has errors, prints
 // them and returns nullopt.
@@ -24,23 +21,11 @@ std::optional<sim::Scenario> LoadOrComplain(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings);
 
-// Like LoadOrComplain, but does not print the errors.
-sim::ParseResult Load(const std::string& path,
-                      const std::vector<std::string>& settings);
-
 // Returns the first seed that is given: `--seed`, the seed of a capsule,
 // WRINGER_SEED, or the seed in the file. Otherwise returns a new random seed.
 std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
                          const sim::Scenario& scenario);
 
-// The executable of this process; empty if it is not known.
-std::filesystem::path OwnPath();
-
-// Reads a whole file; fails like sim::ReadWholeFile.
-absl::StatusOr<std::string> ReadFile(const std::string& path);
-// Creates the folder and its parents. Fails with kUnavailable.
-absl::Status MakeFolder(const std::string& path);
-absl::Status WriteFile(const std::string& path, Slice text);
 // Returns true if `path`, the value of `flag`, is empty or can be written.
 // Otherwise prints an error and returns false. Call this before the run, which
 // may take minutes.

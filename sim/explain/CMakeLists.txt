@@ -6,6 +6,6 @@ wringer_library(
           service_level_words.cc slow_spells.cc verdict_words.cc why_unserved.cc
   HEADERS judged_run.h
   DEPS engine_base reports_report reports_stats sim_campaign sim_verdict
-  PRIVATE_DEPS sim_system sim_design sim_workload absl::strings)
+  PRIVATE_DEPS sim_system absl::strings)
 
 add_subdirectory(report)

@@ -10,9 +10,8 @@
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "sim/explain/why_unserved.h"
-#include "sim/kv/design/common.h"
 #include "sim/scenario/load_curve.h"
-#include "sim/kv/scenario/synced_store.h"
+#include "sim/scenario/names.h"
 #include "sim/system/system.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
@@ -47,10 +46,7 @@ std::string WithoutText(const RunResult& result) {
 }
 
 std::string WaivedText(const Scenario& scenario, const Waived& waived) {
-  return absl::StrCat(waived.text(),
-                      SyncsItsStore(scenario.storage)
-                          ? ""
-                          : " (storage.sqlite.synchronous is \"off\")");
+  return waived.text() + SystemOf(scenario).WordsFor(scenario).weakness;
 }
 
 // ---- outages ----
@@ -162,22 +158,22 @@ std::string DeadText(const JudgedRun& run) {
   const auto what = [](const Unanswered& one) {
     return one.stream.request == Request::kGet ? "read" : "write";
   };
-  const auto is_dead = [&dead](const shard::Row& row) {
-    return dead.contains(0) || dead.contains(row.group.value());
+  const auto is_dead = [&dead](std::uint32_t group) {
+    return dead.contains(0) || dead.contains(group);
   };
   if (result.shards.empty() ||
-      absl::c_all_of(result.shards.back().table.rows(), is_dead)) {
+      absl::c_all_of(result.shards.back().map->Shards(),
+                     [&](const auto& shard) { return is_dead(shard.group); })) {
     const Unanswered& first = *dead.begin()->second;
     return absl::StrCat("no ", what(first), " is answered any more: ",
                         WaivedText(run.scenario, *first.waived));
   }
-  const shard::Table& table = result.shards.back().table;
+  const ShardMap& map = *result.shards.back().map;
   std::string text;
   for (const auto& [group, one] : dead) {
     std::vector<std::string> ranges;
-    for (const shard::Row& row : table.rows()) {
-      if (row.group.value() != group) continue;
-      ranges.push_back(shard::RangeText(row.keys, table.placement()));
+    for (const ShardMap::Shard& shard : map.Shards()) {
+      if (shard.group == group) ranges.push_back(shard.keys);
     }
     absl::StrAppend(&text, text.empty() ? "" : "; ", "group ", group,
                     " answers no ", what(*one), " any more (",
@@ -186,14 +182,14 @@ std::string DeadText(const JudgedRun& run) {
   }
   std::size_t keys = 0;
   for (reports::KeyId i = 0; i < result.history.key_count(); ++i) {
-    keys += is_dead(table.FindUserKey(result.history.key_name(i)));
+    keys += is_dead(map.GroupOf(result.history.key_name(i)));
   }
   absl::StrAppend(&text, ". These are ", keys, " of ",
                   result.history.key_count(),
                   " keys; the other groups still answer");
   std::vector<std::string> locked = result.liveness.locked_keys;
   std::erase_if(locked, [&](const std::string& key) {
-    return is_dead(table.FindUserKey(key));
+    return is_dead(map.GroupOf(key));
   });
   if (locked.empty()) return text;
   return absl::StrCat(text, ", but undecided transactions keep ",

@@ -7,6 +7,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
+#include "sim/system/system.h"
 #include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
@@ -88,33 +89,6 @@ void TellStalls(const JudgedRun& run, Lines* lines) {
                     ""});
 }
 
-// Reports the disk space that replication.keep_log used, and whether
-// snapshots were still needed.
-void TellKeptLog(const JudgedRun& run, Lines* lines) {
-  if (run.scenario.replication.keep_log == 0) return;
-  std::uint64_t longest = 0;
-  NodeId node;
-  std::uint64_t received = 0;
-  for (const NodeCurve& curve : run.result.curves.nodes) {
-    for (const std::uint64_t bytes : curve.log) {
-      if (bytes <= longest) continue;
-      longest = bytes;
-      node = curve.node;
-    }
-    for (const NodeWork& work : curve.work) received += work.received;
-  }
-  if (node == kNoNode) return;
-  lines->push_back(
-      {LineSign::kNeutral, "kept log",
-       absl::StrCat(
-           "up to ", reports::SizeText(longest), " on ", NodeName(node),
-           received == 0
-               ? "; no replica needed a snapshot"
-               : absl::StrCat("; snapshots of ", reports::SizeText(received),
-                              " were sent nevertheless")),
-       ""});
-}
-
 }  // namespace
 
 std::string UnreachedText(Mutant mutant) {
@@ -189,7 +163,10 @@ void AddRemarks(const JudgedRun& run, Lines* lines) {
   Tell(LineSign::kNeutral, "snapshots", SnapshotLoopRemark(run.result), lines);
   TellConfigLoss(run, lines);
   TellStalls(run, lines);
-  TellKeptLog(run, lines);
+  for (auto& [name, text] :
+       SystemOf(run.scenario).Remarks(run.scenario, run.result)) {
+    lines->push_back({LineSign::kNeutral, name, std::move(text), ""});
+  }
   Tell(LineSign::kWarning, "regression", RegressionRemark(run), lines);
 }
 

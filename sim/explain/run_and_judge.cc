@@ -131,9 +131,8 @@ RunRecord RunAndJudge(const OneRun& run) {
     verdict.untested = false;
   }
   const System& system = SystemOf(run.scenario);
-  record.model = std::string(system.HasKey("replication.model")
-                                 ? NameOf(run.scenario.replication.model)
-                                 : system.name());
+  record.model = system.WordsFor(run.scenario).model;
+  if (record.model.empty()) record.model = std::string(system.name());
   // If no check had anything to check, no answer was judged.
   const bool tested = absl::c_any_of(verdict.rules, [](const RuleResult& one) {
     return Info(one.rule).kind == RuleKind::kChecker && one.tested();

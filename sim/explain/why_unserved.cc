@@ -278,9 +278,9 @@ Nanos DelaysUntil(const RunResult& result, const LedgerEntry& entry,
                               : entry.ended_at + entry.effect.lasted_longer;
   }
   if (fault.kind != FaultKind::kMoveShard) return entry.fired_at;
-  for (const DatedTable& one : result.shards) {
-    const GroupId owner = one.table.FindUserKey(fault.key).group;
-    if (one.since >= entry.fired_at && owner.value() == fault.group) {
+  for (const DatedShards& one : result.shards) {
+    if (one.since >= entry.fired_at &&
+        one.map->GroupOf(fault.key) == fault.group) {
       return one.since;
     }
   }
@@ -591,17 +591,6 @@ std::string OverloadText(const Queue& queue, const Failures& failures) {
 // A leader refuses writes if less than this is free (Replica::LacksSpace).
 constexpr std::uint64_t kReserve = 16 << 20;
 
-Reason SessionsReason(const Scenario& scenario) {
-  if (scenario.cluster.sessions >= scenario.workload.clients) {
-    return {Reason::Kind::kSessions, "the cluster had forgotten its clients"};
-  }
-  return {Reason::Kind::kSessions,
-          absl::StrCat(scenario.workload.clients,
-                       " clients evicted each other's sessions, because the "
-                       "cluster keeps only ",
-                       scenario.cluster.sessions, ": raise cluster.sessions")};
-}
-
 Reason NoSpaceReason(const RunResult& result,
                      const std::vector<NodeId>& members, const Interval& time) {
   std::set<std::string> full;
@@ -687,10 +676,9 @@ std::optional<Symptom> StrongSymptom(const Scenario& scenario,
 // operations had; it may be empty.
 Symptom WeakSymptom(const Scenario& scenario, const NodeCurves& curves,
                     const std::string& error, const Interval& time) {
-  if (error == "unsupported" && scenario.cluster.upgrade) {
-    return {Reason::Kind::kRefused,
-            "calls failed with \"unsupported\": with cluster.upgrade, new "
-            "commands work only after every node has restarted"};
+  if (std::string why = SystemOf(scenario).ExplainError(scenario, error);
+      !why.empty()) {
+    return {Reason::Kind::kRefused, std::move(why)};
   }
   const Queue disk = LongestOf(curves, &NodeCurve::disk_queue, time);
   const bool disk_busy = disk.mean >= kDiskNeverIdle;
@@ -758,7 +746,10 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
             "raise disk.capacity"};
   }
   if (error == "no space") return NoSpaceReason(result, members, time);
-  if (error == "session unknown") return SessionsReason(scenario);
+  if (error == "session unknown") {
+    return {Reason::Kind::kSessions,
+            SystemOf(scenario).ExplainError(scenario, error)};
+  }
   const Leaders leaders = LeadersIn(result, stream.group, time);
   const bool led = leaders.mostly_led && leaders.next.empty();
   const Away away = AwayOf(result, members, led, wait, time);

@@ -1,15 +1,28 @@
+add_subdirectory(scenario)
 add_subdirectory(design)
+add_subdirectory(check)
 add_subdirectory(workload)
 add_subdirectory(oracle)
 add_subdirectory(cluster)
 add_subdirectory(run)
-add_subdirectory(scene)
+add_subdirectory(record)
 add_subdirectory(swarm)
+if(NOT WASI)
+  add_subdirectory(doctor)
+endif()
 
 add_compile_options(${WR_RARE_FLAGS})
 
 wringer_library(
   sim_kv
-  SOURCES kv_system.cc
-  DEPS reports_history sim_design sim_kv_run sim_scenario sim_system)
+  SOURCES
+    for_campaigns.cc
+    for_reports.cc
+    kv_system.cc
+  DEPS
+    sim_kv_check
+    sim_kv_record
+    sim_kv_run
+    sim_swarm
+    sim_system)
 target_link_options(sim_kv INTERFACE LINKER:--undefined=wringer_kv_system)

@@ -1,31 +1,40 @@
 // Our database as a system under test. A program that links this library has it
 // as its default system.
-#include "absl/strings/str_cat.h"
-#include "reports/history/describe.h"
+#include "sim/kv/check/checks.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/for_campaigns.h"
+#include "sim/kv/for_reports.h"
+#include "sim/kv/record/cluster_scene.h"
+#include "sim/kv/record/entry_path.h"
+#include "sim/kv/record/page_recorder.h"
 #include "sim/kv/run/run_cluster.h"
-#include "sim/scenario/file/checks.h"
-#include "sim/scenario/schema/schema.h"
+#include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/scenario/schema.h"
+#include "sim/kv/scenario/synced_store.h"
+#include "sim/kv/swarm/features.h"
+#include "sim/kv/swarm/swarm.h"
+#include "sim/run/record/recorders.h"
 #include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
 
-std::string WalWords(const WalOptions& wal) {
-  using reports::DurationText;
-  switch (wal.sync) {
-    case SyncPolicy::kEvery:
-      return "wal synced every record";
-    case SyncPolicy::kGroup:
-      return wal.gather ? "wal group"
-                        : absl::StrCat("wal group ", DurationText(wal.delay));
-    case SyncPolicy::kInterval:
-      return absl::StrCat("wal synced every ", DurationText(wal.delay));
-    case SyncPolicy::kNone:
-      break;
+class ClusterRecorders final : public Recorders {
+  std::unique_ptr<SceneRecorder> NewScene(
+      const Scenario& scenario,
+      const SceneRecorder::Options& options) const override {
+    return std::make_unique<ClusterScene>(scenario, options);
   }
-  return "wal never synced";
-}
+  std::unique_ptr<CausalPath> NewPath(
+      const PathQuestion& question) const override {
+    return std::make_unique<EntryPath>(question);
+  }
+  std::unique_ptr<CopyRecorder> NewCopies(
+      const std::vector<CopyRecorder::Entry>& entries,
+      const std::vector<NodeId>& nodes) const override {
+    return std::make_unique<PageRecorder>(entries, nodes);
+  }
+};
 
 class KvSystem final : public System {
  public:
@@ -42,7 +51,19 @@ class KvSystem final : public System {
         {CheckDesign, {"cluster", "wal", "replication", "expect"}},
         {CheckWorkload, {"run", "cluster", "wal", "replication", "workload"}},
         {CheckDeployment,
-         {"cluster", "storage", "wal", "replication", "deployment"}}};
+         {"cluster", "storage", "wal", "replication", "deployment"}},
+        {CheckOwnFaults,
+         {"run", "cluster", "workload"},
+         /*reads_valid_faults=*/true}};
+  }
+
+  // Removes the whole [deployment] table, so that a saved copy of the scenario
+  // cannot be deployed without its passwords. It does not change a run.
+  void RemoveSecrets(Scenario* scenario) const override {
+    std::optional<DeploymentSpec>& table = Kv(*scenario).deployment;
+    if (table && !(table->password.empty() && table->users.empty())) {
+      table.reset();
+    }
   }
 
   absl::StatusOr<RunResult> Run(const Scenario& scenario,
@@ -52,13 +73,26 @@ class KvSystem final : public System {
 
   SystemTraits TraitsOf(const Scenario& scenario) const override {
     const Design& design = DesignOf(scenario);
+    const CopyGuarantees copies = design.GuaranteesOfCopies(scenario);
+    const Design::Patience patience = design.PatienceOf(scenario);
     return {.transparent = true,
             .has_log = design.facts().has_log,
             .has_leader = design.facts().has_leader,
             .votes = design.facts().votes,
             .shows_unacknowledged_writes =
                 design.ShowsUnacknowledgedWrites(scenario),
-            .weak_quorums = design.HasWeakQuorums(scenario)};
+            .weak_quorums = design.HasWeakQuorums(scenario),
+            .sharded = Kv(scenario.cluster).groups > 1,
+            .one_copy = design.CopiesOfAKey(scenario) == 1,
+            .uses_config_service = design.TakesEpochsOf(scenario),
+            .syncs_before_ack = SyncsBeforeAck(Kv(scenario).wal),
+            .syncs_its_store = SyncsItsStore(Kv(scenario).storage),
+            .syncs_copies = copies.synced,
+            .keeps_concurrent = copies.keeps_concurrent,
+            .merges = Kv(scenario).replication.quorum.versions ==
+                      VersionScheme::kMerge,
+            .node_timeout = patience.wait,
+            .node_timeout_key = patience.key};
   }
 
   std::uint8_t MayViolate(const Scenario& scenario,
@@ -71,12 +105,65 @@ class KvSystem final : public System {
   }
 
   SystemWords WordsFor(const Scenario& scenario) const override {
-    const Design& design = DesignOf(scenario);
-    return {
-        design.Title(scenario),
-        absl::StrCat(design.Summary(scenario), ", ", WalWords(scenario.wal)),
-        ExpectationNames(scenario)};
+    return WordsOfDesign(scenario);
   }
+  const Recorders& recorders() const override { return recorders_; }
+  std::string ExplainError(const Scenario& scenario,
+                           Slice error) const override {
+    return WhyCallsFail(scenario, error);
+  }
+  std::vector<std::pair<std::string, std::string>> Remarks(
+      const Scenario& scenario, const RunResult& result) const override {
+    std::string text = KeptLogText(scenario, result);
+    if (text.empty()) return {};
+    return {{"kept log", std::move(text)}};
+  }
+  std::vector<Alternative> Remedies(const Scenario& scenario) const override {
+    return SaferSettings(scenario);
+  }
+
+  Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
+                     const SwarmChoice& choice) const override {
+    return sim::DrawSwarm(base, seed,
+                          {.beyond = choice.beyond,
+                           .model = FindName<ReplicationModel>(choice.model),
+                           .feature = FindFeature(choice.feature),
+                           .adjust = choice.adjust});
+  }
+  SwarmNames swarm_names() const override {
+    SwarmNames names;
+    for (const ReplicationModel model : AllModels()) {
+      names.models.emplace_back(NameOf(model));
+    }
+    for (const Feature& one : AllFeatures())
+      names.features.emplace_back(one.name);
+    return names;
+  }
+  std::vector<std::string> PropertiesOf(
+      const Scenario& scenario) const override {
+    return DrawnPropertiesOf(scenario);
+  }
+  bool CanReach(const Scenario& scenario, Slice mark) const override {
+    return CanReachMark(scenario, mark);
+  }
+
+  std::vector<ScriptedOp> ScriptOf(const Scenario& scenario,
+                                   const RunResult& result) const override {
+    return OperationsOf(scenario, result);
+  }
+  bool IsUnused(const Scenario& scenario, Slice path) const override {
+    return IsUnusedSetting(scenario, path);
+  }
+  bool RemoveNode(NodeId node, Scenario* scenario) const override {
+    return RemoveReplica(node, scenario);
+  }
+  std::vector<std::pair<std::string, Scenario>> Variants(
+      const Scenario& scenario) const override {
+    return WithOtherEngines(scenario);
+  }
+
+ private:
+  const ClusterRecorders recorders_{};
 };
 
 const KvSystem kKv;

@@ -59,7 +59,7 @@ int Simulation::Main(int argc, char** argv) const {
   const sim::LibrarySystem system(&parts_);
   const sim::SystemRegistration known(&system,
                                       sim::SystemRegistration::kDefault);
-  return cli::Main(argc, argv, cli::Commands::kOfOneSystem);
+  return cli::MainOfOneSystem(argc, argv);
 }
 
 std::string Simulation::FirstFailure(std::uint64_t seeds,

@@ -2,7 +2,7 @@
 # `wasm` builds it for browsers.
 add_executable(playground_program film.cc film.h main.cc)
 target_link_libraries(playground_program PRIVATE wringer_options sim_report
-                                                 sim_scene sim_kv)
+                                                 sim_kv_record sim_kv)
 if(NOT WASI)
   return()
 endif()

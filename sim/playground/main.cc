@@ -125,8 +125,8 @@ int Answer(const Request& request) {
   sim::RunOptions options;
   options.seed = request.seed;
   options.replay_line = CommandOf(request);
-  sim::SceneRecorder recorder(*parsed.scenario,
-                              {.files = parsed.scenario->cluster.nodes == 1});
+  sim::ClusterScene recorder(*parsed.scenario,
+                             {.files = parsed.scenario->cluster.nodes == 1});
   const bool film = request.format == "film";
   if (film) options.run_observers.push_back(&recorder);
   const auto result = sim::Run(*parsed.scenario, options);

@@ -11,6 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "sim/black_box/black_box.h"
 #include "sim/guest/guests.h"
+#include "sim/programs/programs_spec.h"
 #include "sim/programs/register_client.h"
 
 namespace wringer::sim {
@@ -59,9 +60,10 @@ class ProgramsRun final : public BlackBox {
 };
 
 const GuestSpec& ProgramsRun::SpecOf(NodeId node) const {
-  return *absl::c_find_if(scenario().guests, [node](const GuestSpec& spec) {
-    return absl::c_linear_search(spec.nodes, NodeName(node));
-  });
+  return *absl::c_find_if(
+      Programs(scenario()).guests, [node](const GuestSpec& spec) {
+        return absl::c_linear_search(spec.nodes, NodeName(node));
+      });
 }
 
 absl::Status ProgramsRun::Prepare() {

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/scenario/scenario.h"
+
 namespace wringer::sim {
 
 struct GuestSpec {
@@ -27,6 +29,16 @@ struct GuestClientSpec {
   bool serializable_reads = false;
   bool operator==(const GuestClientSpec&) const = default;
 };
+
+struct ProgramsSpec {
+  std::vector<GuestSpec> guests;
+  GuestClientSpec client;
+  bool operator==(const ProgramsSpec&) const = default;
+};
+
+inline const ProgramsSpec& Programs(const Scenario& scenario) {
+  return scenario.own.As<ProgramsSpec>();
+}
 
 }  // namespace wringer::sim
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "sim/black_box/black_box_system.h"
 #include "sim/programs/programs_run.h"
+#include "sim/programs/programs_spec.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
 
@@ -55,13 +56,13 @@ const Table& ClientTable() {
 
 const Table& GuestKeysTable() {
   static const Table kTable =
-      Only(FindField("workload.keys")->table(), {"count"});
+      Only(FindField(CommonTable(), "workload.keys")->table(), {"count"});
   return kTable;
 }
 
 const Table& GuestMixTable() {
-  static const Table kTable =
-      Only(FindField("workload.mix")->table(), {"get", "put", "cas"});
+  static const Table kTable = Only(
+      FindField(CommonTable(), "workload.mix")->table(), {"get", "put", "cas"});
   return kTable;
 }
 
@@ -79,14 +80,14 @@ const Table& GuestWorkloadTable() {
 }
 
 void CheckNodes(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
-  if (scenario.guests.empty()) {
+  if (Programs(scenario).guests.empty()) {
     return diagnostics->Error(
         "system", "no program is named",
         "add [[guests]] with nodes = [\"n1\"] and run = \"COMMAND\"");
   }
   std::set<NodeId> named;
-  for (std::size_t i = 0; i < scenario.guests.size(); ++i) {
-    for (const std::string& name : scenario.guests[i].nodes) {
+  for (std::size_t i = 0; i < Programs(scenario).guests.size(); ++i) {
+    for (const std::string& name : Programs(scenario).guests[i].nodes) {
       const NodeId node = ParseNodeName(name);
       if (IsReplica(node) && named.insert(node).second) continue;
       diagnostics->Error(
@@ -102,7 +103,7 @@ void CheckNodes(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 }
 
 void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
-  const GuestClientSpec& client = scenario.guest_client;
+  const GuestClientSpec& client = Programs(scenario).client;
   const WorkloadSpec& workload = scenario.workload;
   const bool redis = client.protocol == "redis";
   if (!redis && client.protocol != "etcd") {
@@ -144,8 +145,10 @@ class ProgramsSystem final : public BlackBoxSystem {
       workload->table = GuestWorkloadTable;
       table.fields.insert(
           workload,
-          {Rows<&Scenario::guests>("guests", GuestTable, "the programs"),
-           SubTable<&Scenario::guest_client>("client", ClientTable)});
+          {Rows<&Scenario::own, kAs<ProgramsSpec>, &ProgramsSpec::guests>(
+               "guests", GuestTable, "the programs"),
+           SubTable<&Scenario::own, kAs<ProgramsSpec>, &ProgramsSpec::client>(
+               "client", ClientTable)});
       return table;
     }();
     return kTable;
@@ -155,7 +158,7 @@ class ProgramsSystem final : public BlackBoxSystem {
                    Scenario* scenario) const override {
     BlackBoxSystem::SetDefaults(document, scenario);
     scenario->cluster.nodes = 1;
-    for (const GuestSpec& guest : scenario->guests) {
+    for (const GuestSpec& guest : Programs(*scenario).guests) {
       for (const std::string& name : guest.nodes) {
         const NodeId node = ParseNodeName(name);
         if (!IsReplica(node)) continue;
@@ -180,7 +183,7 @@ class ProgramsSystem final : public BlackBoxSystem {
   SystemWords WordsFor(const Scenario& scenario) const override {
     return {"The cluster",
             absl::StrCat("unmodified programs, ",
-                         scenario.guest_client.protocol, " protocol")};
+                         Programs(scenario).client.protocol, " protocol")};
   }
 };
 

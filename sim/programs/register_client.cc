@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/guest/client/outcome.h"
+#include "sim/programs/programs_spec.h"
 
 namespace wringer::sim {
 namespace {
@@ -24,7 +25,7 @@ RegisterClient::RegisterClient(const Scenario* scenario,
       calls_(*calls),
       random_(runtime_.world()->seed(), Purpose("programs.client"),
               runtime_.id().value()) {
-  const GuestClientSpec& spec = scenario->guest_client;
+  const GuestClientSpec& spec = Programs(*scenario).client;
   // Client i begins with node i.
   const std::uint32_t nodes = scenario->cluster.nodes;
   const std::uint32_t first = runtime_.id().value() - kClientNodeBase - 1;
@@ -57,7 +58,7 @@ absl::Status RegisterClient::Put(const std::string& key,
                                  const std::string& value) {
   if (etcd_) return etcd_->Put(key, value);
   WR_RETURN_IF_ERROR(redis_->Call({"SET", key, value}).status());
-  const std::uint32_t wanted = scenario_.guest_client.wait_for_replicas;
+  const std::uint32_t wanted = Programs(scenario_).client.wait_for_replicas;
   if (wanted == 0) return absl::OkStatus();
   const Nanos ms = scenario_.workload.timeout / 2 / kMillisecond + 1;
   const auto reply =

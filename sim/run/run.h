@@ -19,18 +19,15 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/run_context.h"
-#include "engine/query/query.h"
-#include "engine/query/run.h"
 #include "reports/history/history.h"
-#include "sim/kv/cluster/dated_table.h"
 #include "sim/run/halt.h"
-#include "sim/kv/oracle/leaderless/conflict_oracle.h"
-#include "sim/kv/oracle/oracle.h"
-#include "sim/kv/oracle/cluster_observer.h"
-#include "sim/kv/workload/recorder.h"
+#include "sim/run/inside_facts.h"
 #include "sim/run/invariant.h"
 #include "sim/run/liveness_facts.h"
 #include "sim/run/node_curves.h"
+#include "sim/run/run_observer.h"
+#include "sim/run/shard_map.h"
+#include "sim/run/workload_counts.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/trace.h"
 #include "sim/world/core/world.h"
@@ -46,7 +43,7 @@ struct RunOptions {
   TraceHub::Sink trace_sink;
   // Observers are called for every event. They must not change the run.
   std::vector<WorldObserver*> observers;
-  // These may also inspect the replicas.
+  // These also see messages and nodes.
   std::vector<RunObserver*> run_observers;
   // Stops the run at this time of the scenario. Until then the run is the same
   // as without the option.
@@ -58,9 +55,7 @@ struct RunOptions {
   // a long run can show how far it is. Must not change the run.
   std::function<void(Nanos elapsed)> on_progress;
   bool oracles = true;
-  // A query to send after the cluster has settled. If set, the run skips the
-  // "last look" phase.
-  std::optional<wringer::query::Query> query;
+  OwnPart own;  // options that only this system has
   // For self-tests: faults of this kind do nothing, and the ledger must show
   // that.
   std::optional<FaultKind> inert;
@@ -118,41 +113,9 @@ struct RunMetrics {
   std::uint64_t entries_checked = 0;
 };
 
-// Entries that replicas had executed but that no log contains at the end.
-struct LogForks {
-  struct Dropped {
-    OpId op;
-    // True if the leader that continued the log lacked the entry when its term
-    // began, or if no leader continued the log.
-    bool by_failover = false;
-    // The remaining log has another entry with this operation, and the dropped
-    // entry had no effect.
-    bool repeated = false;
-    // The operation took effect in the remaining log, without this entry.
-    bool takes_effect = false;
-  };
-  std::vector<Dropped> dropped;
-  // Terms that still have an entry in the log. The other terms were abandoned,
-  // and the answers of their leaders may be wrong.
-  std::vector<Term> kept;
-};
-
-// How many answers of a leaderless group were checked against the copies that
-// existed; see sim/kv/oracle/leaderless/overlap_oracle.h.
-struct CopyCoverage {
-  std::uint64_t answers = 0;
-  std::uint64_t judged = 0;
-};
-
-// See AwaitPurge in background_work.h.
-struct PurgeResult {
-  std::uint64_t tombstones = 0;   // that the replicas were allowed to purge
-  std::vector<std::string> left;  // the keys of those that stayed
-};
-
 struct RunResult {
   std::uint64_t seed = 0;
-  // When each operation was due, by client and ordinal (OpSource::schedule).
+  // When each operation was due, by client and ordinal.
   std::vector<std::vector<Nanos>> schedule;
   std::uint64_t digest = 0;
   std::vector<DigestMark> digest_marks;
@@ -189,7 +152,7 @@ struct RunResult {
   bool detectors_checked = false;
   // Set for kStuck if the design need not recover from these faults.
   std::optional<Waived> stuck_waived;
-  // A group has used a term again after a silent loss (Oracle::OnTermReused).
+  // A group has used a term again after a silent loss.
   bool term_reused = false;
 
   // Acknowledged writes that no replica has at the end: no replica has their
@@ -208,14 +171,11 @@ struct RunResult {
   // Statistics of write conflicts, if several leaders accept writes.
   std::optional<WriteConflicts> conflicts;
 
-  // The answer to RunOptions::query, and how long it took. Unset if there was
-  // no answer.
-  std::optional<absl::StatusOr<query::Answer>> answer;
-  Nanos answer_took = 0;
+  OwnPart own;  // results that only this system has
 
   // Which group owned which keys, and since when. One table with one shard if
   // the cluster has one group.
-  std::vector<DatedTable> shards;
+  std::vector<DatedShards> shards;
   // The members of each group at first, and then every change. Empty without
   // shards.
   std::vector<DatedMembers> members;

@@ -5,7 +5,6 @@
 #include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
-#include "sim/kv/cluster/translate.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
 #include "sim/world/fault/fault_plan.h"

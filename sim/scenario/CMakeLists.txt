@@ -1,34 +1,33 @@
 add_compile_options(${WR_RARE_FLAGS})
 
 # The plain data stands at the top; `schema/` is the table of the format, on top
-# of engine/settings. `file/` turns text into scenarios and back; what depends on
-# the replication model it asks sim/kv/design, which rests on all the others.
+# of engine/settings. `file/` turns text into scenarios and back; what depends on the system under test it asks
+# sim/system.
 wringer_library(
   sim_scenario_format
   SOURCES
     names.cc
+    load_curve.cc
     presets.cc
     regions.cc
     scenario.cc
-    synced_store.cc
     schema/codecs_file.cc
     schema/codecs_load.cc
     schema/codecs_target.cc
     schema/codecs_trigger.cc
     schema/finish_fault.cc
     schema/schema_black_box.cc
-    schema/schema_cluster.cc
     schema/schema_faults.cc
     schema/schema_load.cc
     schema/schema_random.cc
     schema/schema_world.cc
     check/target.cc
   HEADERS
-    design_spec.h
     expect_spec.h
+    cluster_spec.h
+    own_part.h
     fault_kind.h
     fault_spec.h
-    guest_spec.h
     random_kinds.h
     target_spec.h
     values.h
@@ -38,7 +37,6 @@ wringer_library(
     schema/schema.h
   DEPS
     engine_base
-    engine_deployment_spec
     engine_settings
     sim_rules)
 if(NOT WASI)
@@ -48,13 +46,12 @@ wringer_library(
   sim_scenario
   SOURCES
     ${from_disk}
-    file/check_deployment.cc
-    file/check_design.cc
     file/check_faults.cc
     file/check_matrix.cc
     file/check_reach.cc
     file/check_timeline.cc
-    file/check_workload.cc
+    file/check_expect.cc
+    file/check_world.cc
     file/dump.cc
     file/format.cc
     file/json_schema.cc
@@ -67,6 +64,5 @@ wringer_library(
     file/scenario_folder.h
   DEPS
     engine_base
-    sim_design
     sim_scenario_format
     sim_system)

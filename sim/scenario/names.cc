@@ -21,9 +21,6 @@ WR_ENUM_NAMES(ConfigServiceKind, kRaft, "config service",
               {"none", "no epochs are granted"},
               {"scripted", "a service outside the cluster that never fails"},
               {"raft", "a Raft group m1..mN that faults can hit"})
-WR_ENUM_NAMES(shard::Placement, kHash, "placement",
-              {"range", "neighbouring keys are in one shard"},
-              {"hash", "by Redis slot: keys are spread over all shards"})
 WR_ENUM_NAMES(NetworkProfile, kPerfect, "network profile",
               {"lan", "0.1 ms, no loss"}, {"wan", "30 to 40 ms"},
               {"flaky-wifi", "2 to 20 ms with a long tail, 1 % loss"},
@@ -259,6 +256,25 @@ std::string TargetName(const Target& target) {
       return std::string(NameOf(target.role));
   }
   return "-";
+}
+
+std::string NodeNames(const std::vector<NodeId>& nodes) {
+  std::string text;
+  for (const NodeId node : nodes) {
+    absl::StrAppend(&text, text.empty() ? "" : ", ", NodeName(node));
+  }
+  return text;
+}
+
+const char* TextOf(FaultClass fault_class) {
+  // In the order of FaultClass.
+  static constexpr const char* kAfter[] = {
+      "no fault at all",         "a crash",       "a power loss",
+      "a network partition",     "a wrong clock", "the loss of a disk",
+      "an order of an operator",
+  };
+  static_assert(std::size(kAfter) == std::size_t(FaultClass::kConfig) + 1);
+  return kAfter[std::size_t(fault_class)];
 }
 
 }  // namespace wringer::sim

@@ -16,6 +16,12 @@ namespace wringer::sim {
 // The names of all violations, such as "safety/lost-ack".
 const std::vector<Slice>& KnownViolations();
 
+// "n1, n2"
+std::string NodeNames(const std::vector<NodeId>& nodes);
+
+// "a power loss".
+const char* TextOf(FaultClass fault_class);
+
 // "n3", "zone:east", "leader": as scenario files write a target.
 std::string TargetName(const Target& target);
 // Returns nullopt if `text` does not have the form of a target. Does not check

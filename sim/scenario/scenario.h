@@ -1,10 +1,10 @@
 // A scenario: cluster, world, workload, faults and expectations of a run, as
 // plain data. Together with the build and the seed, it determines the run.
 //
-// A default-constructed Scenario is a valid one: three nodes, synchronous
-// primary-backup over the memory engine on a LAN, no faults. A scenario from
-// ParseScenario (file/scenario_file.h) has passed all checks. If
-// ParseOptions::across was false, each setting was checked only by itself.
+// A default-constructed Scenario is a valid one: three nodes on a LAN, no
+// faults. A scenario from ParseScenario (file/scenario_file.h) has passed all
+// checks. If ParseOptions::across was false, each setting was checked only by
+// itself.
 #ifndef WR_SIM_SCENARIO_SCENARIO_H_
 #define WR_SIM_SCENARIO_SCENARIO_H_
 
@@ -15,17 +15,14 @@
 
 #include "engine/base/run_context.h"
 #include "engine/base/types.h"
-#include "engine/server/deploy/deployment_spec.h"
-#include "sim/kv/scenario/kv_spec.h"
+#include "sim/scenario/cluster_spec.h"
 #include "sim/scenario/expect_spec.h"
 #include "sim/scenario/fault_spec.h"
-#include "sim/programs/programs_spec.h"
+#include "sim/scenario/own_part.h"
 #include "sim/scenario/workload_spec.h"
 #include "sim/scenario/world_spec.h"
 
 namespace wringer::sim {
-
-using deploy::DeploymentSpec;
 
 inline constexpr std::uint32_t kScenarioFormat = 1;
 
@@ -75,23 +72,17 @@ struct Scenario {
 
   RunSpec run;
   ClusterSpec cluster;
-  StorageSpec storage;
-  WalOptions wal = DefaultWal();
-  ReplicationSpec replication;
-  OverloadSpec overload;
   NetworkSpec network;
   DiskSpec disk;
   ClockSpec clocks;
   CpuSpec cpu;
   WorkloadSpec workload;
-  std::vector<GuestSpec> guests;
-  GuestClientSpec guest_client;
   FaultsSpec faults;
   ExpectSpec expect;
-  std::optional<DeploymentSpec> deployment;
   std::optional<RegressionSpec> regression;
   std::optional<MatrixSpec> matrix;
   std::optional<CapsuleSpec> capsule;
+  OwnPart own;  // the tables that the system adds
 
   bool operator==(const Scenario&) const = default;
 };

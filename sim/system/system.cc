@@ -53,4 +53,18 @@ const System& SystemOf(const Scenario& scenario) {
   return *system;
 }
 
+std::vector<NodeId> ConfigNodesOf(const Scenario& scenario) {
+  if (scenario.cluster.config_service == ConfigServiceKind::kNone ||
+      !TraitsOf(scenario).uses_config_service)
+    return {};
+  const bool group =
+      scenario.cluster.config_service == ConfigServiceKind::kRaft;
+  const std::uint32_t count = group ? scenario.cluster.config_nodes : 1;
+  std::vector<NodeId> nodes;
+  for (std::uint32_t i = 1; i <= count; ++i) {
+    nodes.push_back(NodeId(kConfigNodeBase + i));
+  }
+  return nodes;
+}
+
 }  // namespace wringer::sim

@@ -7,8 +7,8 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
-#include "sim/kv/design/common.h"
-#include "sim/kv/design/expectation.h"
+#include "sim/rules/guarantees.h"
+#include "sim/scenario/names.h"
 #include "sim/system/system.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
@@ -153,7 +153,7 @@ std::uint8_t GuaranteesOf(const Scenario& scenario, const RunResult& result,
     may = SystemOf(scenario).MayViolate(alone, {*kind});
   }
   // A failed sync drops unsynced writes, as a power loss does.
-  if (kind == FaultKind::kIoError && !SyncsBeforeAck(scenario.wal) &&
+  if (kind == FaultKind::kIoError && !TraitsOf(scenario).syncs_before_ack &&
       (entry.fault.on.sync || entry.fault.on.write_back) &&
       !TraitsOf(scenario).has_log) {
     may |= SystemOf(scenario).MayViolate(scenario, {FaultKind::kPowerLoss});

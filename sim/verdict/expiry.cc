@@ -12,7 +12,7 @@
 #include "engine/base/counted.h"
 #include "reports/history/describe.h"
 #include "reports/report/figures.h"
-#include "sim/kv/run/settling.h"
+#include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
 namespace {

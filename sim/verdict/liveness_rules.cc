@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "absl/algorithm/container.h"
-#include "sim/kv/design/expectation.h"
-#include "sim/kv/scenario/synced_store.h"
+#include "sim/rules/guarantees.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -168,8 +168,8 @@ class LivenessRules {
     }
     const FaultKind kind = entry.fault.kind;
     if (InfoOf(kind).breaks == FaultClass::kPowerLoss) {
-      return !SyncsBeforeAck(scenario_.wal) ||
-             !SyncsItsStore(scenario_.storage);
+      return !TraitsOf(scenario_).syncs_before_ack ||
+             !TraitsOf(scenario_).syncs_its_store;
     }
     return InfoOf(kind).breaks == FaultClass::kDamage ||
            kind == FaultKind::kForeignDisk || kind == FaultKind::kIoHang;

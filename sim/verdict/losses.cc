@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
-#include "sim/kv/design/expectation.h"
+#include "sim/rules/guarantees.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/evidence.h"
 

@@ -9,7 +9,7 @@
 #include "engine/base/check.h"
 #include "reports/check/check_history.h"
 #include "reports/transactions/transactions.h"
-#include "sim/kv/design/design.h"
+#include "sim/rules/guarantees.h"
 #include "sim/system/system.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/expiry.h"
@@ -427,23 +427,20 @@ class SafetyRules {
     if (!result_.conflicts) return;
     const WriteConflicts& conflicts = *result_.conflicts;
     const auto& faults = result_.ledger.entries();
-    const CopyGuarantees promises =
-        DesignOf(scenario_).GuaranteesOfCopies(scenario_);
+    const SystemTraits traits = TraitsOf(scenario_);
     const bool disks_failed =
         absl::c_any_of(faults, [&](const LedgerEntry& entry) {
           const std::optional<FaultKind> kind = EffectiveKind(entry);
           if (!kind) return false;
           return DamagesDisk(*kind) ||
                  (InfoOf(*kind).breaks == FaultClass::kPowerLoss &&
-                  !promises.synced);
+                  !traits.syncs_copies);
         });
-    const bool merges =
-        scenario_.replication.quorum.versions == VersionScheme::kMerge;
     const bool broken = conflicts.lost + conflicts.revived > 0 ||
-                        (merges && conflicts.changes_wrong() > 0);
+                        (traits.merges && conflicts.changes_wrong() > 0);
     RuleResult result{Rule::kConflict};
     if (broken || conflicts.dropped > 0) result.status = RuleStatus::kViolated;
-    if (!promises.keeps_concurrent) {
+    if (!traits.keeps_concurrent) {
       result.waiver = Waiver::kWeakDesign;
     } else if (disks_failed && conflicts.dropped == 0) {
       result.waiver = Waiver::kBeyondDesign;

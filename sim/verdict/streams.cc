@@ -17,12 +17,12 @@ Streams::Streams(const RunResult& result, Nanos end) : end_(end) {
     return;
   }
   tables_ = result.shards;
-  for (const DatedTable& one : tables_) {
+  for (const DatedShards& one : tables_) {
     std::vector<std::uint32_t>& groups = groups_.emplace_back();
     for (std::size_t i = 0; i < result.history.key_count(); ++i) {
       const Slice name =
           result.history.key_name(static_cast<reports::KeyId>(i));
-      groups.push_back(one.table.FindUserKey(name).group.value());
+      groups.push_back(one.map->GroupOf(name));
     }
   }
   all_ = reports::MeasureService(
@@ -78,15 +78,14 @@ std::set<std::uint32_t> Streams::GroupsUsedBy(
 // the range counted, the failures would seem more frequent than they are.
 std::uint32_t Streams::FirstGroupOf(const reports::Scan& scan) const {
   if (tables_.empty() || !scan.request) return 0;
-  const shard::Table& table = tables_[TableAt(scan.call_ns)].table;
-  if (table.placement() == shard::Placement::kHash) return 0;
   const reports::ScanRequest& keys = *scan.request;
-  return table.Find(keys.descending ? keys.end : keys.begin).group.value();
+  return tables_[TableAt(scan.call_ns)].map->FirstGroupOfScan(
+      keys.descending ? keys.end : keys.begin);
 }
 
 std::size_t Streams::TableAt(Nanos ns) const {
   const auto next = absl::c_partition_point(
-      tables_, [ns](const DatedTable& one) { return one.since <= ns; });
+      tables_, [ns](const DatedShards& one) { return one.since <= ns; });
   return std::size_t(std::max<std::ptrdiff_t>(1, next - tables_.begin()) - 1);
 }
 

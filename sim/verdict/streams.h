@@ -54,7 +54,7 @@ class Streams {
   std::size_t TableAt(Nanos ns) const;
 
   Nanos end_;
-  std::vector<DatedTable> tables_;  // empty if there is one group
+  std::vector<DatedShards> tables_;  // empty if there is one group
   std::vector<std::vector<std::uint32_t>> groups_;  // by table, then by key
   std::vector<reports::ServedStream> all_;
 };

@@ -74,11 +74,11 @@ struct Verdict {
   std::vector<reports::CheckResult> checks;
   ServiceLevel service_level;
   // The guarantees that the design may violate under the faults of the run, and
-  // without any fault, as bits of Guarantee (sim/kv/design/expectation.h).
+  // without any fault, as bits of Guarantee (sim/rules/guarantees.h).
   std::uint8_t may = 0;
   std::uint8_t may_always = 0;
-  // Time of the first fault that can excuse a violation (waived_answers.h). Unset if
-  // there was none.
+  // Time of the first fault that can excuse a violation (waived_answers.h).
+  // Unset if there was none.
   std::optional<Nanos> waived_from;
   // How many answers were judged, which means that an unexplained loss or a
   // wrong result would have failed the run. Unset if the scenario sets

@@ -15,6 +15,7 @@
 #include "engine/query/parser.h"
 #include "reports/history/history.h"
 #include "sim/kv/cluster/cluster.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/trace.h"
 #include "sim/world/core/world.h"
@@ -29,9 +30,9 @@ inline constexpr Slice kFilteredScan =
 inline sim::Scenario ThreeGroups(std::uint64_t keys) {
   sim::Scenario scenario;
   scenario.cluster.nodes = 6;
-  scenario.cluster.groups = 3;
+  sim::Kv(scenario.cluster).groups = 3;
   scenario.cluster.config_service = sim::ConfigServiceKind::kNone;
-  scenario.replication.model = sim::ReplicationModel::kRaft;
+  sim::Kv(scenario).replication.model = sim::ReplicationModel::kRaft;
   scenario.workload.clients = 1;
   scenario.workload.keys.count = keys;
   scenario.workload.records = true;

@@ -77,10 +77,16 @@ endfunction()
 
 wringer_layer_test(protocols "^engine_(base|txn|wire|replication|config_service|failure_detector)")
 wringer_layer_test(engine "^engine_")
-wringer_layer_test(world "^(engine_(base|env|fiber|settings|deployment_spec)|sim_(core|net|disk|fault|design|machine|rules|system|scenario(_format)?))$")
-# All of sim that calls no checker.
+set(world "engine_(base|env|fiber|settings)|sim_(core|net|disk|fault|machine|rules|system|scenario|scenario_format)")
+wringer_layer_test(world "^(${world})$")
+# All that a user's program links. It has nothing of our database.
 wringer_layer_test(
-  sim "^(engine_|reports_(history|scene|stats)$|sim_([^celv]|c[^l]|cl[^i]|explore))")
+  simulator
+  "^(${world}|engine_posix|engine_posix_calls|reports_.*|sim_(run|record|black_box|verdict|explain|report|campaign|sweep|compare|score|cli|cli_main|library))$")
+# The runs of our database call no checker.
+wringer_layer_test(
+  sim
+  "^(${world}|engine_.*|reports_(history|scene|stats)|sim_(run|design|workload|oracle|cluster|swarm|kv_scenario|kv_check|kv_run))$")
 wringer_layer_test(reports "^reports_")
 
 # The same link refuses an engine that calls up into sim.
@@ -103,7 +109,7 @@ if(NOT WR_SANITIZE)
     get_target_property(type ${library} TYPE)
     if(type STREQUAL "STATIC_LIBRARY" AND library MATCHES "^(engine|sim)_"
        AND NOT library MATCHES
-               "^(sim_(cli|explore|guest(_host|_kernel)?$|kv|library|program_check|program_verdict|programs|system|tracer)|engine_deploy$)")
+               "^(sim_(cli|campaign|compare|report|score|sweep|guest(_host|_kernel)?$|kv$|kv_doctor|library|program_check|program_verdict|programs|system|tracer)|engine_deploy$)")
       list(APPEND simulated $<TARGET_FILE:${library}>)
     endif()
   endforeach()

@@ -40,11 +40,11 @@ recipe_line(engine/replication/factory.cc "\nnamespace wringer::replication {"
 recipe_line(engine/replication/factory.cc "    {\"single\", "
             "    {\"toy\", Make<toy::Toy>, toy::ToyCapabilities},")
 recipe_line(engine/design/design.h "};\n\nstruct ReplicationSpec" "  kToy,")
-recipe_line(engine/settings/names.cc "    {\"chain\","
+recipe_line(engine/design/names.cc "    {\"chain\","
             "    {\"toy\", \"one node\"},")
 # The last enumerator stands beside the names.
 string(REPLACE "ReplicationModel, kQuorum," "ReplicationModel, kToy,"
-               text_of_engine/settings/names.cc "${text_of_engine/settings/names.cc}")
+               text_of_engine/design/names.cc "${text_of_engine/design/names.cc}")
 recipe_line(sim/kv/design/design.cc "const Design& SingleDesign();"
             "const Design& ToyDesign();")
 recipe_line(sim/kv/design/design.cc "    case ReplicationModel::kSingle:"
@@ -94,7 +94,7 @@ function(recipe_sources unit)
   set_source_files_properties(${ARGN} PROPERTIES UNITY_GROUP ${unit})
   set(sources ${sources} ${ARGN} PARENT_SCOPE)
 endfunction()
-foreach(library engine_settings sim_scenario_format sim_scenario sim_design sim_fault)
+foreach(library engine_design sim_scenario_format sim_scenario sim_design sim_fault)
   get_target_property(folder ${library} SOURCE_DIR)
   get_target_property(own ${library} SOURCES)
   list(FILTER own INCLUDE REGEX "\\.cc$")

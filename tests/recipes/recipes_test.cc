@@ -1,6 +1,7 @@
 // A cluster with the toy model on the toy engine, in the simulator. The suites
 // for all engines and all models are linked with this file.
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "tests/sim/kv/run/scenarios.h"
 
@@ -9,9 +10,9 @@ namespace {
 
 Scenario Toys() {
   Scenario scenario = Small();
-  scenario.replication.model = *FindName<ReplicationModel>("toy");
-  scenario.storage.engine = "toy";
-  scenario.storage.memory.checkpoint_every = 4 * kKiB;
+  Kv(scenario).replication.model = *FindName<ReplicationModel>("toy");
+  Kv(scenario).storage.engine = "toy";
+  Kv(scenario).storage.memory.checkpoint_every = 4 * kKiB;
   DesignOf(scenario).Fit(&scenario);
   return scenario;
 }

@@ -2,7 +2,7 @@
 wringer_library(
   engine_node_file
   SOURCES node_file.cc
-  DEPS engine_base engine_gateway engine_settings absl::status absl::statusor
+  DEPS engine_base engine_gateway engine_design absl::status absl::statusor
   PRIVATE_DEPS absl::strings)
 
 # For `deploy rescue`, which reads what `wringerd export` prints.

@@ -16,8 +16,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
-#include "engine/server/gateway/users/user.h"
 #include "engine/design/design.h"
+#include "engine/server/gateway/users/user.h"
 
 namespace wringer::daemon {
 

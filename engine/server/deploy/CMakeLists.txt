@@ -23,7 +23,6 @@ wringer_library(
     notes.cc
     order.cc
     processes.cc
-    program.cc
     rescue.cc
     restart.cc
     roster.cc

@@ -32,7 +32,7 @@ constexpr Slice kOfNode =
 
 // `words` is passed to a shell unquoted, so it must have no special characters.
 absl::Status OpenSsl(const std::string& folder, Slice words) {
-  const Ended ended = RunProgram(
+  const posix::Ended ended = posix::RunProgram(
       {.words = {"sh", "-c",
                  absl::StrCat("umask 077; openssl ", words, " 2>openssl.log")},
        .folder = folder});

@@ -23,8 +23,8 @@
 #include "absl/strings/strip.h"
 #include "engine/posix/address.h"
 #include "engine/posix/small_files.h"
-#include "engine/server/deploy/processes.h"
 #include "engine/posix/subprocess.h"
+#include "engine/server/deploy/processes.h"
 
 namespace wringer::deploy {
 namespace {
@@ -350,7 +350,8 @@ NodeState LookAt(const std::string& binary, const std::string& folder,
       ::access((folder + "/g2/log").c_str(), F_OK) != 0) {
     return state;
   }
-  const Ended shown = RunProgram({.words = {binary, "show", "--data", folder}});
+  const posix::Ended shown =
+      posix::RunProgram({.words = {binary, "show", "--data", folder}});
   state.formatted = true;
   state.uncertified = ::access((folder + "/ca.pem").c_str(), F_OK) != 0;
   for (const Slice line : absl::StrSplit(shown.out, '\n')) {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "engine/server/deploy/notes.h"
 #include "engine/posix/subprocess.h"
+#include "engine/server/deploy/notes.h"
 
 namespace wringer::deploy {
 
@@ -30,10 +30,10 @@ absl::Status HashPasswords(Order* order) {
   const std::string& binary = order->deployment.binary;
   bool failed = false;
   const auto hash = [&](Slice user, Slice password) {
-    const Ended ended =
-        RunProgram({.words = {binary, "hash", "--salt",
-                              absl::StrCat(user, " ", spec.folder)},
-                    .input = absl::StrCat(password, "\n")});
+    const posix::Ended ended =
+        posix::RunProgram({.words = {binary, "hash", "--salt",
+                                     absl::StrCat(user, " ", spec.folder)},
+                           .input = absl::StrCat(password, "\n")});
     failed |= !ended.ok() || ended.out.empty();
     return std::string(absl::StripSuffix(ended.out, "\n"));
   };

@@ -56,7 +56,7 @@ std::vector<std::string> Ssh(const std::string& host,
 }
 
 absl::StatusOr<std::string> ResultOf(const std::string& host,
-                                     const Ended& ended) {
+                                     const posix::Ended& ended) {
   if (ended.ok()) return ended.out;
   if (ended.code == kNoConnection) {
     return absl::UnavailableError(absl::StrCat(
@@ -84,17 +84,18 @@ absl::StatusOr<std::string> DoTaskOn(const std::string& host,
                                      const std::string& input,
                                      const std::string& binary) {
   if (host.empty()) return DoTask(words, input, binary);
-  return ResultOf(host, RunProgram({.words = Ssh(host, TaskLine(words)),
-                                    .input = input,
-                                    .in_file = "/dev/null"}));
+  return ResultOf(host, posix::RunProgram({.words = Ssh(host, TaskLine(words)),
+                                           .input = input,
+                                           .in_file = "/dev/null"}));
 }
 
 absl::Status Fetch(const std::string& host, const std::string& from,
                    const std::string& to) {
-  return ResultOf(host, RunProgram({.words = Ssh(host, {"cat", "--", from}),
-                                    .capture = false,
-                                    .in_file = "/dev/null",
-                                    .out_file = to}))
+  return ResultOf(host,
+                  posix::RunProgram({.words = Ssh(host, {"cat", "--", from}),
+                                     .capture = false,
+                                     .in_file = "/dev/null",
+                                     .out_file = to}))
       .status();
 }
 

@@ -23,8 +23,8 @@
 #include "engine/base/status_macros.h"
 #include "engine/posix/address.h"
 #include "engine/posix/small_files.h"
-#include "engine/server/deploy/processes.h"
 #include "engine/posix/subprocess.h"
+#include "engine/server/deploy/processes.h"
 
 namespace wringer::deploy {
 namespace {
@@ -46,7 +46,7 @@ struct Task {
     return i < others.size() ? Slice(others[i]) : Slice();
   }
   static absl::Status Run(const std::vector<std::string>& words) {
-    const Ended ended = RunProgram({.words = words});
+    const posix::Ended ended = posix::RunProgram({.words = words});
     if (ended.ok()) return absl::OkStatus();
     return absl::UnavailableError(
         absl::StrCat(words.front(), " ", words[1], " failed: ", ended.out));
@@ -63,9 +63,9 @@ Result Look(const Task& task) {
 
 // The node's systemd unit. The Debian package installs the unit template.
 absl::StatusOr<std::string> UnitOf(const std::string& folder) {
-  const Ended ended =
-      RunProgram({.words = {"systemd-escape", "--path",
-                            "--template=wringerd@.service", folder}});
+  const posix::Ended ended =
+      posix::RunProgram({.words = {"systemd-escape", "--path",
+                                   "--template=wringerd@.service", folder}});
   if (ended.ok()) {
     return std::string(absl::StripTrailingAsciiWhitespace(ended.out));
   }
@@ -76,7 +76,7 @@ absl::StatusOr<std::string> UnitOf(const std::string& folder) {
 absl::StatusOr<std::string> EndOfLog(const Task& task) {
   if (task.Word(0) != "systemd") return posix::ReadFile(LogOf(task.folder));
   WR_ASSIGN_OR_RETURN(const std::string unit, UnitOf(task.folder));
-  return RunProgram(
+  return posix::RunProgram(
              {.words = {"journalctl", "--quiet", "--output=cat", "--lines=1",
                         "--identifier=wringerd", "--unit=" + unit}})
       .out;
@@ -374,12 +374,13 @@ Result ExportNode(const Task& task) {
   const std::string file = task.folder + "/saved.resp";
   std::error_code error;
   fs::remove(file, error);  // left by an interrupted command
-  Subprocess program{.words = {task.binary, "export", "--help"}};
+  posix::Subprocess program{.words = {task.binary, "export", "--help"}};
   // An older wringerd does not know --retire, so look for it in the help.
-  const bool asks = absl::StrContains(RunProgram(program).out, "--retire");
+  const bool asks =
+      absl::StrContains(posix::RunProgram(program).out, "--retire");
   program.words = {task.binary, "export", "--data", task.folder, "--to", file};
   if (asks) program.words.push_back("--retire");
-  const Ended ended = RunProgram(program);
+  const posix::Ended ended = posix::RunProgram(program);
   // An incomplete export has a summary too, although its exit code is not 0.
   if (ended.out.starts_with("keys = ")) return ended.out;
   return absl::UnavailableError("its data cannot be read");  // see stderr

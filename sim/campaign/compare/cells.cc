@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
-#include "sim/cli/load.h"
+#include "sim/campaign/sweep/files.h"
 
 namespace wringer::cli {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/settings/diagnostic.h"
-#include "sim/cli/compare_designs.h"
+#include "sim/campaign/sweep/options.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {

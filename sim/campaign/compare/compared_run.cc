@@ -14,7 +14,7 @@
 #include "sim/explain/service_level_words.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/scenario/regions.h"
-#include "sim/kv/scenario/synced_store.h"
+#include "sim/system/system.h"
 #include "sim/verdict/judge.h"
 #include "sim/verdict/safety_rules.h"
 #include "sim/verdict/streams.h"
@@ -162,7 +162,7 @@ std::string DefectOf(const sim::JudgedRun& run) {
     return "the run passed its limit of events";
   }
   const std::vector<NodeId>& refusing = run.result.refusing;
-  if (!refusing.empty() && !sim::SyncsItsStore(run.scenario.storage)) {
+  if (!refusing.empty() && !sim::TraitsOf(run.scenario).syncs_its_store) {
     return absl::StrCat(NodeName(refusing[0]),
                         " stopped for good: its storage engine never syncs");
   }

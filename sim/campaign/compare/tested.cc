@@ -9,18 +9,18 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/settings/units.h"
-#include "sim/kv/design/expectation.h"
-#include "sim/kv/design/risk.h"
+#include "sim/rules/guarantees.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/regions.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
 
 // The value of a key, as in a scenario file but without quotes.
 std::string ValueAt(const sim::Scenario& scenario, Slice path) {
-  const sim::Table* table = &sim::ScenarioTable();
+  const sim::Table* table = &sim::SystemOf(scenario).table();
   const void* object = &scenario;
   for (const Slice key : absl::StrSplit(path, '.')) {
     const sim::Field* field = table->Find(key);

@@ -57,7 +57,7 @@ void BackgroundProgram::Start(const std::vector<std::string>& words,
   const int out =
       ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
   if (out >= 0) ::dup2(out, STDERR_FILENO);
-  deploy::Become({.words = words, .folder = "", .capture = false}, out);
+  posix::Become({.words = words, .folder = "", .capture = false}, out);
 }
 
 bool BackgroundProgram::Running() {
@@ -87,7 +87,7 @@ void CancelJobs(const std::string& log) {
     if (number) id = word;
   }
   if (!id.empty()) {
-    deploy::RunProgram(
+    posix::RunProgram(
         {.words = {"scancel", id}, .folder = "", .capture = true});
   }
 }

@@ -5,6 +5,7 @@
 
 #include "engine/base/check.h"
 #include "sim/campaign/shrink/edits.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -229,12 +230,7 @@ std::optional<Scenario> WithoutNode(const Scenario& scenario, NodeId node) {
       }
     }
   }
-  if (next.replication.primary_backup.primary == node) return std::nullopt;
-  MoveUp(&next.replication.primary_backup.primary, node);
-  QuorumOptions& quorum = next.replication.quorum;
-  quorum.n = std::min<std::uint32_t>(quorum.n, next.cluster.nodes);
-  quorum.w = std::min<std::uint32_t>(quorum.w, quorum.n / 2 + 1);
-  quorum.r = std::min<std::uint32_t>(quorum.r, quorum.n / 2 + 1);
+  if (!SystemOf(next).RemoveNode(node, &next)) return std::nullopt;
   Subset kept;
   for (std::size_t i = 0; i < next.faults.timeline.size(); ++i) {
     if (TakeFrom(&next.faults.timeline[i], node)) kept.push_back(i);

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/settings/units.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -82,11 +83,8 @@ void ProbeSeeds(const Scenario& scenario, Prober* prober, Tolerance* out) {
 }
 
 void ProbeEngines(const Scenario& scenario, Prober* prober, Tolerance* out) {
-  for (const Slice name : StorageEngineChoices().Built()) {
+  for (const auto& [name, next] : SystemOf(scenario).Variants(scenario)) {
     if (prober->stopped()) return;
-    if (name == scenario.storage.engine) continue;
-    Scenario next = scenario;
-    next.storage.engine = std::string(name);
     if (prober->Failing({next})[0]) out->engines.emplace_back(name);
   }
 }

@@ -4,7 +4,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "sim/kv/design/design.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
@@ -13,9 +12,8 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::string_view kSections[] = {
-    "cluster", "storage", "wal",    "replication", "overload",
-    "network", "disk",    "clocks", "cpu",         "workload"};
+// Tables that do not describe the system or its world.
+constexpr std::string_view kOtherTables[] = {"run", "faults", "expect"};
 // Settings that have shrinking passes of their own, or must not change.
 constexpr std::string_view kKept[] = {
     "replication.model",  "cluster.nodes",       "workload.clients",
@@ -36,44 +34,11 @@ void Walk(const Table& table, const void* object, const void* standard,
     } else if (field.form == Field::Form::kValue) {
       const auto value = field.write(object);
       const auto usual = field.write(standard);
-      if (value && usual && *value != *usual) {
+      if (!field.required && value && usual && *value != *usual) {
         out->push_back({at, *value, *usual});
       }
     }
   }
-}
-
-// True if the run uses the option at `path` even when the option's own model or
-// engine is not selected.
-bool HasSecondUse(const Scenario& scenario, std::string_view path) {
-  const ConfigServiceKind config = scenario.cluster.config_service;
-  if (config != ConfigServiceKind::kNone &&
-      DesignOf(scenario).TakesEpochsOf(scenario)) {
-    // The config service takes its timeouts from the options of the failure
-    // detector. If it uses Raft, it also reads the options of Raft.
-    if (path.starts_with("replication.detector.")) return true;
-    if (path.starts_with("replication.raft.")) {
-      return config == ConfigServiceKind::kRaft;
-    }
-  }
-  // All engines use these.
-  return path == "storage.memory.checkpoint_every" || path == "storage.scrub";
-}
-
-// Whether the run has no use for the setting at `path`.
-bool IsUnused(const Scenario& scenario, std::string_view path) {
-  if (HasSecondUse(scenario, path)) return false;
-  const auto below = [path](std::string_view table) {
-    return path.size() > table.size() && path[table.size()] == '.' &&
-           path.substr(0, table.size()) == table;
-  };
-  for (const ReplicationModel model : AllModels()) {
-    if (model == scenario.replication.model) continue;
-    if (below(absl::StrCat("replication.", NameOf(model)))) return true;
-  }
-  const bool of_an_engine = below("storage") && path != "storage.engine";
-  if (of_an_engine && !below("storage." + scenario.storage.engine)) return true;
-  return below("replication.detector") && !RunsDetector(scenario);
 }
 
 }  // namespace
@@ -81,7 +46,7 @@ bool IsUnused(const Scenario& scenario, std::string_view path) {
 Scenario WithoutUnusedOptions(const Scenario& scenario) {
   std::vector<ChangedSetting> unused = ChangedSettings(scenario);
   std::erase_if(unused, [&scenario](const ChangedSetting& setting) {
-    return !IsUnused(scenario, setting.path);
+    return !SystemOf(scenario).IsUnused(scenario, setting.path);
   });
   return WithDefaults(scenario, unused).value_or(scenario);
 }
@@ -92,9 +57,12 @@ std::vector<ChangedSetting> ChangedSettings(const Scenario& scenario) {
   const void* standard = top.defaults();
   for (const Field& field : top.fields) {
     const std::string_view key(field.key.data(), field.key.size());
-    if (!absl::c_linear_search(kSections, key)) continue;
-    Walk(field.table(), field.find(&scenario), field.find(standard),
-         std::string(key), &out);
+    if (field.form != Field::Form::kTable ||
+        absl::c_linear_search(kOtherTables, key))
+      continue;
+    const void* usual = field.find(standard);  // null for an optional table
+    if (usual == nullptr) continue;
+    Walk(field.table(), field.find(&scenario), usual, std::string(key), &out);
   }
   return out;
 }

@@ -18,10 +18,9 @@ struct ChangedSetting {
   std::string standard;  // the default, as TOML text
 };
 
-// Covers the tables cluster, storage, wal, replication, network, disk, clocks,
-// cpu and workload. Leaves out the replication model, which must not change,
-// and settings that have shrinking passes of their own, such as the number of
-// nodes.
+// Covers the tables of the system, the world and the workload. Leaves out the
+// replication model, which must not change, and settings that have shrinking
+// passes of their own, such as the number of nodes.
 std::vector<ChangedSetting> ChangedSettings(const Scenario& scenario);
 
 // Resets these settings to their defaults. Returns nullopt if the result would

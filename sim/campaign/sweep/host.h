@@ -9,8 +9,8 @@
 
 namespace wringer::cli {
 
-using deploy::Ended;
-using deploy::RunProgram;
+using posix::Ended;
+using posix::RunProgram;
 
 // Whether the program is on PATH.
 bool IsOnPath(const std::string& program);

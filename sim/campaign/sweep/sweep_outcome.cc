@@ -4,31 +4,20 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
-#include "sim/cli/swarm_flags.h"
+#include "sim/campaign/sweep/drawn_run.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/kv/design/design.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
 
-// A mark of a replication model, such as "raft.elected", can be reached only if
-// the plan uses that model.
 bool Possible(const sim::SeedPlan& plan, Slice mark) {
-  const auto has_marks = [](const sim::PlannedScenario& s) {
-    return sim::SystemOf(s.scenario).HasKey("expect.marks");
-  };
-  if (absl::c_none_of(plan.scenarios(), has_marks)) return false;
-  for (const sim::ReplicationModel model : sim::AllModels()) {
-    if (!absl::StartsWith(mark, absl::StrCat(settings::NameOf(model), "."))) {
-      continue;
-    }
-    return absl::c_any_of(plan.scenarios(), [&](const sim::PlannedScenario& s) {
-      return s.path == kSwarmPath || s.scenario.replication.model == model;
-    });
-  }
-  return true;
+  return absl::c_any_of(plan.scenarios(), [&](const sim::PlannedScenario& s) {
+    const sim::System& system = sim::SystemOf(s.scenario);
+    return s.path == kSwarmPath ? system.HasKey("expect.marks")
+                                : system.CanReach(s.scenario, mark);
+  });
 }
 
 }  // namespace

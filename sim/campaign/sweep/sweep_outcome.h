@@ -12,7 +12,7 @@
 #include "sim/campaign/results_dir.h"
 #include "sim/campaign/seed_plan.h"
 #include "sim/campaign/tally.h"
-#include "sim/cli/commands.h"
+#include "sim/explain/report/exit_code.h"
 
 namespace wringer::cli {
 

@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "reports/history/json_writer.h"
-#include "sim/kv/doctor/doctor_checks.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/terminal.h"
+#include "sim/kv/doctor/doctor_checks.h"
 
 namespace wringer::cli {
 namespace {

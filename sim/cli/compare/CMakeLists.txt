@@ -1,12 +1,8 @@
 wringer_library(
   sim_cli_compare
   SOURCES
-    cells.cc
     compare_command.cc
     compare_screen.cc
-    compared_run.cc
-    tested.cc
   DEPS
-    $<BUILD_INTERFACE:CLI11::CLI11>
-    reports_compare
+    sim_compare sim_design
     sim_cli)

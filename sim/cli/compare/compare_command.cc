@@ -21,19 +21,20 @@
 #include "reports/compare/text.h"
 #include "reports/compare/yearly.h"
 #include "sim/campaign/campaign.h"
-#include "sim/campaign/sweep/build_id.h"
-#include "sim/cli/campaign/shards.h"
-#include "sim/campaign/sweep/host.h"
 #include "sim/campaign/compare/cells.h"
-#include "sim/cli/compare/compare_screen.h"
 #include "sim/campaign/compare/compared_run.h"
 #include "sim/campaign/compare/tested.h"
+#include "sim/campaign/sweep/build_id.h"
+#include "sim/campaign/sweep/host.h"
+#include "sim/cli/campaign/shards.h"
+#include "sim/cli/compare/compare_screen.h"
 #include "sim/cli/compare_designs.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/design/risk.h"
 #include "sim/kv/design/spare.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::cli {
 namespace {
@@ -114,7 +115,8 @@ std::string WhyNoYear(const sim::Scenario& scenario,
              "fault last longer";
     }
   }
-  if (spares && design.facts().has_leader && scenario.cluster.groups == 1 &&
+  if (spares && design.facts().has_leader &&
+      sim::Kv(scenario.cluster).groups == 1 &&
       std::ranges::none_of(cell.runs, &ComparedRun::hit_leader)) {
     return "the fault caused no failover in any run; aim it at \"any\", with "
            "enough seeds";
@@ -306,8 +308,8 @@ class Compare {
       }
       const reports::OneFailure one{
           .nodes = scenario.cluster.nodes,
-          .groups = scenario.cluster.groups,
-          .group_size = scenario.cluster.copies,
+          .groups = sim::Kv(scenario.cluster).groups,
+          .group_size = sim::Kv(scenario.cluster).copies,
           .can_lose = sim::NodesItCanLose(scenario),
           .copies = sim::DesignOf(scenario).CopiesWhenAcknowledged(scenario),
           .witness = sim::DesignOf(scenario).WitnessOf(scenario) != kNoNode,

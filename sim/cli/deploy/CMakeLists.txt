@@ -9,5 +9,6 @@ wringer_library(
   DEPS
     engine_deploy
     sim_cli
+    sim_kv
   PRIVATE_DEPS
     absl::strings)

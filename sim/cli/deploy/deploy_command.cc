@@ -23,6 +23,8 @@
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/scenario/schema.h"
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/file/settings.h"
@@ -89,12 +91,12 @@ daemon::NodeFile SettingsOf(const sim::Scenario& scenario,
   if (const settings::DocEntry* wal = written.Find("wal")) {
     Bind(settings::WalTable(), wal->value, &file.wal, &log);
   }
-  file.storage.engine = scenario.storage.engine;
-  file.wal.gather = scenario.wal.gather;
-  file.wal.delay = scenario.wal.delay;
+  file.storage.engine = sim::Kv(scenario).storage.engine;
+  file.wal.gather = sim::Kv(scenario).wal.gather;
+  file.wal.delay = sim::Kv(scenario).wal.delay;
   const settings::ReplicationSpec server = file.replication;
-  file.replication = scenario.replication;
-  file.overload = scenario.overload;
+  file.replication = sim::Kv(scenario).replication;
+  file.overload = sim::Kv(scenario).overload;
   const settings::DocEntry* replication = written.Find("replication");
   if (replication == nullptr || !replication->value.Find("keep_log")) {
     file.replication.keep_log = server.keep_log;
@@ -170,7 +172,7 @@ deploy::Order OrderOf(const sim::Scenario& scenario,
                       const deploy::Roster& roster) {
   deploy::Order order{
       .name = scenario.name,
-      .spec = *scenario.deployment,
+      .spec = *sim::Kv(scenario).deployment,
       .first_nodes = scenario.cluster.nodes,
       .settings = SettingsOf(scenario, WrittenKeys(options)),
       .deployment = {.binary =
@@ -286,7 +288,7 @@ std::optional<sim::Scenario> LoadDeployed(const CommonOptions& common,
   if (!std::filesystem::is_regular_file(options.scenario, error)) {
     Complain(absl::StrCat(options.scenario, " is not a regular file"),
              "save the scenario in a file; later commands need it too");
-  } else if (!scenario->deployment) {
+  } else if (!sim::Kv(*scenario).deployment) {
     Complain(
         absl::StrCat(options.scenario, " does not say where its nodes run"),
         "add a table, for example: [deployment] folder = "
@@ -315,12 +317,12 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   }
   const std::optional<sim::Scenario> scenario = LoadDeployed(common, options);
   if (!scenario) return kUsage;
-  if (!Lock(*verb, scenario->deployment->folder)) {
+  if (!Lock(*verb, sim::Kv(*scenario).deployment->folder)) {
     return Complain("another `deploy` command works on this cluster",
                     "wait until it has ended");
   }
-  const absl::StatusOr<deploy::Roster> roster =
-      deploy::LoadRoster(scenario->deployment->folder, scenario->cluster.nodes);
+  const absl::StatusOr<deploy::Roster> roster = deploy::LoadRoster(
+      sim::Kv(*scenario).deployment->folder, scenario->cluster.nodes);
   if (!roster.ok()) {
     return Complain(roster.status().message(),
                     "correct the file: it says which nodes exist");

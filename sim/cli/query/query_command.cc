@@ -14,6 +14,8 @@
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/terminal.h"
 #include "sim/kv/cluster/translate.h"
+#include "sim/kv/run/run_cluster.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
 
@@ -26,7 +28,7 @@ std::optional<std::pair<std::string, std::string>> Obstacle(
     const sim::Scenario& scenario, const query::Query& query) {
   const auto model = sim::CapabilitiesOf(scenario);
   if (!model.ok()) return std::nullopt;  // sim::Run reports the error
-  const Slice name = settings::NameOf(scenario.replication.model);
+  const Slice name = settings::NameOf(sim::Kv(scenario).replication.model);
   if (!absl::c_linear_search(model->operations, wire::OpKind::kQuery)) {
     return std::pair(absl::StrCat("model \"", name, "\" has no queries"),
                      std::string("use replication.model = \"raft\""));
@@ -63,24 +65,26 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
   sim::RunOptions run;
   run.seed = seed;
   run.oracles = false;
-  run.query = *query;
+  run.own.As<sim::KvOptions>().query = *query;
   KeepWallLimit(*scenario, &run);
   const absl::StatusOr<sim::RunResult> result = sim::Run(*scenario, run);
   EndWallLimit();
   if (!result.ok()) {
     return Complain(result.status().message(), "change the scenario's design");
   }
-  if (!result->answer) {
+  if (!result->own.As<sim::KvResult>().answer) {
     Err("INCONCLUSIVE   the run ended before the query was answered\n");
     return kInconclusive;
   }
-  const absl::StatusOr<query::Answer>& answer = *result->answer;
+  const absl::StatusOr<query::Answer>& answer =
+      *result->own.As<sim::KvResult>().answer;
   if (!answer.ok()) {
     Err(absl::StrCat("error: ", answer.status().message(), "\n"));
     return absl::IsInvalidArgument(answer.status()) ? kUsage : kFinding;
   }
   Out(common.json ? AnswerJson(options.scenario, seed, *query, *answer)
-                  : AnswerText(seed, *query, *answer, result->answer_took));
+                  : AnswerText(seed, *query, *answer,
+                               result->own.As<sim::KvResult>().answer_took));
   return kHeld;
 }
 

@@ -13,10 +13,8 @@
 #include "absl/strings/str_split.h"
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
-#include "sim/run/record/causal_path.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/reproduce/explanation.h"
-#include "sim/kv/record/log_differences.h"
 #include "sim/cli/reproduce/node_lines.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
@@ -26,8 +24,7 @@
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/run_and_judge.h"
 #include "sim/explain/slow_spells.h"
-#include "sim/kv/design/common.h"
-#include "sim/kv/design/design.h"
+#include "sim/run/record/recorders.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
@@ -244,13 +241,17 @@ struct Question {
 absl::Status RunAgain(const sim::Scenario& scenario,
                       const sim::RunResult& result, const Question& question,
                       Explanation* out) {
-  sim::CausalPath path(question.path);
+  sim::PathQuestion asked = question.path;
+  asked.until = question.until;
+  asked.last_event = result.events;
+  const auto recorder = sim::SystemOf(scenario).recorders().NewPath(asked);
+  sim::CausalPath& path = *recorder;
   NodesStory events(question.until);
   NodesAtEvent nodes(NodesOf(scenario), result.events);
-  LogDifferences logs(question.until, result.events);
   sim::RunOptions options;
   options.seed = result.seed;
-  options.run_observers = {&path, &nodes, &logs};
+  options.run_observers = path.observers();
+  options.run_observers.push_back(&nodes);
   options.trace_filter.components = {
       env::Component::kNetwork, env::Component::kNode,
       env::Component::kReplication, env::Component::kMembership};
@@ -268,7 +269,7 @@ absl::Status RunAgain(const sim::Scenario& scenario,
   }
   AddSteps(path, question.path, question.until, out);
   if (question.of_nodes) out->events = events.Take();
-  if (question.path.has_log) out->logs = logs.texts();
+  if (question.path.has_log) out->logs = path.DifferentLogs();
   if (!question.of_end) return absl::OkStatus();
   for (Slice line : absl::StrSplit(nodes.text(), '\n', absl::SkipEmpty())) {
     std::string& text =

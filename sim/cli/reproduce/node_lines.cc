@@ -18,28 +18,9 @@ std::vector<NodeId> NodesOf(const sim::Scenario& scenario) {
   return nodes;
 }
 
-std::string NodeLine(NodeId node,
-                     const std::optional<replica::ReplicaView>& view) {
-  std::string line =
-      absl::StrCat("  ", reports::PadRight(NodeName(node), 4), "  ");
-  if (!view) return line + "down\n";
-  if (view->state == replica::ReplicaState::kBooting) return line + "booting\n";
-  if (view->state == replica::ReplicaState::kHalted) line += "halted, ";
-  const replication::Status* status = view->replication;
-  if (status != nullptr) {
-    absl::StrAppend(&line, replication::RoleName(status->role), ", term ",
-                    status->term.value(), "   ");
-  }
-  if (status == nullptr || status->role != replication::Role::kPeer) {
-    absl::StrAppend(&line, "log to ", view->log_last.index.value(), " of term ",
-                    view->log_last.term.value(), " (durable to ",
-                    view->durable.log.index.value(), ")   applied ",
-                    view->applied.index.value());
-  }
-  if (view->open_requests > 0) {
-    absl::StrAppend(&line, "   ", view->open_requests, " open requests");
-  }
-  return line + "\n";
+std::string NodeLine(NodeId node, const sim::NodeAccess& nodes) {
+  return absl::StrCat("  ", reports::PadRight(NodeName(node), 4), "  ",
+                      nodes.describe(node), "\n");
 }
 
 }  // namespace wringer::cli

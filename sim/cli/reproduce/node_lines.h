@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/kv/oracle/cluster_observer.h"
+#include "sim/run/run_observer.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {
@@ -15,11 +15,8 @@ namespace wringer::cli {
 // The replicas, then the members of the config service if it uses Raft.
 std::vector<NodeId> NodesOf(const sim::Scenario& scenario);
 
-// Returns the node's name, role and term, and how far its log is written,
-// durable and applied. The text ends in a line break. An empty `view` means
-// that the node is down.
-std::string NodeLine(NodeId node,
-                     const std::optional<replica::ReplicaView>& view);
+// The node's name and state, and a line break.
+std::string NodeLine(NodeId node, const sim::NodeAccess& nodes);
 
 // Records the state of the nodes after the event with the given number.
 class NodesAtEvent final : public sim::RunObserver {
@@ -27,19 +24,19 @@ class NodesAtEvent final : public sim::RunObserver {
   NodesAtEvent(std::vector<NodeId> nodes, std::uint64_t event)
       : nodes_(std::move(nodes)), event_(event) {}
 
-  void Attach(const sim::World*, LookAt look) override {
-    look_ = std::move(look);
+  void Attach(const sim::World*, const sim::NodeAccess& access) override {
+    access_ = access;
   }
   void AfterEvent(const sim::EventRecord& event) override {
     if (event.number != event_) return;
-    for (const NodeId node : nodes_) text_ += NodeLine(node, look_(node));
+    for (const NodeId node : nodes_) text_ += NodeLine(node, access_);
   }
   const std::string& text() const { return text_; }
 
  private:
   const std::vector<NodeId> nodes_;
   const std::uint64_t event_;
-  LookAt look_;
+  sim::NodeAccess access_;
   std::string text_;
 };
 

@@ -11,9 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "sim/cli/terminal.h"
-#include "sim/kv/design/design.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
@@ -254,7 +254,7 @@ sim::Scenario RegressionScenario(const ShrinkStory& story) {
   s.capsule.reset();
   s.regression.reset();
   // A scenario with one replica must not expect convergence.
-  if (sim::DesignOf(s).CopiesOfAKey(s) == 1) s.expect.converges.reset();
+  if (sim::TraitsOf(s).one_copy) s.expect.converges.reset();
   if (!s.mutants.empty() || s.expect.violation == story.failure.id) {
     s.tags.push_back("planted");
     ExpectFailure(story, &s.expect);

@@ -35,9 +35,9 @@ std::optional<StopPoint> StopPoint::Parse(const std::string& text,
   return std::nullopt;
 }
 
-void StopPoint::Attach(const sim::World* world, LookAt look) {
+void StopPoint::Attach(const sim::World* world, const sim::NodeAccess& access) {
   world_ = world;
-  look_ = std::move(look);
+  access_ = access;
 }
 
 void StopPoint::AfterEvent(const sim::EventRecord& event) {
@@ -51,7 +51,7 @@ void StopPoint::AfterEvent(const sim::EventRecord& event) {
 }
 
 void StopPoint::PrintNodes() const {
-  for (const NodeId node : nodes_) Out(NodeLine(node, look_(node)));
+  for (const NodeId node : nodes_) Out(NodeLine(node, access_));
 }
 
 void StopPoint::ListFibers(NodeId only) {

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "sim/cli/reproduce/node_lines.h"
-#include "sim/kv/oracle/cluster_observer.h"
+#include "sim/run/run_observer.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/node_fibers.h"
 #include "sim/world/core/world.h"
@@ -30,7 +30,7 @@ class StopPoint final : public sim::RunObserver {
   static std::optional<StopPoint> Parse(const std::string& text,
                                         const sim::Scenario& scenario);
 
-  void Attach(const sim::World* world, LookAt look) override;
+  void Attach(const sim::World* world, const sim::NodeAccess& access) override;
   void AfterEvent(const sim::EventRecord& event) override;
 
   // ---- for the debugger ----
@@ -53,7 +53,7 @@ class StopPoint final : public sim::RunObserver {
   std::uint64_t event_ = 0;  // 0: stop by time
   Nanos at_ = sim::kNever;
   const sim::World* world_ = nullptr;
-  LookAt look_;
+  sim::NodeAccess access_;
   sim::EventRecord now_;
   std::vector<sim::FiberInfo> fibers_;
   std::vector<NodeId> fiber_nodes_;

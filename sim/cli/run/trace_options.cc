@@ -7,8 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/suggest.h"
 #include "sim/cli/terminal.h"
-#include "sim/kv/cluster/translate.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
+#include "sim/world/machine/world_setup.h"
 
 namespace wringer::cli {
 namespace {

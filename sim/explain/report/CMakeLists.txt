@@ -36,7 +36,6 @@ wringer_library(
     program.cc
     remedies.cc
     run_report_of.cc
-    page_recorder.cc
     settings.cc
     words.cc
   HEADERS
@@ -48,13 +47,11 @@ wringer_library(
     reports_report
     reports_stats
     sim_core
-    sim_design
     sim_explain
-    sim_scene
+    sim_record
     sim_run
     sim_scenario
-    sim_verdict
-    sim_workload)
+    sim_verdict)
 set_source_files_properties(${built_commit} PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
 target_sources(sim_cli_report PRIVATE ${built_commit})

@@ -13,7 +13,7 @@
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/verdict_words.h"
-#include "sim/kv/design/expectation.h"
+#include "sim/rules/guarantees.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
 
@@ -86,21 +86,11 @@ void FillFaults(const sim::RunResult& result, reports::RunReport* report) {
   }
 }
 
-// The text for a shard boundary. Slot numbers are padded with zeros, so that
-// the texts sort in slot order.
-std::string BoundText(const std::string& key, shard::Placement placement) {
-  if (placement == shard::Placement::kRange || key.empty()) return key;
-  return absl::StrCat("slot ",
-                      absl::Dec(shard::SlotOfRoutingKey(key), absl::kZeroPad5));
-}
-
-std::vector<reports::ReportShard> ShardsOf(const shard::Table& table) {
+std::vector<reports::ReportShard> ShardsOf(const sim::ShardMap& map) {
   std::vector<reports::ReportShard> shards;
-  for (const shard::Row& row : table.rows()) {
-    shards.push_back({.begin = BoundText(row.keys.begin, table.placement()),
-                      .end = BoundText(row.keys.end, table.placement()),
-                      .keys = shard::RangeText(row.keys, table.placement()),
-                      .group = row.group.value()});
+  for (const auto& [begin, end, keys, group] : map.Shards()) {
+    shards.push_back(
+        {.begin = begin, .end = end, .keys = keys, .group = group});
   }
   return shards;
 }
@@ -108,10 +98,10 @@ std::vector<reports::ReportShard> ShardsOf(const shard::Table& table) {
 // A shard that is unchanged in consecutive tables is reported only once.
 void FillShards(const sim::RunResult& result, reports::RunReport* report) {
   if (result.shards.empty()) return;
-  const auto& last = result.shards.back().table.rows();
+  const auto last = result.shards.back().map->Shards();
   if (last.size() == 1 && result.shards.size() == 1) return;
-  for (const sim::DatedTable& now : result.shards) {
-    const std::vector<reports::ReportShard> rows = ShardsOf(now.table);
+  for (const sim::DatedShards& now : result.shards) {
+    const std::vector<reports::ReportShard> rows = ShardsOf(*now.map);
     const auto stays = [&](const reports::ReportShard& shard) {
       return absl::c_any_of(rows, [&](const auto& row) {
         return row.begin == shard.begin && row.end == shard.end &&

@@ -10,6 +10,7 @@
 #include "reports/report/figures.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {
@@ -18,49 +19,10 @@ namespace {
 constexpr std::size_t kRemediesMost = 3;
 constexpr std::uint64_t kEventsMost = 2'000'000;  // summed over all runs
 
-struct Choice {
-  const char* model;  // the model that the choice applies to; null: all
-  std::vector<std::string> settings;
-  const char* text;
-};
-
-const std::vector<Choice>& Choices() {
-  static const auto* const choices = new std::vector<Choice>{
-      {"primary_backup",
-       {"replication.primary_backup.ack=sync"},
-       "Confirm a write only when every copy has it."},
-      {"primary_backup",
-       {"replication.primary_backup.visible=after-ack"},
-       "Show a write to readers only when it is confirmed."},
-      {"quorum",
-       {"replication.quorum.sloppy=false"},
-       "Store a write only on the nodes that own its key."},
-      {"quorum",
-       {"replication.quorum.versions=abd", "workload.levels.read=strong"},
-       "Store what a read finds at a majority before the client gets it."},
-      {nullptr, {"wal.sync=group"}, "Sync a write before it is confirmed."},
-      {nullptr,
-       {"workload.levels.read=strong"},
-       "Let a node prove that it leads before it answers a read."},
-      {nullptr,
-       {"workload.levels.isolation=snapshot"},
-       "Let a transaction read all keys as of one moment."},
-      {nullptr,
-       {"workload.levels.isolation=serializable"},
-       "Let a transaction begin again if what it read has changed."},
-      {nullptr, {"replication.model=raft"}, "Let a majority decide (Raft)."}};
-  return *choices;
-}
-
 // Returns the scenario with `choice` applied, or nullopt if the choice is
 // invalid or changes nothing.
-std::optional<sim::Scenario> With(const sim::Scenario& scenario,
-                                  const std::string& text,
-                                  const Choice& choice) {
-  if (choice.model != nullptr &&
-      sim::NameOf(scenario.replication.model) != Slice(choice.model)) {
-    return std::nullopt;
-  }
+std::optional<sim::Scenario> With(const std::string& text,
+                                  const sim::Alternative& choice) {
   sim::ParseResult parsed =
       sim::ParseScenario(text, "scenario", {.settings = choice.settings});
   if (!parsed.ok() || sim::DumpScenario(*parsed.scenario) == text) {
@@ -123,9 +85,10 @@ std::vector<reports::ReportRemedy> RemediesFor(const PrintedRun& run) {
   const std::string text = sim::DumpScenario(run.scenario);
   const Price now = PriceOf(run.result);
   std::uint64_t events = run.result.events;
-  for (const Choice& choice : Choices()) {
+  for (const sim::Alternative& choice :
+       sim::SystemOf(run.scenario).Remedies(run.scenario)) {
     if (out.size() == kRemediesMost || events > kEventsMost) break;
-    const auto scenario = With(run.scenario, text, choice);
+    const auto scenario = With(text, choice);
     if (!scenario) continue;
     sim::RunOptions options;
     options.seed = run.result.seed;

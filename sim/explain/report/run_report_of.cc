@@ -19,9 +19,10 @@
 #include "sim/explain/report/remedies.h"
 #include "sim/explain/report/settings.h"
 #include "sim/explain/report/words.h"
-#include "sim/scenario/load_curve.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
+#include "sim/system/system.h"
 #include "sim/verdict/signature.h"
 #include "sim/verdict/streams.h"
 
@@ -260,19 +261,19 @@ std::string WhatWasDone(const RunReport& report) {
 
 // Returns a note if the record of background work reached its limit, else "".
 std::string LeftOut(const RunReport& report) {
-  if (report.works.size() != PageRecorder::kWorksMost) return "";
+  if (report.works.size() != sim::CopyRecorder::kWorksMost) return "";
   return absl::StrCat("Background work is recorded only until ",
                       DurationText(report.works.back().to_ns), ".");
 }
 
 // Returns the log entries of the writes that the stories explain; none in a
 // model without a log.
-std::vector<PageRecorder::Entry> EntriesOf(const PrintedRun& run) {
+std::vector<sim::CopyRecorder::Entry> EntriesOf(const PrintedRun& run) {
   const auto findings = FindingsToTell(run);  // one for each story
   if (findings.empty()) return {};
   const sim::RunResult& result = run.result;
   const sim::Streams streams(result);
-  std::vector<PageRecorder::Entry> entries;
+  std::vector<sim::CopyRecorder::Entry> entries;
   for (std::size_t i = 0; i < findings.size(); ++i) {
     if (findings[i]->victim_op == reports::kNoOp) continue;
     const reports::Operation& op = result.history.op(findings[i]->victim_op);
@@ -356,7 +357,7 @@ std::vector<std::int64_t> PaceOf(const PrintedRun& run, Nanos bucket) {
 
 std::string ScenarioToSend(const PrintedRun& run) {
   sim::Scenario scenario = run.scenario;
-  scenario.deployment.reset();  // it may have passwords
+  sim::SystemOf(scenario).RemoveSecrets(&scenario);
   return sim::DumpScenario(scenario, run.result.seed);
 }
 
@@ -385,13 +386,14 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   for (const std::string& name : report_.nodes) {
     nodes.push_back(sim::ParseNodeName(name));
   }
-  look_.emplace(EntriesOf(run_), std::move(nodes));
+  const sim::Recorders& recorders = sim::SystemOf(run_.scenario).recorders();
+  copies_ = recorders.NewCopies(EntriesOf(run_), nodes);
   std::tie(report_.scene_from_ns, report_.scene_to_ns) =
       SceneWindow(run_, report_, fault);
   const Nanos began = run_.result.load_began;
-  scene_.emplace(run_.scenario, sim::SceneRecorder::Options{
-                                    .from = report_.scene_from_ns + began,
-                                    .to = report_.scene_to_ns + began});
+  scene_ =
+      recorders.NewScene(run_.scenario, {.from = report_.scene_from_ns + began,
+                                         .to = report_.scene_to_ns + began});
 }
 
 // Sets `report_.why` to the cause of the failure: what an oracle saw a node do,
@@ -413,7 +415,7 @@ void Reporter::Explain() {
 }
 
 void Reporter::OnTrace(const sim::TraceLine& line) {
-  look_->OnTrace(line);
+  copies_->OnTrace(line);
   const bool state = line.word == sim::kStateWord;
   if (report_.stories.empty() || (!state && line.word != sim::kLogWord)) return;
   const ReportStory& story = report_.stories[0];
@@ -435,9 +437,9 @@ RunReport Reporter::Finish(bool repeated) {
   }
   if (repeated) {
     for (std::size_t i = 0; i < report_.stories.size(); ++i) {
-      report_.stories[i].copies = look_->CopiesOf(i);
+      report_.stories[i].copies = copies_->CopiesOf(i);
     }
-    report_.works = look_->TakeWorks();
+    report_.works = copies_->TakeWorks();
     report_.scene = scene_->Take(run_.result.load_began);
   }
   Explain();

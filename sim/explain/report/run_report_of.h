@@ -8,13 +8,12 @@
 
 #include "engine/base/slice.h"
 #include "reports/report/run_report.h"
-#include "sim/kv/record/page_recorder.h"
 #include "sim/explain/report/print_run.h"
-#include "sim/kv/record/cluster_scene.h"
+#include "sim/run/record/recorders.h"
 
 namespace wringer::cli {
 
-// Repeats the run to record what a RunResult does not keep (page_recorder.h).
+// Repeats the run to record what a RunResult does not keep (copy_recorder.h).
 // For `fault`, see Reporter.
 reports::RunReport RunReportOf(const PrintedRun& run, Slice fault = "");
 
@@ -32,7 +31,9 @@ class Reporter {
   // id of this fault; if no id matches, the reporter chooses a fault.
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
-  std::vector<sim::RunObserver*> run_observers() { return {&*look_, &*scene_}; }
+  std::vector<sim::RunObserver*> run_observers() {
+    return {&*copies_, &*scene_};
+  }
   void OnTrace(const sim::TraceLine& line);
   // `repeated` is true if a second run had the same digest as the first. If it
   // is false, the report has no `scene` and no `works`, and its stories have no
@@ -46,8 +47,8 @@ class Reporter {
   reports::RunReport report_;
   // What nodes logged during the first story.
   std::vector<reports::ReportStep> told_;
-  std::optional<PageRecorder> look_;
-  std::optional<sim::SceneRecorder> scene_;
+  std::unique_ptr<sim::CopyRecorder> copies_;
+  std::unique_ptr<sim::SceneRecorder> scene_;
 };
 
 }  // namespace wringer::cli

@@ -7,8 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "sim/kv/check/checks.h"
 #include "sim/kv/design/design.h"
-#include "sim/scenario/file/checks.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {
@@ -23,7 +24,7 @@ using deploy::PublicAddressOf;
 constexpr Nanos kShortOutage = 3600 * kSecond;
 
 void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const DeploymentSpec& d = *s.deployment;
+  const DeploymentSpec& d = *Kv(s).deployment;
   const std::pair<Slice, const std::string*> first[] = {
       {"deployment.clients", &d.clients},
       {"deployment.peers", &d.peers},
@@ -56,7 +57,7 @@ void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
 // Reports public addresses without a password or certificates. Real nodes would
 // refuse to start.
 void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const DeploymentSpec& d = *s.deployment;
+  const DeploymentSpec& d = *Kv(s).deployment;
   const auto is_public = [&s, &d](Slice address) {
     return !AddressOfNode(address, s.cluster.nodes).empty() &&
            IsPublic(PublicAddressOf(d, address, 1));
@@ -87,15 +88,17 @@ void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
 // the first key of each group's range (deployment.split_at).
 void CheckSplit(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const std::vector<std::string> keys =
-      absl::StrSplit(s.deployment->split_at, ' ', absl::SkipEmpty());
-  if (keys.size() + 1 != s.cluster.groups) {
+      absl::StrSplit(Kv(s).deployment->split_at, ' ', absl::SkipEmpty());
+  if (keys.size() + 1 != Kv(s.cluster).groups) {
     diagnostics->Error(
         "deployment.split_at",
-        absl::StrCat("\"", s.deployment->split_at, "\" makes ", keys.size() + 1,
-                     " groups, and cluster.groups is ", s.cluster.groups),
+        absl::StrCat("\"", Kv(s).deployment->split_at, "\" makes ",
+                     keys.size() + 1, " groups, and cluster.groups is ",
+                     Kv(s.cluster).groups),
         "write the first key of each group but the first, such as \"m t\" for "
         "three groups");
-  } else if (s.cluster.groups > 1 && s.cluster.copies < s.cluster.nodes) {
+  } else if (Kv(s.cluster).groups > 1 &&
+             Kv(s.cluster).copies < s.cluster.nodes) {
     diagnostics->Error("cluster.copies",
                        "every real node has a copy of every group",
                        absl::StrCat("set copies = ", s.cluster.nodes));
@@ -112,14 +115,14 @@ void CheckIgnored(const Scenario& s, DiagnosticsByPath* diagnostics) {
       "each of their groups keeps one range of keys, and only `deploy replace` "
       "replaces a node";
   const ClusterSpec& cluster = s.cluster;
-  warn(cluster.placement != shard::Placement::kRange, "cluster.placement",
+  warn(Kv(cluster).placement != shard::Placement::kRange, "cluster.placement",
        kFixed);
-  warn(cluster.shards > cluster.groups, "cluster.shards", kFixed);
-  warn(cluster.balancer.on || shard::Replaces(cluster.balancer),
+  warn(Kv(cluster).shards > Kv(cluster).groups, "cluster.shards", kFixed);
+  warn(Kv(cluster).balancer.on || shard::Replaces(Kv(cluster).balancer),
        "cluster.balancer", kFixed);
-  warn(cluster.sessions != ClusterSpec().sessions, "cluster.sessions",
+  warn(Kv(cluster).sessions != KvCluster().sessions, "cluster.sessions",
        "they always use the default");
-  warn(s.replication.raft.lease != RaftOptions().lease,
+  warn(Kv(s).replication.raft.lease != RaftOptions().lease,
        "replication.raft.lease", "they have no lease reads");
   // The default read level of a leaderless cluster is `quorum`.
   LevelsSpec usual;
@@ -132,7 +135,7 @@ void CheckIgnored(const Scenario& s, DiagnosticsByPath* diagnostics) {
 
 // Reports options that would harm real nodes, or that they do not support.
 void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const QuorumOptions& quorum = s.replication.quorum;
+  const QuorumOptions& quorum = Kv(s).replication.quorum;
   const Nanos grace = quorum.gc_grace;
   const bool collects = !DesignOf(s).facts().has_log &&
                         quorum.versions == VersionScheme::kLww && grace > 0;
@@ -143,7 +146,7 @@ void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
                      DurationText(grace), " brings deleted keys back"),
         "use \"0s\", to remember deleted keys for ever, or days");
   }
-  if (s.wal.sync == SyncPolicy::kInterval) {
+  if (Kv(s).wal.sync == SyncPolicy::kInterval) {
     diagnostics->Error("wal.sync", "real nodes do not sync by the clock",
                        "use \"group\", \"every\" or \"none\"");
   }
@@ -152,13 +155,13 @@ void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }  // namespace
 
 void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  if (!s.deployment) return;
-  if (!absl::StartsWith(s.deployment->folder, "/")) {
+  if (!Kv(s).deployment) return;
+  if (!absl::StartsWith(Kv(s).deployment->folder, "/")) {
     diagnostics->Error("deployment.folder",
                        "the folder of the nodes must be an absolute path",
                        "write, for example, \"/var/lib/wringer/orders\"");
   }
-  if (!s.deployment->users.empty() && s.deployment->password.empty()) {
+  if (!Kv(s).deployment->users.empty() && Kv(s).deployment->password.empty()) {
     diagnostics->Error("deployment.password",
                        "`users` needs a password: without one, every client "
                        "may do everything",
@@ -167,13 +170,13 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (!DesignOf(s).facts().real_processes) {
     diagnostics->Error(
         "replication.model",
-        absl::StrCat("model \"", NameOf(s.replication.model),
+        absl::StrCat("model \"", NameOf(Kv(s).replication.model),
                      "\" runs in the simulator only"),
         "set model = \"raft\" or \"quorum\", or remove [deployment]");
     return;
   }
   CheckSplit(s, diagnostics);
-  for (const std::string& host : HostsOf(*s.deployment)) {
+  for (const std::string& host : HostsOf(*Kv(s).deployment)) {
     const std::size_t colon = std::min(host.find(':'), host.size());
     const auto port = host.begin() + std::ptrdiff_t(colon);
     const bool valid =
@@ -191,7 +194,7 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
                        absl::StrCat("\"", host, "\" is no name of a machine"),
                        "write, for example, \"10.0.0.1 ann@10.0.0.2\"");
   }
-  const std::size_t hosts = HostsOf(*s.deployment).size();
+  const std::size_t hosts = HostsOf(*Kv(s).deployment).size();
   if (hosts > 0 && hosts < s.cluster.nodes) {
     diagnostics->Error("deployment.hosts",
                        absl::StrCat("there are ", hosts, " hosts for ",

@@ -5,42 +5,24 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "sim/kv/check/checks.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/scenario/synced_store.h"
 #include "sim/scenario/check/target.h"
-#include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
-#include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim {
 namespace {
 
-void CheckZones(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  std::map<NodeId, std::string> zone_of;
-  for (const Zone& zone : s.cluster.zones) {
-    const std::string path = absl::StrCat("cluster.zones.", zone.name);
-    for (std::size_t i = 0; i < zone.nodes.size(); ++i) {
-      const std::string at = absl::StrCat(path, ".", i);
-      CheckTarget(s, Target::Node(zone.nodes[i]), at, diagnostics);
-      const auto [other, is_new] = zone_of.emplace(zone.nodes[i], zone.name);
-      if (!is_new) {
-        diagnostics->Error(
-            at,
-            absl::StrCat(NodeName(zone.nodes[i]), " is in zone ", other->second,
-                         " already"),
-            "a node can be in one zone only; remove it from the other");
-      }
-    }
-  }
-}
-
 void CheckWal(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  if (s.wal.delay == 0 && s.wal.sync == SyncPolicy::kInterval) {
+  if (Kv(s).wal.delay == 0 && Kv(s).wal.sync == SyncPolicy::kInterval) {
     diagnostics->Error("wal.delay", "a sync interval cannot be 0s",
                        "give wal.delay, or sync = \"every\"");
   }
-  if (s.wal.sync == SyncPolicy::kInterval &&
-      !SyncsAtIntervals(s.storage, DesignOf(s).facts().has_log)) {
+  if (Kv(s).wal.sync == SyncPolicy::kInterval &&
+      !SyncsAtIntervals(Kv(s).storage, DesignOf(s).facts().has_log)) {
     diagnostics->Warning("wal.sync",
                          "SQLite does not sync at intervals, so in a "
                          "leaderless cluster this acts like \"none\"",
@@ -59,10 +41,10 @@ void CheckStorage(const Scenario& s, DiagnosticsByPath* diagnostics) {
       (s.faults.random && (s.faults.random->power_loss.weight > 0 ||
                            s.faults.random->os_crash.weight > 0));
   const bool has_log = DesignOf(s).facts().has_log;
-  if (!power_fails || KeepsDurableWrites(s.storage, has_log)) return;
+  if (!power_fails || KeepsDurableWrites(Kv(s).storage, has_log)) return;
   diagnostics->Warning(
       "storage.sqlite.synchronous",
-      SyncsItsStore(s.storage)
+      SyncsItsStore(Kv(s).storage)
           ? "a power loss may undo the last commits of this database, and with "
             "them acknowledged writes"
           : "a power loss may damage a database that is never synced: the node "
@@ -138,29 +120,29 @@ void CheckParts(const Scenario& s, DiagnosticsByPath* diagnostics) {
   std::erase_if(models, [](const std::string& name) {
     return !FindName<ReplicationModel>(name);
   });
-  CheckUnchosen(s, "replication.model", NameOf(s.replication.model), models,
+  CheckUnchosen(s, "replication.model", NameOf(Kv(s).replication.model), models,
                 diagnostics);
-  CheckUnchosen(s, "storage.engine", s.storage.engine, TablesOf(StorageTable()),
-                diagnostics);
+  CheckUnchosen(s, "storage.engine", Kv(s).storage.engine,
+                TablesOf(StorageTable()), diagnostics);
 }
 
 void CheckGroups(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const ClusterSpec& cluster = s.cluster;
-  if (cluster.groups == 1) {
+  if (Kv(cluster).groups == 1) {
     const auto needs_groups = [&](const char* path, const char* what) {
       diagnostics->Error(path,
                          absl::StrCat("a cluster with one group has no ", what),
                          "set cluster.groups to 2 or more");
     };
-    if (cluster.balancer.on) {
+    if (Kv(cluster).balancer.on) {
       needs_groups("cluster.balancer.on", "shards to balance");
     }
-    if (cluster.balancer.replace_after > 0) {
+    if (Kv(cluster).balancer.replace_after > 0) {
       needs_groups("cluster.balancer.replace_after",
                    "node that could take the place of another");
     }
-    if (cluster.shards > 1) needs_groups("cluster.shards", "shards");
-    if (cluster.placement != shard::Placement::kRange) {
+    if (Kv(cluster).shards > 1) needs_groups("cluster.shards", "shards");
+    if (Kv(cluster).placement != shard::Placement::kRange) {
       needs_groups("cluster.placement", "shards on which keys are placed");
     }
     return;
@@ -169,25 +151,26 @@ void CheckGroups(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (!DesignOf(s).facts().many_groups) {
     diagnostics->Error(
         at,
-        absl::StrCat("model \"", NameOf(s.replication.model),
+        absl::StrCat("model \"", NameOf(Kv(s).replication.model),
                      "\" keeps all data in one group"),
         "set replication.model = \"raft\", or leave `groups` out");
   }
-  if (cluster.copies > cluster.nodes) {
+  if (Kv(cluster).copies > cluster.nodes) {
     diagnostics->Error("cluster.copies",
-                       absl::StrCat("a group cannot have ", cluster.copies,
+                       absl::StrCat("a group cannot have ", Kv(cluster).copies,
                                     " replicas on ", cluster.nodes, " nodes"),
                        "lower copies, or raise cluster.nodes");
-  } else if (cluster.groups * cluster.copies < cluster.nodes) {
-    diagnostics->Error(at,
-                       absl::StrCat(cluster.groups, " groups of ",
-                                    cluster.copies, " replicas leave some of ",
-                                    cluster.nodes, " nodes without any"),
-                       "raise groups or copies, or lower cluster.nodes");
+  } else if (Kv(cluster).groups * Kv(cluster).copies < cluster.nodes) {
+    diagnostics->Error(
+        at,
+        absl::StrCat(Kv(cluster).groups, " groups of ", Kv(cluster).copies,
+                     " replicas leave some of ", cluster.nodes,
+                     " nodes without any"),
+        "raise groups or copies, or lower cluster.nodes");
   }
   const std::uint32_t shards =
-      cluster.shards == 0 ? cluster.groups : cluster.shards;
-  if (cluster.placement == shard::Placement::kHash) {
+      Kv(cluster).shards == 0 ? Kv(cluster).groups : Kv(cluster).shards;
+  if (Kv(cluster).placement == shard::Placement::kHash) {
     if (shards <= shard::kSlots) return;
     diagnostics->Error("cluster.shards",
                        absl::StrCat("there are only ", shard::kSlots,
@@ -212,7 +195,6 @@ void CheckDesign(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->ErrorUnlessOk("run.core", design.NeedsEveryNode(s));
   }
   CheckParts(s, diagnostics);
-  CheckZones(s, diagnostics);
   CheckGroups(s, diagnostics);
   CheckWal(s, diagnostics);
   CheckStorage(s, diagnostics);

@@ -1,13 +1,14 @@
-// Checks workload, network and expectations against the design.
+// Checks the workload against the design.
 #include <set>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/settings/units.h"
+#include "sim/kv/check/checks.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/check/target.h"
-#include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/codecs_special.h"
 
@@ -50,16 +51,17 @@ void CheckWriteLevel(const Scenario& s, DiagnosticsByPath* diagnostics) {
       absl::StrAppend(&names, names.empty() ? "" : ", ", NameOfLevel(other));
     }
     diagnostics->Error(kPath,
-                       absl::StrCat("model \"", NameOf(s.replication.model),
+                       absl::StrCat("model \"", NameOf(Kv(s).replication.model),
                                     "\" has no write level \"", name, "\""),
                        absl::StrCat("here it has ", names));
-  } else if (AsksForSyncs(s.workload.levels.write) && !SyncsBeforeAck(s.wal)) {
+  } else if (AsksForSyncs(s.workload.levels.write) &&
+             !SyncsBeforeAck(Kv(s).wal)) {
     diagnostics->Error(
         kPath,
         absl::StrCat("level \"", name,
                      "\" promises synced copies, but "
                      "wal.sync = \"",
-                     NameOf(s.wal.sync), "\" delivers \"os\" at most"),
+                     NameOf(Kv(s).wal.sync), "\" delivers \"os\" at most"),
         absl::StrCat("use wal.sync = \"every\" or \"group\", or write = \"",
                      has(Write::kOs) ? "os" : "default", "\""));
   } else if (level == Write::kCount) {
@@ -135,13 +137,13 @@ void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
     }
     if (op.kind == ScriptKind::kCas && !DesignOf(s).facts().compare_and_set) {
       diagnostics->Error(path + ".do",
-                         absl::StrCat("the ", NameOf(s.replication.model),
+                         absl::StrCat("the ", NameOf(Kv(s).replication.model),
                                       " model has no compare-and-set"),
                          "use put, or choose raft or primary_backup");
     }
     if (op.kind == ScriptKind::kScan && !DesignOf(s).facts().has_log) {
       diagnostics->Error(path + ".do",
-                         absl::StrCat("the ", NameOf(s.replication.model),
+                         absl::StrCat("the ", NameOf(Kv(s).replication.model),
                                       " model has no scans"),
                          "use get, or choose raft or primary_backup");
     }
@@ -150,101 +152,6 @@ void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("workload.operations",
                        "the script already says how many operations there are",
                        "drop `operations` or the script");
-  }
-}
-
-void CheckExpectedViolation(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const ExpectSpec& e = s.expect;
-  constexpr Slice kPath = "expect.violation";
-  if (!e.violation) {
-    if (!e.also.empty()) {
-      diagnostics->Error("expect.also",
-                         "`also` says what may come with `violation`, but "
-                         "`violation` is missing",
-                         "name the violation that must appear in `violation`");
-    }
-    return;
-  }
-  if (s.regression) {
-    diagnostics->Error(
-        kPath,
-        "a regression file says what must not come back; it cannot also expect "
-        "a violation",
-        "keep [regression] in files of fixed bugs, `violation` in the gallery");
-  }
-  const bool lost_also = absl::c_linear_search(e.also, "safety/lost-ack");
-  if ((lost_also || *e.violation == "safety/lost-ack") && e.lost_acks == 0) {
-    diagnostics->Error("expect.lost_acks",
-                       absl::StrCat("lost_acks = 0 contradicts ",
-                                    lost_also ? "also" : "violation",
-                                    " = \"safety/lost-ack\""),
-                       "keep the one that is meant");
-  }
-  if (*e.violation == "safety/non-linearizable" &&
-      e.consistency == Consistency::kLinearizable) {
-    diagnostics->Error("expect.consistency",
-                       "consistency = \"linearizable\" contradicts violation = "
-                       "\"safety/non-linearizable\"",
-                       "keep the one that is meant");
-  }
-}
-
-void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const ExpectSpec& e = s.expect;
-  const ExpectSpec unset = Scenario().expect;
-  if (e.converges && *e.converges > s.run.settle) {
-    diagnostics->Error(
-        "expect.converges",
-        absl::StrCat("the run settles for ", DurationText(s.run.settle),
-                     " only; convergence after ", DurationText(*e.converges),
-                     " is never seen"),
-        "raise run.settle, or lower converges");
-  }
-  // Capsules are not checked, because shrinking may have left only one node.
-  if (e.converges && DesignOf(s).CopiesOfAKey(s) == 1 &&
-      !diagnostics->IsWritten("capsule")) {
-    diagnostics->Error("expect.converges",
-                       "there is one replica only, so replicas never differ",
-                       "leave converges out, or raise cluster.nodes");
-  }
-  if (e.lag.max && DesignOf(s).CopiesOfAKey(s) == 1 &&
-      !diagnostics->IsWritten("capsule")) {
-    diagnostics->Error("expect.lag", "there is one replica only, so none lags",
-                       "leave lag out, or raise cluster.nodes");
-  }
-  const bool window = e.availability != unset.availability;
-  if (window && !e.availability.min) {
-    diagnostics->Error("expect.availability",
-                       "without `min`, the availability is not judged",
-                       "add min = \"99%\"");
-  }
-  if (e.throughput != unset.throughput && !e.throughput.min) {
-    diagnostics->Error("expect.throughput",
-                       "without `min`, the throughput is not judged",
-                       "add min = 1000");
-  }
-  if (e.lag != unset.lag && !e.lag.max) {
-    diagnostics->Error("expect.lag", "without `max`, the lag is not judged",
-                       "add max = 100");
-  }
-  const bool limits = e.latency.p50 || e.latency.p99 || e.latency.max;
-  if (e.latency != unset.latency && !limits) {
-    diagnostics->Error("expect.latency",
-                       "without a limit, the latency is not judged",
-                       "add p50, p99 or max: p99 = \"50ms\"");
-  }
-  if (e.availability.min && e.availability.window > s.run.length) {
-    diagnostics->Error("expect.availability.window",
-                       "the window is longer than the run",
-                       "shorten it below run.length");
-  }
-  if (e.latency.p50 && e.latency.p99 && *e.latency.p50 > *e.latency.p99) {
-    diagnostics->Error("expect.latency.p50", "the median is above the p99",
-                       "p50 cannot exceed p99");
-  }
-  if (e.latency.p99 && e.latency.max && *e.latency.p99 > *e.latency.max) {
-    diagnostics->Error("expect.latency.p99", "the p99 is above the maximum",
-                       "p99 cannot exceed max");
   }
 }
 
@@ -284,7 +191,7 @@ void CheckTimes(const Scenario& s, DiagnosticsByPath* diagnostics) {
 void CheckMerges(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const WorkloadSpec& w = s.workload;
   const bool regions = !DesignOf(s).facts().has_log &&
-                       s.replication.quorum.scope == QuorumScope::kRegion;
+                       Kv(s).replication.quorum.scope == QuorumScope::kRegion;
   const bool merges =
       w.mix.merge > 0 || absl::c_any_of(w.script, [](const auto& op) {
         return op.kind == ScriptKind::kMerge;
@@ -330,7 +237,7 @@ void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error(
         "workload.mix.cas",
         absl::StrCat(
-            "the ", NameOf(s.replication.model),
+            "the ", NameOf(Kv(s).replication.model),
             " model has no compare-and-set: that takes consensus per key"),
         "set cas = 0, or choose raft or primary_backup");
   }
@@ -338,13 +245,13 @@ void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error(
         "workload.mix.scan",
         absl::StrCat(
-            "the ", NameOf(s.replication.model),
+            "the ", NameOf(Kv(s).replication.model),
             " model has no scans: its replicas have no common point in time"),
         "set scan = 0, or choose raft or primary_backup");
   }
   if (!DesignOf(s).facts().has_log && w.records) {
     diagnostics->Error("workload.records",
-                       absl::StrCat("the ", NameOf(s.replication.model),
+                       absl::StrCat("the ", NameOf(Kv(s).replication.model),
                                     " model keeps strings only"),
                        "set records = false, or choose raft or primary_backup");
   }
@@ -361,7 +268,7 @@ void CheckTransactions(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error(
         "workload.mix",
         absl::StrCat(
-            "the ", NameOf(s.replication.model),
+            "the ", NameOf(Kv(s).replication.model),
             " model has no transactions: its replicas have no common order"),
         "set transfer, multi, pair and lock to 0, or choose raft or "
         "primary_backup");
@@ -416,90 +323,6 @@ void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
   CheckWriteLevel(s, diagnostics);
   diagnostics->ErrorUnlessOk("workload.levels.read",
                              DesignOf(s).CheckReadLevel(s));
-}
-
-void CheckSector(Slice path, std::uint64_t bytes,
-                 DiagnosticsByPath* diagnostics) {
-  constexpr std::uint64_t kPage = 4096;
-  if (bytes == 0 || kPage % bytes == 0) return;
-  diagnostics->Error(
-      path,
-      absl::StrCat(
-          "a page of 4KiB is not made of blocks of ",
-          FormatQuantity(static_cast<std::int64_t>(bytes), Dimension::kSize)),
-      "use \"512B\", \"1KiB\", \"2KiB\" or \"4KiB\"");
-}
-
-// Warns if no request can be answered in time, or no leader can be elected.
-void CheckLatency(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const Nanos answer = 2 * s.network.quality.latency.low;
-  const auto warn = [&](Slice who, Nanos patience, Slice key) {
-    if (patience == 0 || answer < patience) return;
-    diagnostics->Warning(
-        "network.latency",
-        absl::StrCat("an answer takes ", DurationText(answer), " or more, but ",
-                     who, " wait ", DurationText(patience), " only: ", key),
-        absl::StrCat("raise ", key, " above ", DurationText(answer),
-                     ", or lower the latency"));
-  };
-  warn("clients", s.workload.timeout, "workload.timeout");
-  if (s.cluster.nodes == 1) return;
-  const Design::Patience nodes = DesignOf(s).PatienceOf(s);
-  warn("nodes", nodes.wait, nodes.key);
-}
-
-void CheckReorder(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  if (s.network.order != MessageOrder::kFifo) return;
-  const auto check = [&](Ppm reorder, const std::string& path) {
-    if (reorder == 0 || !diagnostics->IsWritten(path)) return;
-    diagnostics->Warning(
-        path,
-        "order = \"fifo\" keeps messages in order; `reorder` does nothing",
-        "set network.order = \"any\"");
-  };
-  check(s.network.quality.reorder, "network.reorder");
-  for (std::size_t i = 0; i < s.network.links.size(); ++i) {
-    check(s.network.links[i].reorder.value_or(0),
-          absl::StrCat("network.links.", i, ".reorder"));
-  }
-  for (std::size_t i = 0; i < s.faults.timeline.size(); ++i) {
-    check(s.faults.timeline[i].link.reorder,
-          absl::StrCat("faults.timeline.", i, ".reorder"));
-  }
-}
-
-void CheckWorld(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  CheckLatency(s, diagnostics);
-  CheckSector("disk.sector", s.disk.sector, diagnostics);
-  CheckSector("disk.torn_writes", s.disk.torn_writes, diagnostics);
-  for (std::size_t i = 0; i < s.network.links.size(); ++i) {
-    const LinkSpec& link = s.network.links[i];
-    const std::string path = absl::StrCat("network.links.", i);
-    for (const auto& [key, targets] :
-         {std::pair("between", &link.between), std::pair("from", &link.from),
-          std::pair("to", &link.to)}) {
-      for (std::size_t j = 0; j < targets->size(); ++j) {
-        const Target& target = (*targets)[j];
-        const std::string at = absl::StrCat(path, ".", key, ".", j);
-        if (CheckTarget(s, target, at, diagnostics) &&
-            target.kind == Target::Kind::kRole && target.role != Role::kAll &&
-            target.role != Role::kClients && target.role != Role::kConfig) {
-          diagnostics->Error(
-              at,
-              absl::StrCat("a link cannot be of role \"", NameOf(target.role),
-                           "\": the node with a role changes, a link does not"),
-              "name nodes, zones, \"all\", \"clients\" or \"config\"; faults "
-              "take roles");
-        }
-      }
-    }
-  }
-  CheckReorder(s, diagnostics);
-}
-
-void CheckExpectations(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  CheckExpectedViolation(s, diagnostics);
-  CheckBounds(s, diagnostics);
 }
 
 }  // namespace wringer::sim

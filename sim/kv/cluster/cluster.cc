@@ -14,6 +14,7 @@
 #include "sim/kv/cluster/journal_end.h"
 #include "sim/kv/cluster/translate.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/regions.h"
 
 namespace wringer::sim {
@@ -67,7 +68,7 @@ constexpr Nanos kLongestLivenessPhase = 120 * kSecond;
 // preloading and final reads, and, with several groups, one for the
 // ShardOperator.
 std::uint32_t ExtraClients(const Scenario& scenario) {
-  return scenario.cluster.groups > 1 ? 2 : 1;
+  return Kv(scenario.cluster).groups > 1 ? 2 : 1;
 }
 
 }  // namespace
@@ -104,7 +105,7 @@ Cluster::Cluster(const Scenario& scenario, const ClusterOptions& options,
       recorder_(world, history, this,
                 DesignOf(scenario).facts().has_log
                     ? 0
-                    : scenario.replication.quorum.gc_grace),
+                    : Kv(scenario).replication.quorum.gc_grace),
       supervisor_(scenario.cluster.restart_halted, this, [this](NodeId node) {
         const SimNode* const process = FindProcess(node);
         return process != nullptr && process->halted();
@@ -243,7 +244,7 @@ node::TxnResolverOptions Cluster::ResolverOptions() const {
 node::ShardManagerOptions Cluster::ManagerOptions() const {
   node::ShardManagerOptions options;
   options.client = PatientClient();
-  options.balancer = scenario_.cluster.balancer;
+  options.balancer = Kv(scenario_.cluster).balancer;
   if (!replaces()) return options;
   const std::vector<sim::Zone>& zones = scenario_.cluster.zones;
   for (const NodeId node : replicas_) {
@@ -330,7 +331,7 @@ namespace {
 // If dead nodes are replaced (`replace_after` > 0), clients ask at least every
 // 2 s, so that they soon learn of the new members.
 Nanos LookEvery(const Scenario& scenario) {
-  return std::min(scenario.cluster.balancer.replace_after, 2 * kSecond);
+  return std::min(Kv(scenario.cluster).balancer.replace_after, 2 * kSecond);
 }
 
 }  // namespace
@@ -349,7 +350,7 @@ SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
   options.isolation = spec.levels.isolation;
   options.through = spec.through;
   options.merges =
-      scenario_.replication.quorum.versions == VersionScheme::kMerge;
+      Kv(scenario_).replication.quorum.versions == VersionScheme::kMerge;
   options.open_loop = spec.pace.kind == PaceSpec::Kind::kOpen;
   if (number == 1) options.index_at = spec.index_at;
   if (sharded()) {
@@ -413,7 +414,7 @@ bool Cluster::MovesShards() const {
 bool Cluster::ShardsRest() const {
   return !MovesShards() &&
          (operator_ == nullptr || directory_.directory().paused() ||
-          !scenario_.cluster.balancer.on);
+          !Kv(scenario_.cluster).balancer.on);
 }
 
 SimClientOptions Cluster::ScriptOptions() const {
@@ -490,7 +491,8 @@ void Cluster::StopClients() {
   // Start the operator here too: StartClients is not called if the load ends
   // before the cluster is ready.
   if (operator_ != nullptr) operator_->Start();
-  if (scenario_.cluster.balancer.on || replaces()) operator_->PauseBalancer();
+  if (Kv(scenario_.cluster).balancer.on || replaces())
+    operator_->PauseBalancer();
   for (auto& host : clients_) host->client().Stop();
 }
 

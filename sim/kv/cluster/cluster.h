@@ -23,15 +23,16 @@
 #include "sim/kv/cluster/config_host.h"
 #include "sim/kv/cluster/directory_mirror.h"
 #include "sim/kv/cluster/group_watch.h"
-#include "sim/run/halt.h"
 #include "sim/kv/cluster/role_recorder.h"
 #include "sim/kv/cluster/shard_operator.h"
 #include "sim/kv/cluster/sim_node.h"
 #include "sim/kv/cluster/supervisor.h"
 #include "sim/kv/oracle/leaderless/store_mirror.h"
 #include "sim/kv/oracle/oracle.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/workload/op_source.h"
 #include "sim/kv/workload/recorder.h"
+#include "sim/run/halt.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/trace.h"
 #include "sim/world/core/world.h"
@@ -239,7 +240,7 @@ class Cluster final : public FaultTarget,
   node::ShardManagerOptions ManagerOptions() const;
   node::TxnResolverOptions ResolverOptions() const;
   bool replaces() const {
-    return sharded() && shard::Replaces(scenario_.cluster.balancer);
+    return sharded() && shard::Replaces(Kv(scenario_.cluster).balancer);
   }
   // REQUIRES: `group` exists. kClusterGroup means the config service, or the
   // directory of shards.

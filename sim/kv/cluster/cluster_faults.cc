@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "sim/kv/cluster/cluster.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
@@ -168,8 +169,8 @@ void Cluster::OnDamagedRead(const SimNode& process, Slice path) const {
   // tables without direct I/O, because there every byte matters. In other
   // files, some damage is harmless: in the zero padding of direct I/O, or in
   // the second header of a B-tree.
-  const bool matters =
-      absl::StrContains(path, "/table-") && !scenario_.storage.lsm.direct_io;
+  const bool matters = absl::StrContains(path, "/table-") &&
+                       !Kv(scenario_).storage.lsm.direct_io;
   if (!matters) return;
   const NodeRuntime& runtime = process.runtime();
   const std::vector<FiberInfo> fibers = runtime.fibers();

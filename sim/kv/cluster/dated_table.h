@@ -1,5 +1,4 @@
-// Records over time which group owned which keys, and which nodes were the
-// members of each group.
+// Records over time which group owned which keys.
 #ifndef WR_SIM_KV_CLUSTER_DATED_TABLE_H_
 #define WR_SIM_KV_CLUSTER_DATED_TABLE_H_
 
@@ -8,6 +7,7 @@
 #include "engine/base/group.h"
 #include "engine/base/types.h"
 #include "engine/shard/table.h"
+#include "sim/run/shard_map.h"
 
 namespace wringer::sim {
 
@@ -16,11 +16,8 @@ struct DatedTable {
   shard::Table table;
 };
 
-struct DatedMembers {
-  Nanos since = 0;  // 0 is the start of the load
-  GroupId group;
-  std::vector<NodeId> members;  // ascending
-};
+// The same for RunResult::shards.
+std::vector<DatedShards> ShardMapsOf(std::vector<DatedTable> tables);
 
 }  // namespace wringer::sim
 

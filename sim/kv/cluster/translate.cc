@@ -11,6 +11,7 @@
 #include "engine/server/gateway/request.h"
 #include "sim/kv/design/common.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/workload/op_source.h"
 #include "sim/scenario/names.h"
 
@@ -23,7 +24,7 @@ failure_detector::DetectorOptions DetectorOptionsOf(const Scenario& scenario,
                                                     NodeId self,
                                                     std::uint64_t seed) {
   if (!RunsDetector(scenario)) return {};
-  failure_detector::DetectorOptions options = scenario.replication.detector;
+  failure_detector::DetectorOptions options = Kv(scenario).replication.detector;
   options.self = self;
   options.members = ReplicasOf(scenario);
   options.random_key = RandomKey(seed, Purpose("detector"), self.value());
@@ -32,14 +33,14 @@ failure_detector::DetectorOptions DetectorOptionsOf(const Scenario& scenario,
 
 replication::ReplicationOptions ReplicationOptionsOf(const Scenario& scenario) {
   replication::ReplicationOptions options;
-  const ReplicationSpec& spec = scenario.replication;
+  const ReplicationSpec& spec = Kv(scenario).replication;
   options.model = std::string(NameOf(spec.model));
   options.members = ReplicasOf(scenario);
   options.self = options.members.front();
   options.primary_backup = spec.primary_backup;
   options.raft = spec.raft;
   options.quorum = spec.quorum;
-  options.durable_means = SyncsBeforeAck(scenario.wal)
+  options.durable_means = SyncsBeforeAck(Kv(scenario).wal)
                               ? wire::WriteLevelKind::kLocal
                               : wire::WriteLevelKind::kOs;
   DesignOf(scenario).Configure(scenario, &options);
@@ -84,7 +85,7 @@ std::vector<NodeId> RoundTheZones(const Scenario& scenario) {
 std::vector<std::string> FirstKeys(const Scenario& scenario,
                                    std::uint32_t shards) {
   std::vector<std::string> first;
-  if (scenario.cluster.placement == shard::Placement::kHash) {
+  if (Kv(scenario.cluster).placement == shard::Placement::kHash) {
     for (std::uint32_t i = 0; i < shards; ++i) {
       first.push_back(shard::FirstOfSlot(i * shard::kSlots / shards));
     }
@@ -116,13 +117,13 @@ std::vector<NodeId> RegionOf(const Scenario& scenario, NodeId node) {
 
 std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario) {
   const ClusterSpec& cluster = scenario.cluster;
-  if (cluster.groups == 1) return {{kFirstDataGroup, ReplicasOf(scenario)}};
+  if (Kv(cluster).groups == 1) return {{kFirstDataGroup, ReplicasOf(scenario)}};
   const std::vector<NodeId> order = RoundTheZones(scenario);
   std::vector<client::GroupNodes> groups;
-  for (std::uint32_t i = 0; i < cluster.groups; ++i) {
+  for (std::uint32_t i = 0; i < Kv(cluster).groups; ++i) {
     client::GroupNodes group{GroupId(kFirstDataGroup.value() + i), {}};
-    const std::size_t first = i * order.size() / cluster.groups;
-    for (std::uint32_t copy = 0; copy < cluster.copies; ++copy) {
+    const std::size_t first = i * order.size() / Kv(cluster).groups;
+    for (std::uint32_t copy = 0; copy < Kv(cluster).copies; ++copy) {
       group.nodes.push_back(order[(first + copy) % order.size()]);
     }
     absl::c_sort(group.nodes);
@@ -133,16 +134,18 @@ std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario) {
 
 client::GroupNodes DirectoryOf(const Scenario& scenario) {
   std::vector<NodeId> nodes = RoundTheZones(scenario);
-  nodes.resize(std::min<std::size_t>(scenario.cluster.copies, nodes.size()));
+  nodes.resize(
+      std::min<std::size_t>(Kv(scenario.cluster).copies, nodes.size()));
   absl::c_sort(nodes);
   return {kClusterGroup, std::move(nodes)};
 }
 
 shard::Table TableOf(const Scenario& scenario) {
   const ClusterSpec& cluster = scenario.cluster;
-  const std::uint32_t groups = cluster.groups;
+  const std::uint32_t groups = Kv(cluster).groups;
   if (groups == 1) return {};
-  const std::uint32_t shards = cluster.shards == 0 ? groups : cluster.shards;
+  const std::uint32_t shards =
+      Kv(cluster).shards == 0 ? groups : Kv(cluster).shards;
   const std::vector<std::string> first = FirstKeys(scenario, shards);
   std::vector<shard::Row> rows(shards);
   for (std::uint32_t i = 0; i < shards; ++i) {
@@ -150,7 +153,7 @@ shard::Table TableOf(const Scenario& scenario) {
     if (i == 0) continue;
     rows[i].keys.begin = rows[i - 1].keys.end = first[i];
   }
-  return *shard::Table::FromRows(std::move(rows), cluster.placement);
+  return *shard::Table::FromRows(std::move(rows), Kv(cluster).placement);
 }
 
 std::vector<shard::KeyRange> KeysOf(const shard::Table& table, GroupId group) {
@@ -164,18 +167,6 @@ std::vector<shard::KeyRange> KeysOf(const shard::Table& table, GroupId group) {
 bool HasConfigService(const Scenario& scenario) {
   return scenario.cluster.config_service != ConfigServiceKind::kNone &&
          DesignOf(scenario).TakesEpochsOf(scenario);
-}
-
-std::vector<NodeId> ConfigNodesOf(const Scenario& scenario) {
-  if (!HasConfigService(scenario)) return {};
-  const bool group =
-      scenario.cluster.config_service == ConfigServiceKind::kRaft;
-  const std::uint32_t count = group ? scenario.cluster.config_nodes : 1;
-  std::vector<NodeId> nodes;
-  for (std::uint32_t i = 1; i <= count; ++i) {
-    nodes.push_back(NodeId(kConfigNodeBase + i));
-  }
-  return nodes;
 }
 
 absl::StatusOr<replication::Capabilities> CapabilitiesOf(
@@ -194,17 +185,17 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
   options.replication.random_key =
       RandomKey(seed, Purpose("replication"), self.value());
   options.log.directory = kLogDirectory;
-  options.log.wal = scenario.wal;
-  options.engine = EngineOptionsOf(scenario.storage, scenario.wal);
+  options.log.wal = Kv(scenario).wal;
+  options.engine = EngineOptionsOf(Kv(scenario).storage, Kv(scenario).wal);
   options.engine.directory = kDataDirectory;
   // With a replicated log the engine needs no journal of its own.
   options.engine.journal = !DesignOf(scenario).facts().has_log;
-  options.scrub = scenario.storage.scrub;
-  options.overload_protection = scenario.overload.protection;
-  options.keep_log = scenario.replication.keep_log;
-  if (scenario.cluster.upgrade) options.born_format = kFirstFormat;
-  options.checkpoint_bytes = std::max(options.checkpoint_bytes,
-                                      scenario.storage.memory.checkpoint_every);
+  options.scrub = Kv(scenario).storage.scrub;
+  options.overload_protection = Kv(scenario).overload.protection;
+  options.keep_log = Kv(scenario).replication.keep_log;
+  if (Kv(scenario.cluster).upgrade) options.born_format = kFirstFormat;
+  options.checkpoint_bytes = std::max(
+      options.checkpoint_bytes, Kv(scenario).storage.memory.checkpoint_every);
   options.checkpoint_entries = DesignOf(scenario).CheckpointEntries(scenario);
   if (IsConfigNode(self)) {
     // A member of the config group is a normal node with another state
@@ -218,7 +209,7 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
     options.engine.journal = false;
     // The config group always syncs, even if the scenario lets replicas lose
     // data. If it forgot an epoch, it could grant it again to a second primary.
-    if (!SyncsBeforeAck(scenario.wal)) {
+    if (!SyncsBeforeAck(Kv(scenario).wal)) {
       options.log.wal.sync = wal::SyncPolicy::kGroup;
       options.engine.wal = options.log.wal;
     }
@@ -226,8 +217,8 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
     options.config_nodes = ConfigNodesOf(scenario);
     options.detector = DetectorOptionsOf(scenario, self, seed);
   }
-  options.sessions.max_sessions = scenario.cluster.sessions;
-  options.config_heartbeat = scenario.replication.primary_backup.heartbeat;
+  options.sessions.max_sessions = Kv(scenario.cluster).sessions;
+  options.config_heartbeat = Kv(scenario).replication.primary_backup.heartbeat;
   if (scenario.workload.through == ClientPath::kResp) {
     options.limits.value_bytes = gateway::kMostBatchBytes;
   }
@@ -242,7 +233,7 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
                                       const client::GroupNodes& group) {
   replica::ReplicaOptions options =
       NodeOptionsOf(scenario, self, bootstrap, seed);
-  if (scenario.cluster.groups == 1) return options;
+  if (Kv(scenario.cluster).groups == 1) return options;
   options.group = group.group;
   options.replication.members = group.nodes;
   options.replication.random_key = RandomKey(
@@ -255,7 +246,7 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
 
 config_service::ConfigServiceOptions ConfigServiceOptionsOf(
     const Scenario& scenario) {
-  const PrimaryBackupOptions& spec = scenario.replication.primary_backup;
+  const PrimaryBackupOptions& spec = Kv(scenario).replication.primary_backup;
   config_service::ConfigServiceOptions options;
   options.members = ReplicasOf(scenario);
   options.first_primary = spec.primary;
@@ -268,7 +259,7 @@ config_service::ConfigServiceOptions ConfigServiceOptionsOf(
   options.lease = WantsLeases(scenario) ? spec.lease : 0;
   options.shared_leases = replication::IsChain(spec.ship);
   options.heartbeat = spec.heartbeat;
-  const DetectorOptions& detector = scenario.replication.detector;
+  const DetectorOptions& detector = Kv(scenario).replication.detector;
   if (detector.kind == DetectorKind::kPhi) options.phi = detector.phi;
   return options;
 }
@@ -288,7 +279,7 @@ client::ClientOptions ClientOptionsOf(
   options.sessions = capabilities.has_log;
   // Opening a session is a write. The model's default level is enough for it.
   options.register_level = capabilities.default_write;
-  options.overload_protection = scenario.overload.protection;
+  options.overload_protection = Kv(scenario).overload.protection;
   options.attempt_timeout = spec.timeout;
   options.max_attempts = spec.retries + 1;
   options.deadline = (spec.timeout + spec.backoff.high) *
@@ -350,7 +341,7 @@ wire::ReadLevel ReadLevelOf(const Scenario& scenario) {
 StoreMirror::OwnersOf OwnersOf(const Scenario& scenario) {
   const std::vector<NodeId> nodes = ReplicasOf(scenario);
   const std::size_t n =
-      std::min<std::size_t>(scenario.replication.quorum.n, nodes.size());
+      std::min<std::size_t>(Kv(scenario).replication.quorum.n, nodes.size());
   return [ring = replication::quorum::Ring(nodes, n)](Slice key) {
     return ring.Owners(key);
   };

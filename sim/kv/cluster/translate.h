@@ -16,7 +16,9 @@
 #include "engine/replication/replicator.h"
 #include "sim/kv/oracle/leaderless/store_mirror.h"
 #include "sim/kv/oracle/promises.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/scenario.h"
+#include "sim/system/system.h"
 #include "sim/world/disk/sim_disk.h"
 #include "sim/world/machine/world_setup.h"
 #include "sim/world/net/sim_network.h"
@@ -46,7 +48,6 @@ bool LinksMayDuplicate(const Scenario& scenario,
                        const std::vector<FaultSpec>& plan);
 // Whether this scenario has a config service.
 bool HasConfigService(const Scenario& scenario);
-std::vector<NodeId> ConfigNodesOf(const Scenario& scenario);
 
 // The options for node `self`. `bootstrap` is true if its group starts for the
 // first time, so that an empty disk does not mean lost data.

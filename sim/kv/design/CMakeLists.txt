@@ -5,5 +5,5 @@ wringer_library(
   SOURCES common.cc design.cc expectation.cc primary_backup.cc quorum.cc raft.cc
           risk.cc single.cc spare.cc
   HEADERS cluster_state.h draw.h
-  DEPS engine_base sim_rules sim_scenario_format
+  DEPS engine_base sim_rules sim_kv_scenario
   PRIVATE_DEPS absl::strings)

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {
@@ -29,7 +30,7 @@ bool ClocksWithin(const Scenario& s, std::int64_t bound, FaultKind kind) {
 }  // namespace
 
 InputError NoSuchReads(const Scenario& s, Slice reason, Slice help) {
-  return {absl::StrCat("model \"", NameOf(s.replication.model),
+  return {absl::StrCat("model \"", NameOf(Kv(s).replication.model),
                        "\" has no such reads: ", reason),
           std::string(help)};
 }
@@ -41,7 +42,7 @@ InputError CheckReadsOfALog(const Scenario& s) {
 }
 
 InputError NeedsAllItsNodes(const Scenario& s) {
-  return {absl::StrCat("model \"", NameOf(s.replication.model),
+  return {absl::StrCat("model \"", NameOf(Kv(s).replication.model),
                        "\" needs every node that it has"),
           "use core = \"all\""};
 }
@@ -64,11 +65,11 @@ InputError WhyWritesNeedAll(const Scenario& s) {
 
 void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
   constexpr Slice kPath = "replication.detector.kind";
-  if (s.replication.detector.kind == DetectorKind::kNone) return;
+  if (Kv(s).replication.detector.kind == DetectorKind::kNone) return;
   if (!diagnostics->IsWritten(kPath)) return;
   diagnostics->Warning(
       kPath,
-      absl::StrCat("model \"", NameOf(s.replication.model),
+      absl::StrCat("model \"", NameOf(Kv(s).replication.model),
                    "\" does not use the detector: it has timeouts of its own"),
       "detectors are for primary_backup and quorum");
 }
@@ -93,14 +94,6 @@ std::vector<NodeId> Remaining(std::vector<NodeId> nodes,
                               const ClusterState& state) {
   std::erase_if(nodes, [&](NodeId node) { return state.IsLost(node); });
   return nodes;
-}
-
-std::string NodeNames(const std::vector<NodeId>& nodes) {
-  std::string text;
-  for (const NodeId node : nodes) {
-    absl::StrAppend(&text, text.empty() ? "" : ", ", NodeName(node));
-  }
-  return text;
 }
 
 std::optional<Waived> WhoRefuses(const ClusterState& state) {

@@ -13,6 +13,7 @@
 #include "engine/settings/diagnostics_by_path.h"
 #include "sim/kv/design/cluster_state.h"
 #include "sim/kv/design/design.h"
+#include "sim/scenario/names.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
@@ -67,8 +68,6 @@ inline std::size_t MajorityOf(const std::vector<NodeId>& nodes) {
 // without it, for example because it has failed permanently.
 std::vector<NodeId> Remaining(std::vector<NodeId> nodes,
                               const ClusterState& state);
-// "n1, n2"
-std::string NodeNames(const std::vector<NodeId>& nodes);
 // Names the nodes that do not boot because their files are damaged. Nullopt if
 // there are none.
 std::optional<Waived> WhoRefuses(const ClusterState& state);

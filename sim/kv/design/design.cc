@@ -4,6 +4,7 @@
 #include "engine/base/check.h"
 #include "engine/settings/diagnostics_by_path.h"
 #include "sim/kv/oracle/promises.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {
@@ -43,7 +44,7 @@ void Design::CheckOrder(const Scenario& s, const FaultSpec& order,
   const bool config = order.kind == FaultKind::kConfig;
   diagnostics->Error(
       path + ".do",
-      absl::StrCat("model \"", NameOf(s.replication.model), "\" ",
+      absl::StrCat("model \"", NameOf(Kv(s).replication.model), "\" ",
                    config ? "does not use the epochs of a config service"
                           : "has no membership changes"),
       config ? "config faults are for primary_backup"

@@ -19,6 +19,7 @@
 
 #include "engine/settings/units.h"
 #include "sim/kv/design/expectation.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/rules/rules.h"
 #include "sim/scenario/scenario.h"
 
@@ -214,7 +215,7 @@ class Design {
 
 const Design& DesignOf(ReplicationModel model);
 inline const Design& DesignOf(const Scenario& scenario) {
-  return DesignOf(scenario.replication.model);
+  return DesignOf(Kv(scenario).replication.model);
 }
 
 // Every model of this build, in the order of its enumerators.
@@ -228,7 +229,7 @@ inline bool CanLoseNodes(const Scenario& s) {
 
 // Every replica runs a failure detector.
 inline bool RunsDetector(const Scenario& s) {
-  return s.replication.detector.kind != DetectorKind::kNone &&
+  return Kv(s).replication.detector.kind != DetectorKind::kNone &&
          DesignOf(s).TakesAdvice(s);
 }
 

@@ -15,31 +15,13 @@
 #include <string>
 #include <vector>
 
-#include "sim/scenario/scenario.h"
+#include "sim/kv/scenario/kv_spec.h"
+#include "sim/rules/guarantees.h"
 
 namespace wringer::sim {
 
 inline constexpr std::size_t kFaultClassCount =
     std::size_t(FaultClass::kConfig) + 1;
-
-// What may be violated, as bits.
-enum Guarantee : std::uint8_t {
-  kNothing = 0,
-  kLin = 1,       // linearizability of reads that claim it
-  kDur = 2,       // acknowledged writes
-  kSessions = 4,  // the session guarantees of weak reads
-  kConv = 8,      // convergence: replicas may stay different
-};
-// An acknowledged write may be lost, which violates these three properties.
-inline constexpr std::uint8_t kLose = kLin | kDur | kSessions;
-
-// Any design may violate these properties if nodes lose acknowledged state and
-// cannot notice it:
-// - A disk loses the synced end of a log. No checksum detects this, because it
-//   looks like a write that a crash interrupted.
-// - A whole group is restored from old disks. If this group runs the config
-//   service, the service may appoint a primary that lacks acknowledged writes.
-inline constexpr std::uint8_t kAllGuarantees = kLose | kConv;
 
 struct Expectation {
   const char* design;                              // "raft, lease reads"
@@ -58,9 +40,6 @@ std::string ExpectationNames(const Scenario& scenario);
 // may happen: the union over the rows that apply.
 std::uint8_t MayViolate(const Scenario& scenario,
                         const std::vector<FaultKind>& kinds);
-
-// "linearizability, acknowledged writes"; "nothing".
-std::string GuaranteeText(std::uint8_t guarantees);
 
 }  // namespace wringer::sim
 

@@ -13,6 +13,7 @@
 #include "sim/kv/design/common.h"
 #include "sim/kv/design/draw.h"
 #include "sim/kv/oracle/promises.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/names.h"
 
@@ -30,7 +31,7 @@ constexpr DesignFacts kPrimaryBackupFacts = {
 };
 
 bool PrimaryLeasesHold(const Scenario& s, FaultKind kind = FaultKind::kHeal) {
-  return LeasesHold(s, s.replication.primary_backup.drift_bound, kind);
+  return LeasesHold(s, Kv(s).replication.primary_backup.drift_bound, kind);
 }
 
 // Each cell lists what may be violated under one class of faults (see
@@ -68,7 +69,7 @@ constexpr Expectation kUnsyncedCopies = {"primary-backup, unsynced copies",
 // clang-format on
 
 const PrimaryBackupOptions& OptionsOf(const Scenario& s) {
-  return s.replication.primary_backup;
+  return Kv(s).replication.primary_backup;
 }
 bool IsFenced(const Scenario& s) {
   return OptionsOf(s).failover == FailoverRule::kFenced;
@@ -123,12 +124,12 @@ void CheckCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
                      "; or raise cluster.nodes"));
   }
   if (pb.ack != AckRule::kAsync && pb.acked_by != AckedBy::kRemoteWrite &&
-      !SyncsBeforeAck(s.wal)) {
+      !SyncsBeforeAck(Kv(s).wal)) {
     diagnostics->Error(
         "wal.sync",
         absl::StrCat("acked_by = \"", NameOf(pb.acked_by),
                      "\" promises synced copies, but the WAL's sync is \"",
-                     NameOf(s.wal.sync), "\""),
+                     NameOf(Kv(s).wal.sync), "\""),
         "use wal.sync = \"every\" or \"group\", or acked_by = "
         "\"remote-write\"");
   }
@@ -199,7 +200,7 @@ void CheckTimeouts(const Scenario& s, bool has_leases,
 }
 
 void CheckDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const DetectorKind kind = s.replication.detector.kind;
+  const DetectorKind kind = Kv(s).replication.detector.kind;
   if (kind == DetectorKind::kNone || IsUnfenced(s)) return;
   if (IsFenced(s) && kind != DetectorKind::kSwim) return;
   diagnostics->Error(
@@ -240,7 +241,7 @@ InputError CheckLeaseReads(const Scenario& s) {
 
 bool CopiesAreSynced(const Scenario& s) {
   // With remote-write, a backup's copy need only be in its page cache.
-  return SyncsBeforeAck(s.wal) &&
+  return SyncsBeforeAck(Kv(s).wal) &&
          OptionsOf(s).acked_by != AckedBy::kRemoteWrite;
 }
 
@@ -407,7 +408,7 @@ class PrimaryBackup final : public Design {
   // Chain replication also defines how clients read, and that a failed replica
   // leaves the chain. So a chain has its own defaults for these options.
   void SetDefaults(const DocValue& document, Scenario* s) const override {
-    PrimaryBackupOptions& pb = s->replication.primary_backup;
+    PrimaryBackupOptions& pb = Kv(*s).replication.primary_backup;
     if (!replication::IsChain(pb.ship)) return;
     if (!IsWritten(document, "replication.primary_backup.degrade")) {
       pb.degrade = DegradeRule::kShrink;
@@ -673,7 +674,7 @@ std::string PrimaryBackup::Title(const Scenario& s) const {
 
 OracleGuarantees PrimaryBackup::Promises(const Scenario& s) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);
-  const bool synced = SyncsBeforeAck(s.wal);
+  const bool synced = SyncsBeforeAck(Kv(s).wal);
   // The operator action kPromote does not fence the old primary; kGrant does.
   const bool unfenced = IsUnfenced(s) || HasOrder(s, ConfigAction::kPromote);
   // An operator may appoint a replica that is not one of the k backups that
@@ -758,7 +759,7 @@ void PrimaryBackup::DrawOptions(Chooser* draw,
 }
 
 void PrimaryBackup::Fit(Scenario* s) const {
-  PrimaryBackupOptions& pb = s->replication.primary_backup;
+  PrimaryBackupOptions& pb = Kv(*s).replication.primary_backup;
   if (replication::IsChain(pb.ship)) {
     pb.ack = AckRule::kSync;
     pb.visible = Visibility::kAfterAck;
@@ -766,7 +767,7 @@ void PrimaryBackup::Fit(Scenario* s) const {
   }
   pb.k = std::min(pb.k, s->cluster.nodes - 1);
   pb.primary = NodeId(std::min(pb.primary.value(), s->cluster.nodes));
-  if (!SyncsBeforeAck(s->wal)) pb.acked_by = AckedBy::kRemoteWrite;
+  if (!SyncsBeforeAck(Kv(*s).wal)) pb.acked_by = AckedBy::kRemoteWrite;
   if (s->cluster.config_service == ConfigServiceKind::kNone &&
       TakesEpochs(pb)) {
     pb.failover = FailoverRule::kUnfenced;
@@ -774,7 +775,7 @@ void PrimaryBackup::Fit(Scenario* s) const {
   if (pb.degrade == DegradeRule::kShrink && !TakesEpochs(pb)) {
     pb.degrade = DegradeRule::kBlock;
   }
-  DetectorKind& detector = s->replication.detector.kind;
+  DetectorKind& detector = Kv(*s).replication.detector.kind;
   if (!IsFenced(*s) && !IsUnfenced(*s)) {
     detector = DetectorKind::kNone;
   } else if (IsFenced(*s) && detector == DetectorKind::kSwim) {
@@ -785,7 +786,7 @@ void PrimaryBackup::Fit(Scenario* s) const {
 }  // namespace
 
 Design::Patience FailoverTimeoutOf(const Scenario& s) {
-  const DetectorOptions& detector = s.replication.detector;
+  const DetectorOptions& detector = Kv(s).replication.detector;
   if (IsFenced(s) && detector.kind == DetectorKind::kTimeout) {
     return {detector.timeout, "replication.detector.timeout"};
   }

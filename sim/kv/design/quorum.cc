@@ -20,6 +20,7 @@
 #include "sim/kv/design/common.h"
 #include "sim/kv/design/draw.h"
 #include "sim/kv/oracle/promises.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {
@@ -77,9 +78,9 @@ std::uint32_t CopiesOfAWrite(const Scenario& s) {
   switch (level.kind) {
     case Kind::kDefault:
     case Kind::kQuorum:
-      return s.replication.quorum.w;
+      return Kv(s).replication.quorum.w;
     case Kind::kAll:
-      return s.replication.quorum.n;
+      return Kv(s).replication.quorum.n;
     case Kind::kCount:
       return level.copies;
     default:
@@ -90,7 +91,7 @@ std::uint32_t CopiesOfAWrite(const Scenario& s) {
 // True if it can happen that none of the nodes that a read asks has the last
 // write.
 bool QuorumsMayMiss(const Scenario& s) {
-  const QuorumOptions& q = s.replication.quorum;
+  const QuorumOptions& q = Kv(s).replication.quorum;
   if (q.scope == QuorumScope::kRegion) return true;
   const std::uint32_t asked =
       s.workload.levels.read.kind == ReadLevelSpec::Kind::kLocal ? 1 : q.r;
@@ -106,13 +107,13 @@ bool ClocksAreTrue(const Scenario& s) {
 }
 
 bool IsWeak(const Scenario& s) {
-  const QuorumOptions& q = s.replication.quorum;
+  const QuorumOptions& q = Kv(s).replication.quorum;
   return q.scope == QuorumScope::kRegion || q.r + CopiesOfAWrite(s) <= q.n;
 }
 
 const Expectation& ExpectationOf(const Scenario& s) {
-  const QuorumOptions& q = s.replication.quorum;
-  const bool synced = SyncsBeforeAck(s.wal);
+  const QuorumOptions& q = Kv(s).replication.quorum;
+  const bool synced = SyncsBeforeAck(Kv(s).wal);
   const bool weak = IsWeak(s);
   // The node that assigns a version may not have seen the previous version. If
   // its clock is behind, the later write loses. This can happen without a
@@ -149,7 +150,7 @@ std::size_t SmallestRegion(const Scenario& s) {
 // Defaults for scope = "region": reads and writes wait for one copy, and every
 // node stores every key.
 void SetRegionDefaults(const DocValue& document, Scenario* s) {
-  QuorumOptions& q = s->replication.quorum;
+  QuorumOptions& q = Kv(*s).replication.quorum;
   ReadLevelSpec& read = s->workload.levels.read;
   const auto free = [&](const char* key) { return !IsWritten(document, key); };
   if (free("replication.quorum.n")) q.n = s->cluster.nodes;
@@ -159,7 +160,7 @@ void SetRegionDefaults(const DocValue& document, Scenario* s) {
 }
 
 void CheckRegions(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const QuorumOptions& q = s.replication.quorum;
+  const QuorumOptions& q = Kv(s).replication.quorum;
   const std::string at = "replication.quorum.";
   if (q.versions == VersionScheme::kAbd) {
     diagnostics->Error(at + "versions",
@@ -212,7 +213,7 @@ class Quorum final : public Design {
   const DesignFacts& facts() const override { return kQuorumFacts; }
 
   std::string Summary(const Scenario& s) const override {
-    const QuorumOptions& q = s.replication.quorum;
+    const QuorumOptions& q = Kv(s).replication.quorum;
     const bool regions = q.scope == QuorumScope::kRegion;
     return absl::StrCat(regions ? "multi-leader" : "quorum", " N=", q.n,
                         " W=", q.w, " R=", q.r, " ",
@@ -220,11 +221,11 @@ class Quorum final : public Design {
                         q.sloppy ? " sloppy" : "");
   }
   std::string Title(const Scenario& s) const override {
-    if (s.replication.quorum.scope == QuorumScope::kRegion) {
+    if (Kv(s).replication.quorum.scope == QuorumScope::kRegion) {
       return "Multi-leader replication";
     }
-    return s.replication.quorum.sloppy ? "A sloppy quorum"
-                                       : "Quorum replication";
+    return Kv(s).replication.quorum.sloppy ? "A sloppy quorum"
+                                           : "Quorum replication";
   }
 
   // ---- scenario files ----
@@ -234,9 +235,9 @@ class Quorum final : public Design {
   // choose the versions, this chooses ABD. If the file chooses versions other
   // than ABD and no read level, this chooses the read level "quorum".
   void SetDefaults(const DocValue& document, Scenario* s) const override {
-    VersionScheme& versions = s->replication.quorum.versions;
+    VersionScheme& versions = Kv(*s).replication.quorum.versions;
     ReadLevelSpec& read = s->workload.levels.read;
-    if (s->replication.quorum.scope == QuorumScope::kRegion) {
+    if (Kv(*s).replication.quorum.scope == QuorumScope::kRegion) {
       SetRegionDefaults(document, s);
     }
     if (read.kind != ReadLevelSpec::Kind::kStrong) return;
@@ -254,7 +255,7 @@ class Quorum final : public Design {
   InputError NeedsEveryNode(const Scenario&) const override { return {}; }
 
   InputError WhyOneStops(const Scenario& s, bool reads) const override {
-    const QuorumOptions& q = s.replication.quorum;
+    const QuorumOptions& q = Kv(s).replication.quorum;
     if (!reads && CopiesOfAWrite(s) < q.n && q.r >= q.n &&
         GuaranteesOfCopies(s).WritesReadFirst()) {
       return {
@@ -270,7 +271,7 @@ class Quorum final : public Design {
   }
 
   std::uint32_t CopiesOfAKey(const Scenario& s) const override {
-    return s.replication.quorum.n;
+    return Kv(s).replication.quorum.n;
   }
 
   std::uint32_t CopiesWhenAcknowledged(const Scenario& s) const override {
@@ -289,14 +290,14 @@ class Quorum final : public Design {
 
   InputError CheckWriteLevel(const Scenario& s) const override {
     if (s.workload.levels.write.kind == WriteLevelSpec::Kind::kAny &&
-        !SyncsBeforeAck(s.wal)) {
+        !SyncsBeforeAck(Kv(s).wal)) {
       return {
           "level \"any\" promises a synced copy or hint, but this wal.sync "
           "answers before it syncs",
           "use wal.sync = \"every\" or \"group\", or write = \"default\""};
     }
     if (s.workload.levels.write.kind != WriteLevelSpec::Kind::kAny ||
-        s.replication.quorum.hints) {
+        Kv(s).replication.quorum.hints) {
       return {};
     }
     return {
@@ -318,7 +319,7 @@ class Quorum final : public Design {
         return NoSuchReads(s, "nothing limits how far an owner is behind",
                            "use \"quorum\" or \"strong\"");
       case ReadLevelSpec::Kind::kStrong:
-        return CheckStrongReads(s.replication.quorum);
+        return CheckStrongReads(Kv(s).replication.quorum);
       case ReadLevelSpec::Kind::kLocal:
       case ReadLevelSpec::Kind::kQuorum:
         break;
@@ -333,12 +334,12 @@ class Quorum final : public Design {
   // ---- what a run must satisfy ----
 
   OracleGuarantees Promises(const Scenario& s) const override {
-    const bool synced = SyncsBeforeAck(s.wal);
+    const bool synced = SyncsBeforeAck(Kv(s).wal);
     return {.synced = synced, .applied_is_final = synced};
   }
 
   CopyGuarantees GuaranteesOfCopies(const Scenario& s) const override {
-    const QuorumOptions& q = s.replication.quorum;
+    const QuorumOptions& q = Kv(s).replication.quorum;
     return {.n = q.n,
             .w = q.w,
             .r = s.workload.levels.read.kind == ReadLevelSpec::Kind::kLocal
@@ -346,7 +347,7 @@ class Quorum final : public Design {
                      : q.r,
             .hints_count = q.sloppy,
             .hint_ttl = q.hint_ttl,
-            .synced = SyncsBeforeAck(s.wal),
+            .synced = SyncsBeforeAck(Kv(s).wal),
             .clock_versions = q.versions != VersionScheme::kAbd,
             .leaders_by_region = q.scope == QuorumScope::kRegion,
             .keeps_concurrent = q.versions == VersionScheme::kKeep ||
@@ -360,7 +361,7 @@ class Quorum final : public Design {
   // ---- when the cluster must recover ----
 
   Nanos RepairTime(const Scenario& s) const override {
-    const QuorumOptions& q = s.replication.quorum;
+    const QuorumOptions& q = Kv(s).replication.quorum;
     // Anti-entropy compares a node with one other node at a time.
     const auto rounds = static_cast<Nanos>(s.cluster.nodes);
     const Nanos hints = q.hints ? 2 * q.hint_replay : 0;
@@ -369,7 +370,7 @@ class Quorum final : public Design {
 
   // Nodes serve as soon as they notice that the others answer again.
   Nanos FailoverTime(const Scenario& s) const override {
-    return 4 * kSecond + 2 * s.replication.quorum.request_timeout;
+    return 4 * kSecond + 2 * Kv(s).replication.quorum.request_timeout;
   }
 
   // Assumes the worst case: all lost nodes are owners of the same key. The
@@ -377,7 +378,7 @@ class Quorum final : public Design {
   // must have more copies than there are lost nodes, so that one copy remains.
   bool CanSpareLost(const Scenario& s,
                     const ClusterState& state) const override {
-    const QuorumOptions& q = s.replication.quorum;
+    const QuorumOptions& q = Kv(s).replication.quorum;
     const WriteLevelSpec& level = s.workload.levels.write;
     if (q.scope == QuorumScope::kRegion) return false;
     if (q.sloppy || level.kind == WriteLevelSpec::Kind::kAll ||
@@ -415,7 +416,7 @@ class Quorum final : public Design {
       const Scenario& s, const ClusterState& state) const override {
     if (auto waived = WhyNoService(s, state)) return waived;
     if (auto waived = WhoRefuses(state)) return waived;
-    if (s.replication.quorum.anti_entropy > 0 ||
+    if (Kv(s).replication.quorum.anti_entropy > 0 ||
         s.expect.consistency == Consistency::kEventual) {
       return std::nullopt;
     }
@@ -433,7 +434,7 @@ class Quorum final : public Design {
 
   void Fit(Scenario* s) const override {
     s->cluster.config_service = ConfigServiceKind::kNone;
-    QuorumOptions& q = s->replication.quorum;
+    QuorumOptions& q = Kv(*s).replication.quorum;
     const std::uint32_t n = std::min(q.n, s->cluster.nodes);
     q.w = Scaled(q.w, q.n, n);
     q.r = Scaled(q.r, q.n, n);
@@ -464,7 +465,7 @@ class Quorum final : public Design {
 
 void Quorum::CheckOptions(const Scenario& s,
                           DiagnosticsByPath* diagnostics) const {
-  const QuorumOptions& q = s.replication.quorum;
+  const QuorumOptions& q = Kv(s).replication.quorum;
   const std::string at = "replication.quorum.";
   CheckQuorum(q, s.cluster.nodes, diagnostics);
   if (q.scope == QuorumScope::kRegion) CheckRegions(s, diagnostics);

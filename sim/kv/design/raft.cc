@@ -13,6 +13,7 @@
 #include "sim/kv/design/common.h"
 #include "sim/kv/design/draw.h"
 #include "sim/kv/oracle/promises.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {
@@ -29,7 +30,7 @@ constexpr DesignFacts kRaftFacts = {
 };
 
 bool RaftLeasesHold(const Scenario& s, FaultKind kind = FaultKind::kHeal) {
-  return LeasesHold(s, s.replication.raft.drift_bound, kind);
+  return LeasesHold(s, Kv(s).replication.raft.drift_bound, kind);
 }
 
 // expectation.h explains this table. "orders" are commands of an operator.
@@ -118,11 +119,11 @@ class RaftElection {
 
 // The number of nodes in a group, including a witness.
 std::uint32_t VotersOf(const Scenario& s) {
-  return s.cluster.groups == 1 ? s.cluster.nodes : s.cluster.copies;
+  return Kv(s.cluster).groups == 1 ? s.cluster.nodes : Kv(s.cluster).copies;
 }
 
 bool MayHaveWitness(const Scenario& s) {
-  return s.cluster.groups == 1 && s.cluster.nodes >= 3;
+  return Kv(s.cluster).groups == 1 && s.cluster.nodes >= 3;
 }
 
 void CheckWitness(const Scenario& s, DiagnosticsByPath* diagnostics) {
@@ -150,37 +151,37 @@ class Raft final : public Design {
   const DesignFacts& facts() const override { return kRaftFacts; }
 
   std::string Summary(const Scenario& s) const override {
-    return s.replication.raft.witness ? "raft with a witness" : "raft";
+    return Kv(s).replication.raft.witness ? "raft with a witness" : "raft";
   }
   std::string Title(const Scenario& s) const override {
-    return s.replication.raft.witness ? "Raft with a witness" : "Raft";
+    return Kv(s).replication.raft.witness ? "Raft with a witness" : "Raft";
   }
 
   // ---- scenario files ----
 
   void CheckOptions(const Scenario& s,
                     DiagnosticsByPath* diagnostics) const override {
-    CheckRaft(s.replication.raft, diagnostics);
+    CheckRaft(Kv(s).replication.raft, diagnostics);
     WarnAboutDetector(s, diagnostics);
-    if (s.replication.raft.witness) CheckWitness(s, diagnostics);
+    if (Kv(s).replication.raft.witness) CheckWitness(s, diagnostics);
     const bool calm = WithstandsOneWayLinks(s);
-    if (shard::Replaces(s.cluster.balancer) && !calm) {
+    if (shard::Replaces(Kv(s.cluster).balancer) && !calm) {
       diagnostics->Warning("cluster.balancer.replace_after",
                            "a replaced node that returns deposes leaders",
                            "set pre_vote and check_quorum of replication.raft");
     }
-    if (SyncsBeforeAck(s.wal)) return;
+    if (SyncsBeforeAck(Kv(s).wal)) return;
     diagnostics->Warning(
         "wal.sync",
         absl::StrCat("raft counts an entry once it is synced; with sync = \"",
-                     NameOf(s.wal.sync),
+                     NameOf(Kv(s).wal.sync),
                      "\" a power loss may lose committed entries"),
         "use \"every\" or \"group\" unless that is what you want to see");
   }
 
   InputError NeedsEveryNode(const Scenario&) const override { return {}; }
   Patience PatienceOf(const Scenario& s) const override {
-    return {s.replication.raft.election.high, "replication.raft.election"};
+    return {Kv(s).replication.raft.election.high, "replication.raft.election"};
   }
 
   InputError WhyOneStops(const Scenario& s, bool reads) const override {
@@ -192,17 +193,17 @@ class Raft final : public Design {
   }
 
   std::uint32_t CopiesOfAKey(const Scenario& s) const override {
-    return VotersOf(s) - (s.replication.raft.witness ? 1 : 0);
+    return VotersOf(s) - (Kv(s).replication.raft.witness ? 1 : 0);
   }
 
   // The majority may include the witness, which stores no data.
   std::uint32_t CopiesWhenAcknowledged(const Scenario& s) const override {
     if (WritesWaitForAll(s)) return CopiesOfAKey(s);
-    return VotersOf(s) / 2 + (s.replication.raft.witness ? 0 : 1);
+    return VotersOf(s) / 2 + (Kv(s).replication.raft.witness ? 0 : 1);
   }
 
   NodeId WitnessOf(const Scenario& s) const override {
-    return NodeId(s.replication.raft.witness ? s.cluster.nodes : 0);
+    return NodeId(Kv(s).replication.raft.witness ? s.cluster.nodes : 0);
   }
 
   WriteLevels WriteLevelsOf(const Scenario&) const override {
@@ -221,7 +222,7 @@ class Raft final : public Design {
       return Design::CheckOrder(s, order, path, diagnostics);
     }
     if (order.membership != MembershipAction::kSetVoters ||
-        s.replication.raft.joint_membership) {
+        Kv(s).replication.raft.joint_membership) {
       return;
     }
     diagnostics->Warning(path + ".action",
@@ -238,15 +239,15 @@ class Raft final : public Design {
   }
   bool TakesAdvice(const Scenario&) const override { return false; }
   std::uint64_t CheckpointEntries(const Scenario& s) const override {
-    return s.replication.raft.snapshot_every;
+    return Kv(s).replication.raft.snapshot_every;
   }
 
   // ---- what a run must satisfy ----
 
   OracleGuarantees Promises(const Scenario& s) const override {
-    return {.synced = SyncsBeforeAck(s.wal),
+    return {.synced = SyncsBeforeAck(Kv(s).wal),
             .leases = RaftLeasesHold(s),
-            .drift_bound = s.replication.raft.drift_bound,
+            .drift_bound = Kv(s).replication.raft.drift_bound,
             .witness = WitnessOf(s)};
   }
 
@@ -255,7 +256,7 @@ class Raft final : public Design {
                    .lease = &kRaftLease,
                    .leader = &kRaftLeader,
                    .unsynced = &kRaftUnsynced},
-                  s, SyncsBeforeAck(s.wal));
+                  s, SyncsBeforeAck(Kv(s).wal));
   }
 
   // ---- when the cluster must recover ----
@@ -263,7 +264,7 @@ class Raft final : public Design {
   Nanos RepairTime(const Scenario& s) const override {
     // A leader that applies no entries steps down after ten timeouts
     // (kMostIdleChecks). Split votes may then require several elections.
-    return 14 * s.replication.raft.election.high;
+    return 14 * Kv(s).replication.raft.election.high;
   }
 
   // The nodes that are left must be a majority of every set of voters that some
@@ -272,7 +273,7 @@ class Raft final : public Design {
                     const ClusterState& state) const override {
     if (WritesWaitForAll(s)) return false;
     const bool members_change =
-        shard::Replaces(s.cluster.balancer) ||
+        shard::Replaces(Kv(s.cluster).balancer) ||
         absl::c_any_of(s.faults.timeline, [](const FaultSpec& fault) {
           return fault.kind == FaultKind::kMembership &&
                  fault.membership != MembershipAction::kTransferLeader;
@@ -295,13 +296,14 @@ class Raft final : public Design {
     }
     // The witness may know of entries that only the lost nodes have. It then
     // votes for none of the remaining nodes.
-    return !s.replication.raft.witness || !WhyNoService(s, state);
+    return !Kv(s).replication.raft.witness || !WhyNoService(s, state);
   }
 
   // A leader that receives nothing must step down (check_quorum). A voter that
   // receives nothing must not force new elections (pre_vote).
   bool WithstandsOneWayLinks(const Scenario& s) const override {
-    return s.replication.raft.pre_vote && s.replication.raft.check_quorum;
+    return Kv(s).replication.raft.pre_vote &&
+           Kv(s).replication.raft.check_quorum;
   }
 
   // Uses the voters of the leader with the highest term. Without a leader, uses
@@ -345,8 +347,8 @@ class Raft final : public Design {
 
   void Fit(Scenario* s) const override {
     s->cluster.config_service = ConfigServiceKind::kNone;
-    s->replication.detector.kind = DetectorKind::kNone;
-    s->replication.raft.witness &= MayHaveWitness(*s);
+    Kv(*s).replication.detector.kind = DetectorKind::kNone;
+    Kv(*s).replication.raft.witness &= MayHaveWitness(*s);
   }
 
   // The swarm changes the members only if at least three voters are left after
@@ -358,17 +360,17 @@ class Raft final : public Design {
     if (order.membership == MembershipAction::kTransferLeader) {
       return voters >= 2;
     }
-    if (s.replication.raft.witness) return false;
-    const bool sharded = s.cluster.groups > 1;
-    if (order.group > (sharded ? s.cluster.groups + 1 : 0)) return false;
+    if (Kv(s).replication.raft.witness) return false;
+    const bool sharded = Kv(s.cluster).groups > 1;
+    if (order.group > (sharded ? Kv(s.cluster).groups + 1 : 0)) return false;
     const bool all_groups =
         order.membership == MembershipAction::kSetVoters && order.group == 0;
     return voters >= 4 && !(sharded && all_groups);
   }
 
   void FitOrders(bool beyond, Scenario* s) const override {
-    RaftOptions& raft = s->replication.raft;
-    bool leaves = shard::Replaces(s->cluster.balancer);
+    RaftOptions& raft = Kv(*s).replication.raft;
+    bool leaves = shard::Replaces(Kv(s->cluster).balancer);
     for (const FaultSpec& fault : s->faults.timeline) {
       if (fault.kind != FaultKind::kMembership) continue;
       leaves |= fault.membership != MembershipAction::kTransferLeader;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/oracle/promises.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim {
@@ -17,14 +18,6 @@ namespace {
 constexpr std::uint32_t BitOf(FaultClass fault_class) {
   return 1u << std::uint32_t(fault_class);
 }
-
-// In the order of FaultClass.
-constexpr const char* kAfter[] = {
-    "no fault at all",         "a crash",       "a power loss",
-    "a network partition",     "a wrong clock", "the loss of a disk",
-    "an order of an operator",
-};
-static_assert(std::size(kAfter) == kFaultClassCount);
 
 constexpr std::uint32_t kFailover =
     BitOf(FaultClass::kCrash) | BitOf(FaultClass::kPowerLoss) |
@@ -37,7 +30,8 @@ std::string WhenText(std::uint32_t classes) {
   if ((classes & kFailover) == kFailover) return "after any kind of fault";
   std::vector<std::string> faults;
   for (std::size_t i = 0; i < kFaultClassCount; ++i) {
-    if ((classes & BitOf(FaultClass(i))) != 0) faults.push_back(kAfter[i]);
+    if ((classes & BitOf(FaultClass(i))) != 0)
+      faults.push_back(TextOf(FaultClass(i)));
   }
   const std::string last = faults.back();
   faults.pop_back();
@@ -81,7 +75,7 @@ bool HasClockVersions(const Scenario& s) {
 }
 
 bool DropsTombstones(const Scenario& s) {
-  return HasClockVersions(s) && s.replication.quorum.gc_grace > 0 &&
+  return HasClockVersions(s) && Kv(s).replication.quorum.gc_grace > 0 &&
          s.workload.mix.del > 0;
 }
 
@@ -109,38 +103,39 @@ Weakness WeakAfter(bool has, const char* text, Nanos time) {
 }
 
 Weakness LateSync(const Scenario& s) {
-  if (SyncsBeforeAck(s.wal)) {
+  if (SyncsBeforeAck(Kv(s).wal)) {
     return WeakIf(AsksForMemory(s.workload.levels.write),
                   "acknowledges writes before it syncs them");
   }
-  if (s.wal.sync == SyncPolicy::kNone ||
-      !SyncsAtIntervals(s.storage, DesignOf(s).facts().has_log)) {
+  if (Kv(s).wal.sync == SyncPolicy::kNone ||
+      !SyncsAtIntervals(Kv(s).storage, DesignOf(s).facts().has_log)) {
     return {kWorst,
             "does not sync its WAL, so a power loss may cost many writes"};
   }
-  return {2 + s.wal.delay,
-          absl::StrCat("syncs its WAL only every ", DurationText(s.wal.delay))};
+  return {2 + Kv(s).wal.delay, absl::StrCat("syncs its WAL only every ",
+                                            DurationText(Kv(s).wal.delay))};
 }
 
 // Returns the same kinds of weaknesses, in the same order, for every design.
 std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
   const Design& design = DesignOf(s);
   const WriteLevelSpec& write = s.workload.levels.write;
-  const PrimaryBackupOptions& pb = s.replication.primary_backup;
-  const QuorumOptions& quorum = s.replication.quorum;
+  const PrimaryBackupOptions& pb = Kv(s).replication.primary_backup;
+  const QuorumOptions& quorum = Kv(s).replication.quorum;
   const bool leaderless = !design.facts().has_log;
   const bool lowers = design.LowersCopies(s);
   const bool alone = AcknowledgesAlone(write) ||
                      (!lowers && design.CopiesWhenAcknowledged(s) <= 1);
-  const bool cached = s.replication.model == ReplicationModel::kPrimaryBackup &&
-                      pb.acked_by == AckedBy::kRemoteWrite;
+  const bool cached =
+      Kv(s).replication.model == ReplicationModel::kPrimaryBackup &&
+      pb.acked_by == AckedBy::kRemoteWrite;
   const bool fears_partitions =
       (risk.loses & BitOf(FaultClass::kPartition)) != 0;
   return {
       LateSync(s),
       WeakIf(write.kind == WriteLevelSpec::Kind::kMem,
              "acknowledges writes that are only in the memory of a process"),
-      WeakIf(!KeepsDurableWrites(s.storage, !leaderless),
+      WeakIf(!KeepsDurableWrites(Kv(s).storage, !leaderless),
              "has a storage engine that may lose writes at a power loss"),
       alone ? Weakness{kWorst, "acknowledges writes that only one node has"}
             : WeakAfter(lowers, "stops waiting for a backup after ",
@@ -184,10 +179,10 @@ Risk RiskOf(const Scenario& scenario) {
     risk.loses |= kFailover;
   }
   // More copies do not help here, because all nodes may lose power at once.
-  if (!KeepsDurableWrites(scenario.storage, design.facts().has_log)) {
+  if (!KeepsDurableWrites(Kv(scenario).storage, design.facts().has_log)) {
     risk.loses |= BitOf(FaultClass::kPowerLoss);
   }
-  if (!NoticesLostWrites(scenario.storage)) risk.loses |= Risk::kLostWrite;
+  if (!NoticesLostWrites(Kv(scenario).storage)) risk.loses |= Risk::kLostWrite;
   AddIsolation(scenario.workload, &risk);
   if (design.CopiesWhenAcknowledged(scenario) <= 1) {
     // The disk that is lost may be the only one that has the write, and an
@@ -235,10 +230,6 @@ std::vector<Risk> RisksOf(const std::vector<Scenario>& designs) {
     }
   }
   return risks;
-}
-
-const char* TextOf(FaultClass fault_class) {
-  return kAfter[std::size_t(fault_class)];
 }
 
 std::string RiskText(const Risk& risk) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/kv/design/expectation.h"
+#include "sim/scenario/names.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
@@ -47,9 +48,6 @@ Risk RiskOf(const Scenario& scenario);
 // writes under the same classes of faults, but one of them has a weakness: it
 // loses more writes, or more often, for example because it never syncs.
 std::vector<Risk> RisksOf(const std::vector<Scenario>& designs);
-
-// "a power loss".
-const char* TextOf(FaultClass fault_class);
 
 // "may lose acknowledged writes after a power loss or the loss of a disk".
 // Empty if there is no risk.

@@ -7,6 +7,7 @@
 #include "engine/settings/document.h"
 #include "sim/kv/design/common.h"
 #include "sim/kv/oracle/promises.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {
@@ -81,7 +82,7 @@ class Single final : public Design {
   bool TakesAdvice(const Scenario&) const override { return false; }
 
   OracleGuarantees Promises(const Scenario& s) const override {
-    return {.synced = SyncsBeforeAck(s.wal),
+    return {.synced = SyncsBeforeAck(Kv(s).wal),
             // At the levels below `local` the node answers and executes a write
             // before it is durable.
             .applied_is_final = !AsksForMemory(s.workload.levels.write),
@@ -93,7 +94,7 @@ class Single final : public Design {
       return {&kSingleUnsynced, &kSingleMemory};
     }
     const bool synced =
-        SyncsBeforeAck(s.wal) && !AsksForMemory(s.workload.levels.write);
+        SyncsBeforeAck(Kv(s).wal) && !AsksForMemory(s.workload.levels.write);
     return {synced ? &kSingleSynced : &kSingleUnsynced};
   }
 
@@ -110,7 +111,7 @@ class Single final : public Design {
   void Fit(Scenario* s) const override {
     s->cluster.nodes = 1;
     s->cluster.config_service = ConfigServiceKind::kNone;
-    s->replication.detector.kind = DetectorKind::kNone;
+    Kv(*s).replication.detector.kind = DetectorKind::kNone;
   }
 };
 

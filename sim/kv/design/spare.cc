@@ -6,6 +6,7 @@
 #include "sim/kv/design/cluster_state.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/oracle/promises.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {
@@ -55,7 +56,7 @@ std::uint32_t NodesThatNoWriteNeeds(const Scenario& scenario) {
   const std::uint32_t spare = (any_node ? scenario.cluster.nodes : owners) -
                               design.CopiesWhenAcknowledged(scenario);
   return copies.WritesReadFirst()
-             ? std::min(spare, owners - scenario.replication.quorum.r)
+             ? std::min(spare, owners - Kv(scenario).replication.quorum.r)
              : spare;
 }
 
@@ -65,8 +66,8 @@ std::uint32_t NodesItCanLose(const Scenario& scenario) {
   if (!DesignOf(scenario).facts().has_log) {
     return NodesThatNoWriteNeeds(scenario);
   }
-  const std::uint32_t nodes = scenario.cluster.groups > 1
-                                  ? scenario.cluster.copies
+  const std::uint32_t nodes = Kv(scenario.cluster).groups > 1
+                                  ? Kv(scenario.cluster).copies
                                   : scenario.cluster.nodes;
   std::uint32_t lost = 0;
   while (lost + 1 < nodes &&

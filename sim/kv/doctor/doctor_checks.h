@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/cli/commands.h"
+#include "sim/explain/report/exit_code.h"
 
 namespace wringer::cli {
 

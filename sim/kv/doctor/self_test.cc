@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/run/run.h"
 
 namespace wringer::sim {
@@ -67,7 +68,7 @@ Scenario ScenarioForCheck(FaultKind kind) {
       break;
     case FaultKind::kMembership:
       // Only Raft groups can change their members.
-      scenario.replication.model = ReplicationModel::kRaft;
+      Kv(scenario).replication.model = ReplicationModel::kRaft;
       scenario.cluster.config_service = ConfigServiceKind::kNone;
       fault.membership = MembershipAction::kTransferLeader;
       fault.duration.reset();
@@ -75,9 +76,9 @@ Scenario ScenarioForCheck(FaultKind kind) {
     case FaultKind::kSplitShard:
     case FaultKind::kMoveShard:
     case FaultKind::kMergeShard:
-      scenario.replication.model = ReplicationModel::kRaft;
+      Kv(scenario).replication.model = ReplicationModel::kRaft;
       scenario.cluster.config_service = ConfigServiceKind::kNone;
-      scenario.cluster.groups = 2;
+      Kv(scenario.cluster).groups = 2;
       fault.nodes.clear();
       fault.duration.reset();
       fault.key = "k1";

@@ -1,5 +1,5 @@
-// Records a run for a later report: gets everything that oracles get, every
-// event and every message, and may inspect nodes between events.
+// What a RunObserver must also be if it looks inside the replicas of our
+// database: it then gets everything that oracles get.
 #ifndef WR_SIM_KV_ORACLE_CLUSTER_OBSERVER_H_
 #define WR_SIM_KV_ORACLE_CLUSTER_OBSERVER_H_
 
@@ -11,12 +11,8 @@
 #include "engine/replica/contract/introspection.h"
 #include "engine/shard/table.h"
 #include "sim/kv/oracle/oracle.h"
-#include "sim/world/core/message_watcher.h"
-#include "sim/world/core/world.h"
 
 namespace wringer::sim {
-
-class SimDisk;
 
 // The initial state of a group.
 struct FirstGroup {
@@ -25,21 +21,28 @@ struct FirstGroup {
   std::vector<shard::KeyRange> keys;  // the keys that the group owns
 };
 
-class RunObserver : public Oracle, public WorldObserver, public MessageWatcher {
+class ClusterObserver : public Oracle {
  public:
   // Returns nullopt for a node that is down. Valid while the run lasts.
   using LookAt = std::function<std::optional<replica::ReplicaView>(NodeId)>;
 
-  // Returns null if there is no such node. Valid while the run lasts.
-  using DiskOf = std::function<SimDisk*(NodeId)>;
-
-  // Called before the first event. An observer must never change the run.
-  virtual void Attach(const World*, LookAt) {}
-  virtual void AttachDisks(DiskOf) {}
+  // Called before the first event.
+  virtual void AttachReplicas(LookAt) {}
   // Called once for each data group, in order, before the run begins. Returns
   // the object to which the replicas of this group will report, or null. The
-  // first data group always reports to the RunObserver itself.
+  // first data group always reports to the ClusterObserver itself.
   virtual Oracle* AttachGroup(const FirstGroup&) { return nullptr; }
+};
+
+// Tells a RunObserver when nodes start and stop.
+class LifeRelay final : public Oracle {
+ public:
+  explicit LifeRelay(RunObserver* to) : to_(to) {}
+  void OnBoot(NodeId node, Incarnation) override { to_->OnNodeStarted(node); }
+  void OnDeath(const DeathNotice& death) override { to_->OnNodeStopped(death); }
+
+ private:
+  RunObserver* const to_;
 };
 
 }  // namespace wringer::sim

@@ -20,26 +20,11 @@
 #include "engine/shard/table.h"
 #include "sim/kv/oracle/promises.h"
 #include "sim/rules/rules.h"
+#include "sim/run/inside_facts.h"
+#include "sim/run/run_observer.h"
 #include "sim/world/core/world.h"
 
 namespace wringer::sim {
-
-struct Finding {
-  Nanos at = 0;
-  std::uint64_t event = 0;  // number of the world's event
-  NodeId node;
-  std::string rule;  // "promise", "state", "one-leader", "lease" ...
-  std::string text;  // one sentence with the evidence
-  LogIndex entry;    // the log entry that the finding is about; 0: none
-  GroupId group = kFirstDataGroup;  // whose log has that entry
-};
-
-// What the oracles of a run did with one rule.
-struct OracleUse {
-  bool checked = false;         // they had something to check
-  std::optional<Waiver> off{};  // why they stopped checking
-};
-using OracleUses = std::array<OracleUse, kRuleCount>;  // by Rule
 
 class FindingLog {
  public:
@@ -82,16 +67,6 @@ struct KeysServed {
   shard::KeyRange keys;
   ShardEpoch routed;  // epoch of the client's routing table
   LogIndex at;
-};
-
-struct DeathNotice {
-  NodeId node;
-  Incarnation incarnation;
-  bool power_lost = false;  // unsynced bytes were lost as well
-  bool disk_wiped = false;
-  bool disk_failed = false;  // it had an I/O error since it booted
-
-  bool MayLackUnsynced() const { return power_lost || disk_failed; }
 };
 
 // Reads the state of the replicas of one group, between events.

@@ -4,18 +4,18 @@
 #include <utility>
 
 #include "engine/wire/messages.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
-#include "sim/world/disk/sim_disk.h"
 
 namespace wringer::sim {
 
 using reports::SceneEvent;
 using reports::SceneShards;
 
-class SceneRecorder::OtherGroup final : public Oracle {
+class ClusterScene::OtherGroup final : public Oracle {
  public:
-  OtherGroup(GroupId group, SceneRecorder* film)
-      : group_(group), scene_(film) {}
+  OtherGroup(GroupId group, ClusterScene* scene)
+      : group_(group), scene_(scene) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override {
     scene_->Append(group_, appended);
@@ -29,22 +29,22 @@ class SceneRecorder::OtherGroup final : public Oracle {
 
  private:
   const GroupId group_;
-  SceneRecorder* const scene_;
+  ClusterScene* const scene_;
 };
 
-SceneRecorder::SceneRecorder(const Scenario& scenario, const Options& options)
-    : options_(options),
-      placement_(scenario.cluster.placement),
-      reader_(NameOf(scenario.replication.model)) {
-  scene_.unsure = scenario.wal.sync == wal::SyncPolicy::kInterval ||
-                  scenario.wal.sync == wal::SyncPolicy::kNone;
+ClusterScene::ClusterScene(const Scenario& scenario, const Options& options)
+    : SceneRecorder(options),
+      placement_(Kv(scenario.cluster).placement),
+      reader_(NameOf(Kv(scenario).replication.model)) {
+  scene_.unsure = Kv(scenario).wal.sync == wal::SyncPolicy::kInterval ||
+                  Kv(scenario).wal.sync == wal::SyncPolicy::kNone;
 }
 
-SceneRecorder::~SceneRecorder() = default;
+ClusterScene::~ClusterScene() = default;
 
-SceneShards::Range SceneRecorder::RangeOf(const std::string& begin,
-                                          const std::string& end,
-                                          shard::Holding holding) const {
+SceneShards::Range ClusterScene::RangeOf(const std::string& begin,
+                                         const std::string& end,
+                                         shard::Holding holding) const {
   // A hash slot is stored as two bytes; show its number.
   const auto text = [this](const std::string& key) {
     return key.empty() ? key : shard::KeyText(key, placement_);
@@ -56,7 +56,7 @@ SceneShards::Range SceneRecorder::RangeOf(const std::string& begin,
                                                          : SceneShards::kOwned};
 }
 
-Oracle* SceneRecorder::AttachGroup(const FirstGroup& group) {
+Oracle* ClusterScene::AttachGroup(const FirstGroup& group) {
   reports::SceneGroup shown{.number = group.group.value(), .nodes = {}};
   for (const NodeId node : group.nodes) {
     shown.nodes.push_back(NodeName(node));
@@ -74,12 +74,12 @@ Oracle* SceneRecorder::AttachGroup(const FirstGroup& group) {
   return other_groups_.back().get();
 }
 
-GroupId SceneRecorder::GroupOf(NodeId node) const {
+GroupId ClusterScene::GroupOf(NodeId node) const {
   const auto group = group_of_.find(node);
   return group == group_of_.end() ? kFirstDataGroup : group->second;
 }
 
-void SceneRecorder::OnOwnership(const replica::OwnershipChanged& change) {
+void ClusterScene::OnOwnership(const replica::OwnershipChanged& change) {
   // Record a change only once, when the first replica of the group executes it.
   LogIndex& last = moved_[change.group];
   if (change.position.index <= last) return;
@@ -97,113 +97,8 @@ void SceneRecorder::OnOwnership(const replica::OwnershipChanged& change) {
   scene_.shards.push_back(std::move(now));
 }
 
-void SceneRecorder::Attach(const World* world, LookAt look) {
-  world_ = world;
-  look_ = std::move(look);
-}
-
-void SceneRecorder::AttachDisks(DiskOf disk_of) {
-  if (options_.files) disk_of_ = std::move(disk_of);
-}
-
-std::int32_t SceneRecorder::PlaceOf(NodeId party) {
-  const auto [place, added] =
-      places_.try_emplace(party, static_cast<std::int32_t>(places_.size()));
-  if (added) scene_.parties.push_back(NodeName(party));
-  return place->second;
-}
-
-void SceneRecorder::Add(NodeId node, SceneEvent::Kind kind, std::uint64_t a,
-                        std::uint64_t b) {
-  const Nanos now = world_->now();
-  if (now > options_.to) return;
-  const SceneEvent event{
-      .at_ns = now, .a = a, .b = b, .node = PlaceOf(node), .kind = kind};
-  if (now < options_.from) return Remember(event, &before_[node]);
-  Begin();
-  scene_.events.push_back(event);
-}
-
-void SceneRecorder::Remember(const SceneEvent& event, Before* before) const {
-  constexpr std::size_t kEntriesMost = 64;
-  auto& log = before->log;
-  const auto forget = [before](SceneEvent::Kind kind) {
-    std::erase_if(before->last,
-                  [kind](const SceneEvent& old) { return old.kind == kind; });
-  };
-  if (event.kind == SceneEvent::kHold) {
-    before->held[event.a] = event.b;
-  } else if (event.kind == SceneEvent::kAppend) {
-    log.erase(log.lower_bound(event.a), log.end());
-    log[event.a] = event.b;
-    if (log.size() > kEntriesMost) log.erase(log.begin());
-    forget(SceneEvent::kEnd);
-  } else {
-    if (event.kind == SceneEvent::kEnd) {
-      log.erase(log.upper_bound(event.a), log.end());
-    } else if (event.kind == SceneEvent::kDown && event.a == 2) {
-      *before = {};  // an empty disk
-    }
-    forget(event.kind);
-    before->last.push_back(event);
-  }
-}
-
-// Adds events that describe the state of the nodes when the film begins.
-// The film shows an entry as not yet on disk until a kDurable event follows its
-// kAppend event. So the kAppend events must come before those in `before.last`.
-void SceneRecorder::Begin() {
-  const std::map<NodeId, Before> all = std::exchange(before_, {});
-  for (const auto& [node, before] : all) {
-    const auto add = [&](SceneEvent::Kind kind, std::uint64_t a,
-                         std::uint64_t b) {
-      scene_.events.push_back({.at_ns = options_.from,
-                               .a = a,
-                               .b = b,
-                               .node = PlaceOf(node),
-                               .kind = kind});
-    };
-    for (const auto& [key, write] : before.held) {
-      add(SceneEvent::kHold, key, write);
-    }
-    for (const auto& [index, write] : before.log) {
-      add(SceneEvent::kAppend, index, write);
-    }
-    for (const SceneEvent& event : before.last) {
-      add(event.kind, event.a, event.b);
-    }
-  }
-}
-
-void SceneRecorder::OnSent(const MessageSent& sent) {
-  const Nanos now = world_->now();
-  reports::SceneMessage message{.sent_ns = now};
-  // Also decode messages that are not recorded: a recorded reply may refer to
-  // an earlier request.
-  reader_.Read(sent.bytes, GroupOf(sent.from), &message);
-  if (now < options_.from || now > options_.to) return;
-  Begin();
-  if (scene_.messages.size() >= options_.most_messages) {
-    scene_.cut = true;
-    return;
-  }
-  message.from = PlaceOf(sent.from);
-  message.to = PlaceOf(sent.to);
-  under_way_[sent.id] = scene_.messages.size();
-  scene_.messages.push_back(message);
-}
-
-void SceneRecorder::EndMessage(std::uint64_t id, bool lost) {
-  const auto sent = under_way_.find(id);
-  if (sent == under_way_.end()) return;
-  reports::SceneMessage& message = scene_.messages[sent->second];
-  message.end_ns = world_->now();
-  message.lost = lost;
-  under_way_.erase(sent);
-}
-
-void SceneRecorder::Append(GroupId group,
-                           const replica::EntriesAppended& appended) {
+void ClusterScene::Append(GroupId group,
+                          const replica::EntriesAppended& appended) {
   if (GroupOf(appended.node) != group) return;
   for (const replication::LogEntry& entry : *appended.entries) {
     wire::CommandView command;
@@ -220,42 +115,9 @@ void SceneRecorder::Append(GroupId group,
   if (log.durable > before) log.durable = before;
 }
 
-void SceneRecorder::LookAtFiles(NodeId node) {
-  SimDisk* const disk = disk_of_(node);
-  if (disk == nullptr || world_->now() > options_.to) return;
-  Files& last = files_[node];
-  if (disk->change_count() == last.change) return;
-  last.change = disk->change_count();
-  const DurableImage seen = disk->VisibleImage();
-  const DurableImage safe = disk->SyncedImage();
-  std::map<std::string, File> now;
-  for (const auto& [path, contents] : seen.files()) {
-    const auto size = [&name = path](const DurableImage& image) {
-      return static_cast<std::int64_t>(image.Size(name).value_or(0));
-    };
-    now[path] = {.bytes = size(seen),
-                 .on_disk = std::min(size(seen), size(safe))};
-  }
-  const auto add = [&](const std::string& path, const File& file) {
-    scene_.files.push_back({.at_ns = world_->now(),
-                            .node = PlaceOf(node),
-                            .path = path,
-                            .bytes = file.bytes,
-                            .on_disk = file.on_disk});
-  };
-  for (const auto& [path, file] : now) {
-    const auto before = last.by_path.find(path);
-    if (before == last.by_path.end() || before->second != file) add(path, file);
-  }
-  for (const auto& [path, file] : last.by_path) {
-    if (!now.contains(path)) add(path, {.bytes = -1});
-  }
-  last.by_path = std::move(now);
-}
-
-void SceneRecorder::AfterEvent(const EventRecord& event) {
+void ClusterScene::AfterEvent(const EventRecord& event) {
   if (!IsReplica(event.node)) return;
-  if (disk_of_) LookAtFiles(event.node);
+  SceneRecorder::AfterEvent(event);
   const auto view = look_(event.node);
   if (!view || view->state == replica::ReplicaState::kBooting) return;
   Log& log = logs_[event.node];
@@ -270,14 +132,14 @@ void SceneRecorder::AfterEvent(const EventRecord& event) {
   report(SceneEvent::kDurable, view->durable.log.index.value(), &log.durable);
 }
 
-void SceneRecorder::ChangeRole(GroupId group,
-                               const replica::RoleChanged& change) {
+void ClusterScene::ChangeRole(GroupId group,
+                              const replica::RoleChanged& change) {
   if (GroupOf(change.node) != group) return;
   Add(change.node, SceneEvent::kRole, static_cast<std::uint64_t>(change.role),
       change.term.value());
 }
 
-void SceneRecorder::OnStoreChanged(const replica::StoreChanged& change) {
+void ClusterScene::OnStoreChanged(const replica::StoreChanged& change) {
   if (change.space != replication::StoreSpace::kData) return;
   // Keys of a workload are "k" and a number.
   std::uint64_t key = 0;
@@ -288,37 +150,11 @@ void SceneRecorder::OnStoreChanged(const replica::StoreChanged& change) {
       change.held == nullptr ? 0 : change.held->version.op.value());
 }
 
-reports::Scene SceneRecorder::Take(Nanos load_began) {
-  for (reports::SceneMessage& message : scene_.messages) {
-    message.sent_ns -= load_began;
-    if (message.end_ns >= 0)
-      message.end_ns -= load_began;
-    else
-      message.end_ns = reports::kNoEnd;
-  }
-  for (SceneEvent& event : scene_.events) event.at_ns -= load_began;
-  for (reports::SceneFile& file : scene_.files) file.at_ns -= load_began;
-  for (SceneShards& shards : scene_.shards) shards.at_ns -= load_began;
-  if (scene_.groups.size() < 2) {
-    scene_.groups.clear();
-    scene_.shards.clear();
-  }
-  return std::move(scene_);
-}
-
-void SceneRecorder::OnBoot(NodeId node, Incarnation) {
-  Add(node, SceneEvent::kUp, 0);
-}
-
-void SceneRecorder::OnDeath(const DeathNotice& death) {
+void ClusterScene::OnDeath(const DeathNotice& death) {
   // The log may have lost entries when the node restarts. These impossible
   // values force AfterEvent to record the log's state then.
   constexpr std::uint64_t kUnknown = ~std::uint64_t{0};
   logs_[death.node] = {kUnknown, kUnknown, kUnknown};
-  Add(death.node, SceneEvent::kDown,
-      death.disk_wiped   ? 2
-      : death.power_lost ? 1
-                         : 0);
 }
 
 }  // namespace wringer::sim

@@ -4,10 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 void LogDifferences::OnAppended(const replica::EntriesAppended& appended) {
-  sim::TermRuns& log = logs_[appended.node];
+  TermRuns& log = logs_[appended.node];
   for (const replication::LogEntry& entry : *appended.entries) {
     log.Append(entry.position());
   }
@@ -18,7 +18,7 @@ void LogDifferences::OnInstalled(
   logs_[installed.node].Restart(installed.position);
 }
 
-void LogDifferences::AfterEvent(const sim::EventRecord& event) {
+void LogDifferences::AfterEvent(const EventRecord& event) {
   const Nanos now = world_->scenario_now();
   // The scenario clock restarts at zero when the cluster is ready. If it had
   // reached `at_` before that, the logs were compared too early.
@@ -39,7 +39,7 @@ void LogDifferences::Compare() {
     if (newer) newest = node;
   }
   if (newest == kNoNode) return;
-  const sim::TermRuns& best = logs_[newest];
+  const TermRuns& best = logs_[newest];
   for (const auto& [node, log] : logs_) {
     const LogPosition common = log.Common(best);
     const LogIndex shorter = std::min(log.last().index, best.last().index);
@@ -55,4 +55,4 @@ void LogDifferences::Compare() {
   }
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "sim/kv/oracle/log/term_runs.h"
 #include "sim/kv/oracle/cluster_observer.h"
+#include "sim/kv/oracle/log/term_runs.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
-class LogDifferences final : public sim::RunObserver {
+class LogDifferences final : public RunObserver, public ClusterObserver {
  public:
   // Compares the logs at scenario time `at`, or after event number `last` if
   // the run ends earlier.
@@ -24,11 +24,11 @@ class LogDifferences final : public sim::RunObserver {
   // different.
   const std::vector<std::string>& texts() const { return texts_; }
 
-  void Attach(const sim::World* world, LookAt look) override {
+  void Attach(const World* world, const NodeAccess&) override {
     world_ = world;
-    look_ = std::move(look);
   }
-  void AfterEvent(const sim::EventRecord& event) override;
+  void AttachReplicas(LookAt look) override { look_ = std::move(look); }
+  void AfterEvent(const EventRecord& event) override;
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
 
@@ -37,14 +37,14 @@ class LogDifferences final : public sim::RunObserver {
 
   const Nanos at_;
   const std::uint64_t last_;
-  const sim::World* world_ = nullptr;
+  const World* world_ = nullptr;
   LookAt look_;
   bool done_ = false;
   Nanos seen_ = 0;  // time of the last event
-  std::map<NodeId, sim::TermRuns> logs_;
+  std::map<NodeId, TermRuns> logs_;
   std::vector<std::string> texts_;
 };
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_KV_RECORD_LOG_DIFFERENCES_H_

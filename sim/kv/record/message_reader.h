@@ -1,4 +1,4 @@
-// Decodes messages of the simulated network for the film (the animation of a
+// Decodes messages of the simulated network for the scene (the animation of a
 // run in a report).
 #ifndef WR_SIM_KV_RECORD_MESSAGE_READER_H_
 #define WR_SIM_KV_RECORD_MESSAGE_READER_H_

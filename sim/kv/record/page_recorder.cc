@@ -3,7 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::ReportWork;
@@ -22,7 +22,7 @@ constexpr Word kWords[] = {
 }  // namespace
 
 // Forwards the events of one group to the PageRecorder.
-class PageRecorder::GroupLook final : public sim::Oracle {
+class PageRecorder::GroupLook final : public Oracle {
  public:
   GroupLook(GroupId group, PageRecorder* look) : group_(group), look_(look) {}
 
@@ -50,7 +50,7 @@ PageRecorder::PageRecorder(const std::vector<Entry>& entries,
   for (const Entry& entry : entries) entries_.push_back({entry});
 }
 
-void PageRecorder::OnTrace(const sim::TraceLine& line) {
+void PageRecorder::OnTrace(const TraceLine& line) {
   if (line.in_preload) return;
   for (const auto& [word, kind] : kWords) {
     if (line.word != word) continue;
@@ -80,12 +80,7 @@ void PageRecorder::End(NodeId node, ReportWork::Kind kind, std::string detail) {
                     .detail = std::move(detail)});
 }
 
-void PageRecorder::Attach(const sim::World* world, LookAt look) {
-  world_ = world;
-  look_ = std::move(look);
-}
-
-sim::Oracle* PageRecorder::AttachGroup(const sim::FirstGroup& group) {
+Oracle* PageRecorder::AttachGroup(const FirstGroup& group) {
   for (const NodeId node : group.nodes) Join(group.group, node);
   groups_.push_back(std::make_unique<GroupLook>(group.group, this));
   return groups_.back().get();
@@ -149,7 +144,7 @@ void PageRecorder::Install(GroupId group,
   }
 }
 
-void PageRecorder::OnDeath(const sim::DeathNotice& death) {
+void PageRecorder::OnDeath(const DeathNotice& death) {
   died_at_[death.node] = world_->scenario_now();
   std::erase_if(begun_, [&death](const auto& work) {
     return work.first.first == death.node;
@@ -174,7 +169,7 @@ void PageRecorder::Serve(GroupId group, const replica::ReplicaView& view) {
   }
 }
 
-void PageRecorder::AfterEvent(const sim::EventRecord& event) {
+void PageRecorder::AfterEvent(const EventRecord& event) {
   last_ = world_->scenario_now();
   for (Tracked& entry : entries_) {
     const auto it = entry.copies.find(event.node);
@@ -212,4 +207,4 @@ std::vector<reports::ReportCopy> PageRecorder::CopiesOf(
   return out;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

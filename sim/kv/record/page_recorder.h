@@ -1,7 +1,4 @@
-// Records data that a page needs and that a RunResult does not contain: when
-// each disk held the writes that the stories are about, and the background work
-// of the nodes. It watches a second execution of the run, because the stories
-// are known only after the first.
+// The CopyRecorder of our database.
 #ifndef WR_SIM_KV_RECORD_PAGE_RECORDER_H_
 #define WR_SIM_KV_RECORD_PAGE_RECORDER_H_
 
@@ -15,38 +12,29 @@
 #include "engine/base/types.h"
 #include "reports/report/run_report.h"
 #include "sim/kv/oracle/cluster_observer.h"
+#include "sim/run/record/copy_recorder.h"
 #include "sim/world/core/trace.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
-class PageRecorder final : public sim::RunObserver {
+class PageRecorder final : public CopyRecorder, public ClusterObserver {
  public:
-  static constexpr std::size_t kWorksMost = 4'000;
-
-  // The log entry of the write that the story with the index `story` explains.
-  struct Entry {
-    std::size_t story = 0;
-    GroupId group;
-    LogPosition position;
-  };
-
   // Tracks the copies of `entries` on all of `nodes`.
   PageRecorder(const std::vector<Entry>& entries, std::vector<NodeId> nodes);
 
-  // RunOptions::trace_sink must call this for every storage trace line.
-  void OnTrace(const sim::TraceLine& line);
+  void OnTrace(const TraceLine& line) override;
+  std::vector<reports::ReportCopy> CopiesOf(std::size_t story) const override;
+  std::vector<reports::ReportWork> TakeWorks() override {
+    return std::move(works_);
+  }
 
-  // Returns one copy for each node of the entry's group, in the order of
-  // `nodes`. Returns an empty list if the copies are unknown. Call this after
-  // the end of the run.
-  std::vector<reports::ReportCopy> CopiesOf(std::size_t story) const;
-  // Call this once, after the end of the run.
-  std::vector<reports::ReportWork> TakeWorks() { return std::move(works_); }
-
-  void Attach(const sim::World* world, LookAt look) override;
-  sim::Oracle* AttachGroup(const sim::FirstGroup& group) override;
-  void AfterEvent(const sim::EventRecord& event) override;
-  void OnDeath(const sim::DeathNotice& death) override;
+  void Attach(const World* world, const NodeAccess&) override {
+    world_ = world;
+  }
+  void AttachReplicas(LookAt look) override { look_ = std::move(look); }
+  Oracle* AttachGroup(const FirstGroup& group) override;
+  void AfterEvent(const EventRecord& event) override;
+  void OnDeath(const DeathNotice& death) override;
 
  private:
   struct Copy {
@@ -73,10 +61,10 @@ class PageRecorder final : public sim::RunObserver {
 
   std::vector<Tracked> entries_;
   const std::vector<NodeId> nodes_;
-  const sim::World* world_ = nullptr;  // valid only during the run
-  Nanos last_ = 0;                     // time of the last event
+  const World* world_ = nullptr;  // valid only during the run
+  Nanos last_ = 0;                // time of the last event
   LookAt look_;
-  std::vector<std::unique_ptr<sim::Oracle>> groups_;
+  std::vector<std::unique_ptr<Oracle>> groups_;
   // The first group of each node. `look_` shows only the replica of this group.
   std::map<NodeId, GroupId> first_group_;
   std::map<NodeId, Nanos> died_at_;
@@ -84,6 +72,6 @@ class PageRecorder final : public sim::RunObserver {
   std::vector<reports::ReportWork> works_;
 };
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_KV_RECORD_PAGE_RECORDER_H_

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "engine/base/format.h"
 #include "sim/kv/run/settling.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {
@@ -135,7 +136,7 @@ std::vector<BackgroundWork> PendingWork(const Scenario& scenario,
   std::vector<BackgroundWork> all;
   if (cluster.MovesShards()) all.push_back({Rule::kMoveEnds});
   for (const client::GroupNodes& group : cluster.all_groups()) {
-    GroupWork(cluster, core, group, &all).Find(scenario.cluster.upgrade);
+    GroupWork(cluster, core, group, &all).Find(Kv(scenario.cluster).upgrade);
   }
   return all;
 }

@@ -4,12 +4,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/kv/cluster/translate.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 
 DetectorAgreement::DetectorAgreement(const Scenario& scenario,
                                      const std::vector<const SimNode*>& core) {
-  const DetectorOptions& spec = scenario.replication.detector;
+  const DetectorOptions& spec = Kv(scenario).replication.detector;
   // The SWIM failure detector (swim_detector.h) probes one node per interval.
   // After it has probed all nodes, it needs more time to spread the result.
   const auto round = static_cast<Nanos>(ReplicasOf(scenario).size() + 1);

@@ -25,13 +25,13 @@ constexpr int kMostDrainSeconds = 120;
 // Without faults, an outage of this length shows that the load is too high.
 constexpr Nanos kControlOutage = 2 * kSecond;
 
-reports::GroupOf OwnersIn(std::vector<DatedTable> tables,
+reports::GroupOf OwnersIn(std::vector<DatedShards> tables,
                           const reports::History& history) {
   return [tables = std::move(tables), &history](reports::KeyId key, Nanos at) {
     auto table = absl::c_partition_point(
-        tables, [at](const DatedTable& one) { return one.since <= at; });
+        tables, [at](const DatedShards& one) { return one.since <= at; });
     if (table != tables.begin()) --table;
-    return table->table.FindUserKey(history.key_name(key)).group.value();
+    return table->map->GroupOf(history.key_name(key));
   };
 }
 
@@ -78,10 +78,11 @@ void Liveness::NoteWork() {
 
 CallsView Liveness::Calls() const {
   const Cluster& cluster = *parts_.cluster;
-  return {
-      *parts_.history,
-      cluster.sharded() ? OwnersIn(cluster.Tables(), *parts_.history) : nullptr,
-      parts_.scenario->workload.clients};
+  return {*parts_.history,
+          cluster.sharded()
+              ? OwnersIn(ShardMapsOf(cluster.Tables()), *parts_.history)
+              : nullptr,
+          parts_.scenario->workload.clients};
 }
 
 // ---- the stages in which the clients go on ----

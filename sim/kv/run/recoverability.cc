@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "sim/kv/design/common.h"
 #include "sim/kv/run/healthy_core.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim {
@@ -32,8 +33,8 @@ bool Recoverability::Damages(const FaultSpec& fault, NodeId node) const {
   // Config nodes always sync.
   return InfoOf(fault.kind).breaks == FaultClass::kPowerLoss &&
          !IsConfigNode(node) &&
-         (!SyncsBeforeAck(scenario_->wal) ||
-          !SyncsItsStore(scenario_->storage));
+         (!SyncsBeforeAck(Kv(*scenario_).wal) ||
+          !SyncsItsStore(Kv(*scenario_).storage));
 }
 
 bool Recoverability::Refuses(NodeId id, GroupId group) const {

@@ -9,6 +9,7 @@
 #include "sim/kv/run/group_state.h"
 #include "sim/kv/run/healthy_core.h"
 #include "sim/kv/run/settling.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {
@@ -122,7 +123,8 @@ auto RequiredService::WaiversOf(const client::GroupNodes& group,
 }
 
 bool RequiredService::WaitsForUpgrade() const {
-  if (!scenario_.cluster.upgrade || !scenario_.workload.newest) return false;
+  if (!Kv(scenario_.cluster).upgrade || !scenario_.workload.newest)
+    return false;
   const auto waived_upgrade = [](const BackgroundWork& work) {
     return work.rule == Rule::kUpgradeEnds && work.waiver;
   };

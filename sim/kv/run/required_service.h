@@ -12,8 +12,8 @@
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/run/recoverability.h"
 #include "sim/kv/run/trouble.h"
-#include "sim/scenario/load_curve.h"
 #include "sim/run/liveness_facts.h"
+#include "sim/scenario/load_curve.h"
 #include "sim/world/fault/fault_driver.h"
 
 namespace wringer::sim {

@@ -1,6 +1,7 @@
 #include "sim/kv/run/run_cluster.h"
 
 #include <algorithm>
+#include <deque>
 #include <memory>
 #include <set>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "engine/base/status_macros.h"
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/cluster/translate.h"
+#include "sim/kv/oracle/cluster_observer.h"
 #include "sim/kv/run/background_work.h"
 #include "sim/kv/run/curve_recorder.h"
 #include "sim/kv/run/detector_agreement.h"
@@ -20,12 +22,13 @@
 #include "sim/kv/run/healthy_core.h"
 #include "sim/kv/run/liveness.h"
 #include "sim/kv/run/recoverability.h"
+#include "sim/kv/cluster/replica_text.h"
 #include "sim/kv/run/run_oracles.h"
 #include "sim/kv/run/settling.h"
+#include "sim/kv/scenario/synced_store.h"
 #include "sim/run/run_loop.h"
 #include "sim/run/run_parts.h"
 #include "sim/scenario/names.h"
-#include "sim/kv/scenario/synced_store.h"
 #include "sim/world/fault/fault_plan.h"
 
 namespace wringer::sim {
@@ -87,10 +90,10 @@ class Runner {
     if (!over()) Load();
     if (!over()) TestLiveness();
     if (!over()) Settle();
-    if (!over()) options_.query ? AskQuery() : LastLook();
+    if (!over()) options_.own.As<KvOptions>().query ? AskQuery() : LastLook();
     CollectCopies();
-    if (!over() && !options_.query) Probe();
-    if (!over() && !options_.query) Purge();
+    if (!over() && !options_.own.As<KvOptions>().query) Probe();
+    if (!over() && !options_.own.As<KvOptions>().query) Purge();
     Collect();
     return std::move(result_);
   }
@@ -161,6 +164,7 @@ class Runner {
 
   const Scenario& scenario_;
   const RunOptions& options_;
+  std::deque<LifeRelay> relays_;
   fiber::StackReserve stacks_;
   RunResult result_;
   World world_;
@@ -223,20 +227,26 @@ absl::Status Runner::SetUp() {
 }
 
 void Runner::AddObserver(RunObserver* run_observer) {
-  run_observer->Attach(&world_, [this](NodeId id) { return Look(id); });
-  run_observer->AttachDisks([this](NodeId id) {
-    SimNode* const node = cluster_->FindProcess(id);
-    return node == nullptr ? nullptr : &node->disk();
-  });
-  cluster_->AddObserver(run_observer);
+  run_observer->Attach(
+      &world_, {.describe = [this](NodeId id) { return ReplicaText(Look(id)); },
+                .disk =
+                    [this](NodeId id) {
+                      SimNode* const node = cluster_->FindProcess(id);
+                      return node == nullptr ? nullptr : &node->disk();
+                    }});
+  world_.AddObserver(run_observer);
+  cluster_->network().AddWatcher(run_observer);
+  cluster_->AddObserver(&relays_.emplace_back(run_observer));
+  auto* const inside = dynamic_cast<ClusterObserver*>(run_observer);
+  if (inside == nullptr) return;
+  inside->AttachReplicas([this](NodeId id) { return Look(id); });
+  cluster_->AddObserver(inside);
   const shard::Table table = TableOf(scenario_);
   for (const client::GroupNodes& group : GroupsOf(scenario_)) {
-    Oracle* const observer = run_observer->AttachGroup(
+    Oracle* const observer = inside->AttachGroup(
         {group.group, group.nodes, KeysOf(table, group.group)});
     if (observer != nullptr) cluster_->AddObserver(observer, group.group);
   }
-  world_.AddObserver(run_observer);
-  cluster_->network().AddWatcher(run_observer);
 }
 
 void Runner::Boot() {
@@ -495,15 +505,17 @@ void Runner::AskQuery() {
   const Nanos began = world_.now();
   SimClient& client = cluster_->NewScriptClient();
   client.StartScript({}, 1, nullptr);
-  client.Ask(*options_.query, ScriptOpId(kQueryIds, 0),
+  client.Ask(*options_.own.As<KvOptions>().query, ScriptOpId(kQueryIds, 0),
              [this](absl::StatusOr<query::Answer> answer, wire::ReadLevel) {
-               result_.answer = std::move(answer);
+               result_.own.As<KvResult>().answer = std::move(answer);
              });
-  const Nanos limit = std::max(kLastLookLimit, options_.query->within);
+  const Nanos limit =
+      std::max(kLastLookLimit, options_.own.As<KvOptions>().query->within);
   loop_.RunUntil(
-      began + limit, [this] { return result_.answer.has_value(); },
+      began + limit,
+      [this] { return result_.own.As<KvResult>().answer.has_value(); },
       kBootLookEvery);
-  result_.answer_took = world_.now() - began;
+  result_.own.As<KvResult>().answer_took = world_.now() - began;
 }
 
 void Runner::LastLook() {
@@ -699,7 +711,7 @@ void Runner::Collect() {
   result_.curves = curves_->Curves();
   CollectWorld(world_, &result_);
   result_.halts = cluster_->halts();
-  result_.shards = cluster_->Tables();
+  result_.shards = ShardMapsOf(cluster_->Tables());
   if (cluster_->sharded()) result_.members = cluster_->MembersOverTime();
   cluster_->set_driver(nullptr);
   driver_.reset();

@@ -15,9 +15,24 @@
 #ifndef WR_SIM_KV_RUN_RUN_CLUSTER_H_
 #define WR_SIM_KV_RUN_RUN_CLUSTER_H_
 
+#include "engine/query/query.h"
+#include "engine/query/run.h"
 #include "sim/run/run.h"
 
 namespace wringer::sim {
+
+// In RunOptions::own.
+struct KvOptions {
+  // A query to send after the cluster has settled, instead of the final reads.
+  std::optional<wringer::query::Query> query;
+};
+
+// In RunResult::own.
+struct KvResult {
+  // The answer to the query, and how long it took. Unset if there was none.
+  std::optional<absl::StatusOr<query::Answer>> answer;
+  Nanos answer_took = 0;
+};
 
 // Returns kInvalidArgument if the scenario needs a model or engine that this
 // build lacks. If the run ends in an overload, this also makes the control run.

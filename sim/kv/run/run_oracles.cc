@@ -9,8 +9,9 @@
 #include "sim/kv/cluster/translate.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/run/shadow_recovery.h"
-#include "sim/kv/workload/recorder.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/scenario/synced_store.h"
+#include "sim/kv/workload/recorder.h"
 
 namespace wringer::sim {
 namespace {
@@ -23,18 +24,19 @@ constexpr OracleGuarantees kGroupPromises = {.synced = true,
 // clock times, the age of a tombstone is unknown, so it is kept forever.
 Nanos KeepsTombstones(const Scenario& s) {
   const bool by_clock = DesignOf(s).GuaranteesOfCopies(s).clock_versions;
-  return by_clock ? s.replication.quorum.gc_grace : 0;
+  return by_clock ? Kv(s).replication.quorum.gc_grace : 0;
 }
 
 bool SurvivesPowerLosses(const Scenario& scenario) {
-  return SyncsBeforeAck(scenario.wal) && SyncsItsStore(scenario.storage);
+  return SyncsBeforeAck(Kv(scenario).wal) &&
+         SyncsItsStore(Kv(scenario).storage);
 }
 
 // `members`: how many nodes the group has at first, including a witness.
 ClaimOracle::Levels ClaimedLevels(const Scenario& s, std::size_t members) {
   const Design& design = DesignOf(s);
   return {.all = members - (design.WitnessOf(s) == kNoNode ? 0 : 1),
-          .as_asked = SyncsBeforeAck(s.wal) && !design.LowersCopies(s) &&
+          .as_asked = SyncsBeforeAck(Kv(s).wal) && !design.LowersCopies(s) &&
                       AsksForSyncs(s.workload.levels.write)};
 }
 

@@ -103,16 +103,6 @@ Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent) {
              (workload.timeout + workload.backoff.high);
 }
 
-Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed) {
-  const ClockSpec& clocks = scenario.clocks;
-  // Include a drift of 0, because checks compare the clocks with the true time.
-  const Nanos rates = std::max<Nanos>(clocks.drift.high, 0) -
-                      std::min<Nanos>(clocks.drift.low, 0);
-  // Expiry times are rounded to milliseconds.
-  return clocks.offset.high - clocks.offset.low +
-         (elapsed / 1'000'000 + 1) * rates + kMillisecond;
-}
-
 Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed) {
   // The leader may need one second to notice that a value has expired, and
   // another one to retry the deletion.

@@ -12,6 +12,7 @@
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/run/recoverability.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
 
@@ -32,9 +33,6 @@ inline constexpr int kMostSettles = 10;
 // `silent` nodes and one more.
 Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent);
 
-// Returns the maximum difference between two wall clocks without faults, when
-// the simulation has run for the time `elapsed`.
-Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed);
 // How long a healed cluster may need until all values with a time to live are
 // deleted. `elapsed`: as above.
 Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed);

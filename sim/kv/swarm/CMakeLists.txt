@@ -13,7 +13,6 @@ wringer_library(
     fit_load.cc
     reconcile.cc
     reconcile_faults.cc
-    seed_guide.cc
     stage_long_faults.cc
     stage_races.cc
     swarm.cc

@@ -3,6 +3,7 @@
 // Thresholds are drawn small, so that checkpoints, new WAL segments and
 // snapshots occur many times in a run of a few seconds.
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 
 namespace wringer::sim::swarm {
@@ -131,7 +132,7 @@ void DrawCluster(std::uint64_t seed, ClusterSpec* cluster) {
   cluster->config_nodes = draw.Percent(75) ? 3 : 5;
   Draw sessions(seed, SwarmGroup::kCluster, 1);
   const std::uint32_t few = sessions.Count(2, 10);
-  if (sessions.Percent(10)) cluster->sessions = few;
+  if (sessions.Percent(10)) Kv(*cluster).sessions = few;
 }
 
 // A model is listed several times to give it more weight. Any change of this

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 #include "sim/scenario/random_kinds.h"
 
@@ -171,7 +172,7 @@ void BringBackOldDisk(std::uint64_t seed, FaultSpec* fault, Scenario* s) {
   if (gateway) {
     s->workload.through = ClientPath::kResp;
   } else {
-    s->cluster.sessions = sessions;
+    Kv(s->cluster).sessions = sessions;
   }
 }
 
@@ -391,7 +392,7 @@ void DrawDamageAlone(std::uint64_t seed, const FaultOrigins& origins,
   const Design& design = DesignOf(*s);
   Scenario fitted = *s;
   design.Fit(&fitted);
-  if (!draw.Percent(50) || !SyncsBeforeAck(s->wal) ||
+  if (!draw.Percent(50) || !SyncsBeforeAck(Kv(*s).wal) ||
       !design.MayRestOnOneDisk(fitted, /*others=*/true) ||
       design.MayRestOnOneDisk(fitted, /*others=*/false)) {
     return;

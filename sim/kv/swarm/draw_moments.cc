@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 
 namespace wringer::sim::swarm {
@@ -78,7 +79,7 @@ class Moment {
       trigger.event = FaultEvent::kLeaderChanged;
       // Count only elections of the first group, because the initial elections
       // of the other groups would otherwise use up the count.
-      if (s_.cluster.groups > 1) trigger.node = Target::Of(Role::kLeader);
+      if (Kv(s_.cluster).groups > 1) trigger.node = Target::Of(Role::kLeader);
       trigger.count = few;
     } else if (at < 75) {
       trigger.kind = FaultTrigger::Kind::kMark;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 
 namespace wringer::sim::swarm {
@@ -32,7 +33,7 @@ FaultSpec OrderOf(Draw* draw, std::uint32_t round, const Scenario& s) {
   order.kind = draw->Of(kKinds);
   order.trigger.at = draw->Moment(s.run.length - 1);
   order.key = KeyOf(draw, s);
-  const std::uint32_t group = draw->Count(2, s.cluster.groups + 1);
+  const std::uint32_t group = draw->Count(2, Kv(s.cluster).groups + 1);
   if (order.kind == FaultKind::kMoveShard) order.group = group;
   return order;
 }
@@ -45,8 +46,8 @@ FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
   change.kind = FaultKind::kMembership;
   change.membership = MembershipAction::kSetVoters;
   change.trigger.at = draw->Moment(s.run.length - 1);
-  change.group = draw->Count(1, s.cluster.groups + 1);
-  const std::uint32_t most = std::max(s.cluster.copies, 3U) - 2;
+  change.group = draw->Count(1, Kv(s.cluster).groups + 1);
+  const std::uint32_t most = std::max(Kv(s.cluster).copies, 3U) - 2;
   const std::uint32_t without = draw->Count(0, most);
   const std::uint32_t first = draw->Count(0, s.cluster.nodes - 1);
   for (std::uint32_t i = 0; i < s.cluster.nodes; ++i) {
@@ -56,9 +57,9 @@ FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
   }
   // If the balancer replaces members, nodes outside the group can become voters
   // too. Limit their number to the size of the group.
-  if (shard::Replaces(s.cluster.balancer)) {
+  if (shard::Replaces(Kv(s.cluster).balancer)) {
     change.nodes.resize(
-        std::min<std::size_t>(change.nodes.size(), s.cluster.copies));
+        std::min<std::size_t>(change.nodes.size(), Kv(s.cluster).copies));
   }
   return change;
 }
@@ -92,7 +93,7 @@ FaultSpec Absence(Draw* draw, std::uint32_t round, const Scenario& s) {
   fault.kind = draw->Of(kKinds);
   fault.trigger.at = draw->Moment(s.run.length / 2);
   fault.nodes = {Target::Node(NodeId(draw->Count(1, s.cluster.nodes)))};
-  const Nanos away = s.cluster.balancer.replace_after +
+  const Nanos away = Kv(s.cluster).balancer.replace_after +
                      draw->Between(2, 15) * 100 * kMillisecond;
   fault.duration = NanosRange{away, away};
   return fault;
@@ -100,7 +101,7 @@ FaultSpec Absence(Draw* draw, std::uint32_t round, const Scenario& s) {
 
 // Draws long node failures, if the balancer replaces dead members.
 void DrawAbsences(std::uint64_t seed, Scenario* s) {
-  if (!shard::Replaces(s->cluster.balancer)) return;
+  if (!shard::Replaces(Kv(s->cluster).balancer)) return;
   Draw draw(seed, SwarmGroup::kMoments, kAbsences);
   const bool on = draw.Percent(90);
   const std::uint32_t rounds = draw.Count(1, 3);
@@ -130,18 +131,19 @@ void DrawGroups(std::uint64_t seed, std::uint32_t percent,
   // The balancer replaces a node that is silent for replace_after. Many faults
   // last longer than this, so some nodes return after they were replaced.
   balancer.replace_after = draw.Percent(60) ? silence : 0;
-  cluster->balancer = balancer;
+  Kv(*cluster).balancer = balancer;
   const bool hashed = draw.Percent(35);
   if (!on) return;
-  cluster->groups = groups;
-  cluster->copies = copies;
-  cluster->shards = shards;
-  if (hashed) cluster->placement = shard::Placement::kHash;
+  Kv(*cluster).groups = groups;
+  Kv(*cluster).copies = copies;
+  Kv(*cluster).shards = shards;
+  if (hashed) Kv(*cluster).placement = shard::Placement::kHash;
 }
 
 void LeaveRoom(ClusterSpec* cluster) {
-  if (cluster->groups == 1 || !shard::Replaces(cluster->balancer)) return;
-  cluster->nodes = std::max(cluster->nodes, cluster->copies + 1);
+  if (Kv(*cluster).groups == 1 || !shard::Replaces(Kv(*cluster).balancer))
+    return;
+  cluster->nodes = std::max(cluster->nodes, Kv(*cluster).copies + 1);
 }
 
 void FitGroups(Scenario* s) {
@@ -149,27 +151,27 @@ void FitGroups(Scenario* s) {
   // Without syncs, a group may lose data that it has confirmed to another
   // group.
   const bool possible = DesignOf(*s).facts().many_groups &&
-                        SyncsBeforeAck(s->wal) && cluster.nodes >= 3;
-  if (cluster.groups == 1 || !possible) {
+                        SyncsBeforeAck(Kv(*s).wal) && cluster.nodes >= 3;
+  if (Kv(cluster).groups == 1 || !possible) {
     const ClusterSpec one;
-    cluster.groups = one.groups;
-    cluster.copies = one.copies;
-    cluster.shards = one.shards;
-    cluster.placement = one.placement;
-    cluster.balancer = one.balancer;
+    Kv(cluster).groups = Kv(one).groups;
+    Kv(cluster).copies = Kv(one).copies;
+    Kv(cluster).shards = Kv(one).shards;
+    Kv(cluster).placement = Kv(one).placement;
+    Kv(cluster).balancer = Kv(one).balancer;
     return;
   }
-  cluster.copies = std::min(cluster.copies, cluster.nodes);
+  Kv(cluster).copies = std::min(Kv(cluster).copies, cluster.nodes);
   const std::uint32_t least =
-      (cluster.nodes + cluster.copies - 1) / cluster.copies;
-  cluster.groups = std::max(cluster.groups, least);
+      (cluster.nodes + Kv(cluster).copies - 1) / Kv(cluster).copies;
+  Kv(cluster).groups = std::max(Kv(cluster).groups, least);
   std::uint64_t& keys = s->workload.keys.count;
-  keys =
-      std::max<std::uint64_t>(keys, std::max(cluster.groups, cluster.shards));
+  keys = std::max<std::uint64_t>(
+      keys, std::max(Kv(cluster).groups, Kv(cluster).shards));
 }
 
 void DrawShards(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins) {
-  if (scenario->cluster.groups == 1) return;
+  if (Kv(scenario->cluster).groups == 1) return;
   // Draw transactions more often, because only runs with several groups test
   // cross-group transactions.
   DrawTransactions(seed, /*percent=*/60, &scenario->workload);

@@ -44,6 +44,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 
 namespace wringer::sim::swarm {
@@ -145,12 +146,12 @@ void DrawBridgeRestart(Draw draw, Scenario* s) {
 void DrawUpgrade(Draw draw, Scenario* s) {
   const bool on = draw.Percent(15);
   if (!on || !DesignOf(*s).facts().has_log) return;
-  s->cluster.upgrade = true;
+  Kv(s->cluster).upgrade = true;
   s->workload.newest = true;
 }
 
 void DrawRollingFailures(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(15) || s->cluster.upgrade;
+  const bool on = draw.Percent(15) || Kv(s->cluster).upgrade;
   const std::uint32_t count = draw.Count(2, 2 * s->cluster.nodes);
   const std::uint32_t first = draw.Count(0, s->cluster.nodes - 1);
   FaultSpec last;
@@ -204,7 +205,7 @@ void DrawSlowCpu(Draw draw, Scenario* s) {
 
 void DrawSuspect(Draw draw, Scenario* s) {
   const bool on = draw.Percent(50);
-  const DetectorOptions& detector = s->replication.detector;
+  const DetectorOptions& detector = Kv(*s).replication.detector;
   const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
   FaultSpec still = Fault("suspect", FaultKind::kPause,
                           detector.timeout * draw.Between(2, 6) / 4);
@@ -288,8 +289,8 @@ void DrawAmnesia(Draw draw, Scenario* s) {
 // group, when a leader was elected.
 void StrikesInChange(Draw* draw, const Scenario& s, FaultSpec* fault) {
   fault->trigger.kind = FaultTrigger::Kind::kEvent;
-  fault->trigger.event = s.cluster.groups > 1 ? FaultEvent::kShardFrozen
-                                              : FaultEvent::kLeaderChanged;
+  fault->trigger.event = Kv(s.cluster).groups > 1 ? FaultEvent::kShardFrozen
+                                                  : FaultEvent::kLeaderChanged;
   fault->trigger.count = draw->Count(1, 6);
   fault->trigger.after = draw->Between(0, 5) * kMillisecond;
 }
@@ -316,7 +317,7 @@ void DrawChanges(Draw draw, Scenario* s) {
   frozen.factor = draw.Count(50, 400);
   const bool changes =
       DesignOf(*s).facts().leader_changes && s->cluster.nodes >= 3;
-  const std::uint32_t often = s->cluster.groups > 1 ? 60 : 20;
+  const std::uint32_t often = Kv(s->cluster).groups > 1 ? 60 : 20;
   if (!changes || which >= often) return;
   FaultSpec* const faults[] = {&deaf, &orders, &frozen};
   s->faults.timeline.push_back(std::move(*faults[which % 3]));
@@ -325,7 +326,7 @@ void DrawChanges(Draw draw, Scenario* s) {
 // Replies are lost while a shard moves. So clients send retries to the new
 // owner, although the old owner has already executed these requests.
 void DrawDeafMoves(Draw draw, Scenario* s) {
-  const bool on = s->cluster.groups > 1 && draw.Percent(60);
+  const bool on = Kv(s->cluster).groups > 1 && draw.Percent(60);
   const std::uint32_t rounds = draw.Count(1, 4);
   for (std::uint32_t i = 1; on && i <= rounds; ++i) {
     FaultSpec deaf = Fault(absl::StrCat("deaf-", i), FaultKind::kLink,
@@ -338,7 +339,7 @@ void DrawDeafMoves(Draw draw, Scenario* s) {
         Instant(absl::StrCat("deaf-move-", i), FaultKind::kMoveShard);
     move.key = absl::StrCat(
         "k", draw.Between(0, std::int64_t(s->workload.keys.count) - 1));
-    move.group = draw.Count(2, s->cluster.groups + 1);
+    move.group = draw.Count(2, Kv(s->cluster).groups + 1);
     Follows(deaf, FaultTrigger::Kind::kFault,
             draw.Between(5, 200) * kMillisecond, &move);
     s->faults.timeline.push_back(std::move(deaf));
@@ -371,7 +372,7 @@ void AddLateParts(Draw draw, Scenario* s) {
   parts.link.from = {Target::Of(Role::kClients)};
   parts.link.to = {Target::Of(Role::kLeader)};
   parts.link.delay = {delay, delay + 200 * kMillisecond, 0};
-  if (s->cluster.groups < 2 || s->workload.mix.transfer == 0) return;
+  if (Kv(s->cluster).groups < 2 || s->workload.mix.transfer == 0) return;
   s->workload.timeout = 4 * kSecond;
   s->faults.timeline.push_back(std::move(parts));
 }
@@ -413,8 +414,9 @@ void DrawLeftOut(Draw draw, Scenario* s) {
   cut.partition.except = {Target::Of(Role::kClients)};
   cut.trigger.at = draw.Moment(s->run.length / 2);
   const DesignFacts& facts = DesignOf(*s).facts();
-  const bool chain = facts.leader_changes && !facts.votes &&
-                     replication::IsChain(s->replication.primary_backup.ship);
+  const bool chain =
+      facts.leader_changes && !facts.votes &&
+      replication::IsChain(Kv(*s).replication.primary_backup.ship);
   if (!on || !chain) return;
   // Use lease reads, because the tail of a chain may answer them itself.
   s->workload.levels.read = {.kind = ReadLevelSpec::Kind::kLease};
@@ -445,7 +447,7 @@ void DrawTightLeases(Draw draw, Scenario* s) {
   if (!on || !possible) return;
   s->workload.levels.read = {.kind = ReadLevelSpec::Kind::kLease};
   s->workload.route = ClientRoute::kRandom;
-  ReplicationSpec& replication = s->replication;
+  ReplicationSpec& replication = Kv(*s).replication;
   replication.raft.lease = replication.raft.election.low;
   replication.primary_backup.lease =
       replication.primary_backup.failover_timeout;
@@ -466,15 +468,15 @@ void DrawLongLease(Draw draw, Scenario* s) {
       s->workload.levels.read.kind != ReadLevelSpec::Kind::kLease) {
     return;
   }
-  s->replication.primary_backup.lease = lease;
+  Kv(*s).replication.primary_backup.lease = lease;
 }
 
 void DrawSmallSegments(Draw draw, Scenario* s) {
   const bool on = draw.Percent(10);
   const std::uint64_t largest = draw.Doubling(1 * kKiB, 4 * kKiB);
   if (!on) return;
-  s->wal.sync = SyncPolicy::kEvery;
-  s->wal.segment = 16 * kKiB;
+  Kv(*s).wal.sync = SyncPolicy::kEvery;
+  Kv(*s).wal.segment = 16 * kKiB;
   if (!HasLargeState(s->workload)) s->workload.values = {512, largest};
   s->workload.mix.put = 80;
 }
@@ -485,8 +487,8 @@ void DrawRollbackJournal(Draw draw, Scenario* s) {
       JournalMode::kDelete, JournalMode::kTruncate, JournalMode::kPersist};
   const JournalMode mode = draw.Of(kModes);
   if (!on) return;
-  s->storage.engine = "sqlite";
-  s->storage.sqlite.journal_mode = mode;
+  Kv(*s).storage.engine = "sqlite";
+  Kv(*s).storage.sqlite.journal_mode = mode;
 }
 
 struct Situation {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 
 namespace wringer::sim {
@@ -28,10 +29,10 @@ Draw OptionsDraw(std::uint64_t seed) {
 }
 
 void SyncWal(Scenario* s) {
-  if (!SyncsBeforeAck(s->wal)) s->wal.sync = SyncPolicy::kGroup;
+  if (!SyncsBeforeAck(Kv(*s).wal)) Kv(*s).wal.sync = SyncPolicy::kGroup;
 }
 
-void UseOneGroup(Scenario* s) { s->cluster.groups = 1; }
+void UseOneGroup(Scenario* s) { Kv(s->cluster).groups = 1; }
 
 void UseAnything(std::uint64_t, Scenario*) {}
 
@@ -42,7 +43,7 @@ void UseShards(std::uint64_t seed, Scenario* s) {
 
 void UseBalancer(std::uint64_t seed, Scenario* s) {
   UseShards(seed, s);
-  s->cluster.balancer.on = true;
+  Kv(s->cluster).balancer.on = true;
 }
 
 void UseTransactions(std::uint64_t seed, Scenario* s) {
@@ -74,28 +75,28 @@ void UseIndex(std::uint64_t seed, Scenario* s) {
 }
 
 void UseSets(std::uint64_t, Scenario* s) {
-  s->replication.quorum.scope = QuorumScope::kRegion;
-  s->replication.quorum.versions = VersionScheme::kMerge;
+  Kv(*s).replication.quorum.scope = QuorumScope::kRegion;
+  Kv(*s).replication.quorum.versions = VersionScheme::kMerge;
   s->workload.through = ClientPath::kLibrary;
   s->workload.mix.put = 80;  // the design adds half as many merges
 }
 
 void UseSiblings(std::uint64_t, Scenario* s) {
-  s->replication.quorum.versions = VersionScheme::kKeep;
+  Kv(*s).replication.quorum.versions = VersionScheme::kKeep;
 }
 
 void UseWitness(std::uint64_t, Scenario* s) {
   UseOneGroup(s);
-  s->replication.raft.witness = true;
+  Kv(*s).replication.raft.witness = true;
 }
 
 void UseFencing(Scenario* s) {
-  s->replication.primary_backup.failover = FailoverRule::kFenced;
+  Kv(*s).replication.primary_backup.failover = FailoverRule::kFenced;
 }
 
 void UseChain(std::uint64_t seed, Scenario* s) {
   UseFencing(s);
-  s->replication.primary_backup.ship =
+  Kv(*s).replication.primary_backup.ship =
       OptionsDraw(seed).Percent(50) ? ShipRule::kChain : ShipRule::kCraq;
 }
 
@@ -114,8 +115,8 @@ void UseLeases(std::uint64_t, Scenario* s) {
 void UseScrub(std::uint64_t seed, Scenario* s) {
   Draw draw = OptionsDraw(seed);
   SyncWal(s);
-  s->storage.engine = "lsm";
-  s->storage.scrub = draw.Doubling(4 * kMiB, 32 * kMiB);
+  Kv(*s).storage.engine = "lsm";
+  Kv(*s).storage.scrub = draw.Doubling(4 * kMiB, 32 * kMiB);
   s->workload.preload = true;
   s->workload.keys.count = draw.Count(64, 199);
   s->workload.mix = {.get = 50, .put = 1};
@@ -127,26 +128,26 @@ void UseScrub(std::uint64_t seed, Scenario* s) {
 void UseSpareNode(std::uint64_t seed, Scenario* s) {
   UseFencing(s);
   if (OptionsDraw(seed).Percent(80)) {
-    s->replication.primary_backup.degrade = DegradeRule::kShrink;
+    Kv(*s).replication.primary_backup.degrade = DegradeRule::kShrink;
   }
   WriteLevelSpec& write = s->workload.levels.write;
   if (write.kind == WriteLevelSpec::Kind::kAll) write = {};
-  s->replication.quorum.scope = QuorumScope::kAll;
+  Kv(*s).replication.quorum.scope = QuorumScope::kAll;
 }
 
 void UseUpgrade(std::uint64_t seed, Scenario* s) {
   UseSpareNode(seed, s);
-  s->cluster.upgrade = true;
+  Kv(s->cluster).upgrade = true;
 }
 
 // Two groups without a common node, and clients that commit all the time.
 void UseSeparateGroups(std::uint64_t seed, Scenario* s) {
   UseCrossGroup(seed, s);
-  s->cluster.groups = 2;
-  s->cluster.copies = 3;
+  Kv(s->cluster).groups = 2;
+  Kv(s->cluster).copies = 3;
   s->cluster.nodes = 6;
-  s->cluster.shards = 0;
-  s->cluster.balancer = {};
+  Kv(s->cluster).shards = 0;
+  Kv(s->cluster).balancer = {};
   s->workload.clients = 8;
   s->workload.accounts = 16;
   s->workload.mix.transfer = 100;
@@ -167,7 +168,7 @@ void UseLargeIndex(std::uint64_t seed, Scenario* s) {
 void UseStrictPrimary(std::uint64_t, Scenario* s) {
   UseFencing(s);
   SyncWal(s);
-  PrimaryBackupOptions& pb = s->replication.primary_backup;
+  PrimaryBackupOptions& pb = Kv(*s).replication.primary_backup;
   pb.ack = AckRule::kSync;
   pb.degrade = DegradeRule::kBlock;
   pb.ship = ShipRule::kStar;
@@ -182,7 +183,7 @@ void UseLongestLease(std::uint64_t seed, Scenario* s) {
   UseLeases(seed, s);
   UseOneGroup(s);
   s->cluster.nodes = OptionsDraw(seed).Percent(70) ? 3 : 5;
-  RaftOptions& raft = s->replication.raft;
+  RaftOptions& raft = Kv(*s).replication.raft;
   raft.lease = raft.election.low;  // Reconcile leaves room for clock drift
   raft.election.high = raft.election.low * 3 / 2;
   raft.witness = false;

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 
 namespace wringer::sim::swarm {
@@ -34,21 +35,22 @@ Nanos SyncTime(const DiskSpec& disk) {
 
 // A transaction over several groups writes several entries in each of them.
 Nanos EntriesPerWrite(const Scenario& s) {
-  return s.cluster.groups > 1 && s.workload.mix.has_transactions() ? 3 : 1;
+  return Kv(s.cluster).groups > 1 && s.workload.mix.has_transactions() ? 3 : 1;
 }
 
 // For how long one operation keeps a disk busy, background work included.
 Nanos DiskTime(const Scenario& s) {
   const Nanos sync = SyncTime(s.disk);
   return EntriesPerWrite(s) *
-         (s.wal.sync == SyncPolicy::kEvery ? 2 * sync : sync * 3 / 4);
+         (Kv(s).wal.sync == SyncPolicy::kEvery ? 2 * sync : sync * 3 / 4);
 }
 
 // From a leader's message until its acknowledgement.
 Nanos RoundTrip(const Scenario& s) {
   const DesignFacts& facts = DesignOf(s).facts();
-  const bool forwards = facts.leader_changes && !facts.votes &&
-                        s.replication.primary_backup.ship != ShipRule::kStar;
+  const bool forwards =
+      facts.leader_changes && !facts.votes &&
+      Kv(s).replication.primary_backup.ship != ShipRule::kStar;
   const Nanos hop = s.network.quality.latency.high + SyncTime(s.disk);
   return hop * (forwards ? s.cluster.nodes : 2);
 }
@@ -57,7 +59,7 @@ Nanos RoundTrip(const Scenario& s) {
 Nanos Latency(const Scenario& s) {
   const Nanos rounds = DesignOf(s).facts().has_leader ? 1 : 2;
   return 2 * s.network.quality.latency.high + rounds * RoundTrip(s) +
-         s.wal.delay;
+         Kv(s).wal.delay;
 }
 
 // For how long one operation occupies the window of unacknowledged messages.
@@ -71,8 +73,8 @@ Nanos WindowTime(const Scenario& s) {
     return Nanos(options.max_inflight *
                  std::max<std::uint64_t>(1, options.max_batch / entry));
   };
-  const Nanos window = facts.votes ? entries(s.replication.raft)
-                                   : entries(s.replication.primary_backup);
+  const Nanos window = facts.votes ? entries(Kv(s).replication.raft)
+                                   : entries(Kv(s).replication.primary_backup);
   return EntriesPerWrite(s) * RoundTrip(s) / window;
 }
 
@@ -111,7 +113,7 @@ void Lengthen(Nanos length, Scenario* s) {
     pace.think.low *= factor;
     pace.think.high = (pace.think.high + 5 * kMillisecond) * factor;
   }
-  s->storage.scrub /= std::uint64_t(factor);
+  Kv(*s).storage.scrub /= std::uint64_t(factor);
 }
 
 }  // namespace wringer::sim::swarm

@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 
 namespace wringer::sim::swarm {
@@ -12,7 +13,7 @@ namespace {
 bool HasWriteLevel(const Scenario& s) {
   const WriteLevelSpec& level = s.workload.levels.write;
   if (level.kind == WriteLevelSpec::Kind::kDefault) return true;
-  if (AsksForSyncs(level) && !SyncsBeforeAck(s.wal)) return false;
+  if (AsksForSyncs(level) && !SyncsBeforeAck(Kv(s).wal)) return false;
   const Design::WriteLevels levels = DesignOf(s).WriteLevelsOf(s);
   return std::find(levels.begin(), levels.end(), level.kind) != levels.end() &&
          DesignOf(s).CheckWriteLevel(s).ok();
@@ -62,11 +63,11 @@ void FitSessions(Scenario* s) {
   // clients still evict each other, but a part of their writes succeeds.
   const bool open = s->workload.pace.kind == PaceSpec::Kind::kOpen;
   const std::uint32_t clients = s->workload.clients;
-  s->cluster.sessions =
-      std::max(s->cluster.sessions, open ? clients : clients / 2 + 1);
-  if (!s->workload.mix.has_transactions() || s->cluster.groups < 2) return;
-  s->cluster.sessions =
-      std::max(s->cluster.sessions, clients + 2 * s->cluster.nodes);
+  Kv(s->cluster).sessions =
+      std::max(Kv(s->cluster).sessions, open ? clients : clients / 2 + 1);
+  if (!s->workload.mix.has_transactions() || Kv(s->cluster).groups < 2) return;
+  Kv(s->cluster).sessions =
+      std::max(Kv(s->cluster).sessions, clients + 2 * s->cluster.nodes);
 }
 
 }  // namespace
@@ -76,7 +77,7 @@ void FitLargeState(Scenario* s) {
   auto raise = [](auto* option, std::uint64_t least) {
     if (*option != 0) *option = std::max<std::uint64_t>(*option, least);
   };
-  raise(&s->storage.memory.checkpoint_every, 128 * kKiB);
+  raise(&Kv(*s).storage.memory.checkpoint_every, 128 * kKiB);
   // A few dozen tables are enough to fill several levels. A thousand tables
   // test nothing more, and every scan, scrub and merge has to open them.
   constexpr std::uint64_t kTablesMost = 48;
@@ -84,13 +85,14 @@ void FitLargeState(Scenario* s) {
   const std::uint64_t bytes =
       load.keys.count * (load.values.low + load.values.high) / 2;
   const std::uint64_t table = std::bit_ceil(bytes / kTablesMost);
-  raise(&s->storage.lsm.memtable_bytes, std::max(table, 8 * kKiB));
-  raise(&s->storage.lsm.table_bytes, table);
-  raise(&s->storage.lsm.level_bytes, 2 * table);
+  raise(&Kv(*s).storage.lsm.memtable_bytes, std::max(table, 8 * kKiB));
+  raise(&Kv(*s).storage.lsm.table_bytes, table);
+  raise(&Kv(*s).storage.lsm.level_bytes, 2 * table);
   // zstd would take most of the time of the run.
-  if (load.values.low >= kKiB) s->storage.lsm.compression = Compression::kNone;
-  raise(&s->replication.raft.snapshot_every, 200);
-  raise(&s->replication.raft.snapshot_chunk, 64 * kKiB);
+  if (load.values.low >= kKiB)
+    Kv(*s).storage.lsm.compression = Compression::kNone;
+  raise(&Kv(*s).replication.raft.snapshot_every, 200);
+  raise(&Kv(*s).replication.raft.snapshot_chunk, 64 * kKiB);
   if (s->disk.device == DiskDevice::kHdd7200) {
     s->disk.device = DiskDevice::kSataSsd;
   }
@@ -102,15 +104,15 @@ void FitLargeState(Scenario* s) {
 
 void FitHardDisk(Scenario* s) {
   if (s->disk.device != DiskDevice::kHdd7200) return;
-  s->storage.lsm.direct_io = false;
-  s->storage.btree.direct_io = false;
+  Kv(*s).storage.lsm.direct_io = false;
+  Kv(*s).storage.btree.direct_io = false;
 }
 
 void Reconcile(const SwarmOptions& options, const FaultOrigins& origins,
                Scenario* scenario) {
   if (!options.beyond) {
     for (const ReplicationModel model : AllModels()) {
-      DesignOf(model).LeaveOutGaps(&scenario->replication);
+      DesignOf(model).LeaveOutGaps(&Kv(*scenario).replication);
     }
   }
   scenario->workload.mix.merge = 0;  // a design that can merge sets it again

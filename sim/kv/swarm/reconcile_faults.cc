@@ -10,9 +10,10 @@
 #include "absl/algorithm/container.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/design/expectation.h"
+#include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/scenario/synced_store.h"
 #include "sim/kv/swarm/draws.h"
 #include "sim/scenario/random_kinds.h"
-#include "sim/kv/scenario/synced_store.h"
 
 namespace wringer::sim::swarm {
 namespace {
@@ -68,7 +69,7 @@ void FitOneNode(std::vector<FaultSpec>* timeline) {
 // the design. Any other fault hits the config service, which must use Raft.
 bool CanChange(const FaultSpec& change, const Scenario& s) {
   if (IsShardFault(change.kind)) {
-    return s.cluster.groups > 1 && change.group <= s.cluster.groups + 1;
+    return Kv(s.cluster).groups > 1 && change.group <= Kv(s.cluster).groups + 1;
   }
   const bool order = change.kind == FaultKind::kConfig ||
                      change.kind == FaultKind::kMembership;
@@ -165,7 +166,7 @@ void FitTimeline(bool beyond, Scenario* s) {
   std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
     return (IsChange(fault) && !CanChange(fault, *s)) ||
            NamesMissingNode(fault, *s) ||
-           (s->cluster.groups == 1 && WaitsForShard(fault));
+           (Kv(s->cluster).groups == 1 && WaitsForShard(fault));
   });
   DropDependents(&s->faults.timeline);
   DesignOf(*s).FitOrders(beyond, s);
@@ -191,7 +192,7 @@ void WidenDriftBound(Scenario* s) {
   const std::int64_t off = s->clocks.drift.high + faulty;
   const auto bound = static_cast<Ppm>(2 * off + 20);
   for (const ReplicationModel model : AllModels()) {
-    DesignOf(model).AllowForDrift(bound, &s->replication);
+    DesignOf(model).AllowForDrift(bound, &Kv(*s).replication);
   }
 }
 
@@ -237,7 +238,7 @@ void OneDamageOnly(const FaultOrigins& origins, Scenario* s) {
 // Removes lost writes if the storage engine cannot detect them. The checks
 // would otherwise report a failure that the engine cannot prevent.
 void LoseNoUnnoticedPages(const FaultOrigins& origins, Scenario* s) {
-  if (NoticesLostWrites(s->storage)) return;
+  if (NoticesLostWrites(Kv(*s).storage)) return;
   if (s->faults.random) {
     s->faults.random->lost_write.weight = 0;
     s->faults.random->ignored_sync.weight = 0;
@@ -302,7 +303,7 @@ void LetMarkersBeWritten(Scenario* s) {
 // checks report as a bug. Only --beyond draws these faults.
 void LeaveOutRefusals(const FaultOrigins& origins, Scenario* s) {
   // Without syncs, recovery cannot distinguish damage from a torn write.
-  if (!SyncsBeforeAck(s->wal)) {
+  if (!SyncsBeforeAck(Kv(*s).wal)) {
     std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
       return IsDamage(origins, fault) && !LosesDisk(fault);
     });

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 
 namespace wringer::sim::swarm {
@@ -56,7 +57,7 @@ void StageRotUnderScrub(std::uint64_t seed, Scenario* s) {
 
 void StageOldEpoch(std::uint64_t seed, Scenario* s) {
   Draw draw = StageDraw(seed);
-  const auto primary = Target::Node(s->replication.primary_backup.primary);
+  const auto primary = Target::Node(Kv(*s).replication.primary_backup.primary);
   const auto others = Target::Of(Role::kOthers);
   const Nanos held = draw.Between(600, 1500) * kMillisecond;
   const Nanos unsynced = draw.Between(30, 150) * kMillisecond;
@@ -88,7 +89,7 @@ void StageOldEpoch(std::uint64_t seed, Scenario* s) {
 
 void StageRestartUnderLease(std::uint64_t seed, Scenario* s) {
   Draw draw = StageDraw(seed);
-  const Nanos election = s->replication.raft.election.high;
+  const Nanos election = Kv(*s).replication.raft.election.high;
   const Nanos round = 6 * election;
   const std::uint32_t rounds = draw.Count(2, 3);
   const Nanos first = 3 * election;

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 
 namespace wringer::sim {
@@ -19,9 +20,10 @@ void Keep(const Part& base, Part* drawn, const Part& unset = Part{}) {
 
 // The balancer is drawn even if the base sets other cluster options.
 void KeepCluster(const ClusterSpec& base, ClusterSpec* drawn) {
-  const shard::BalancerOptions balancer = drawn->balancer;
+  const shard::BalancerOptions balancer = Kv(*drawn).balancer;
   Keep(base, drawn);
-  if (base.balancer == shard::BalancerOptions{}) drawn->balancer = balancer;
+  if (Kv(base).balancer == shard::BalancerOptions{})
+    Kv(*drawn).balancer = balancer;
 }
 
 void KeepWorkload(const WorkloadSpec& base, WorkloadSpec* drawn) {
@@ -71,21 +73,21 @@ Nanos LastPlanned(const Scenario& s) {
 // The model, if the user has chosen it.
 std::optional<ReplicationModel> ChosenModel(const Scenario& base,
                                             const SwarmOptions& options) {
-  if (options.model || base.replication == ReplicationSpec{}) {
+  if (options.model || Kv(base).replication == ReplicationSpec{}) {
     return options.model;
   }
-  return base.replication.model;
+  return Kv(base).replication.model;
 }
 
 // Draws all but the faults.
 void DrawOptions(std::uint64_t seed, const Feature& feature, Scenario* s) {
-  s->replication.model = swarm::DrawModel(seed, feature);
-  swarm::DrawReplication(seed, &s->replication);
+  Kv(*s).replication.model = swarm::DrawModel(seed, feature);
+  swarm::DrawReplication(seed, &Kv(*s).replication);
   swarm::DrawRun(seed, &s->run);
   swarm::DrawCluster(seed, &s->cluster);
   swarm::DrawGroups(seed, /*percent=*/40, &s->cluster);
-  swarm::DrawStorage(seed, &s->storage);
-  swarm::DrawWal(seed, &s->wal);
+  swarm::DrawStorage(seed, &Kv(*s).storage);
+  swarm::DrawWal(seed, &Kv(*s).wal);
   swarm::DrawWorkload(seed, &s->workload);
   swarm::DrawLevels(seed, &s->workload.levels);
   swarm::DrawNetwork(seed, &s->network);
@@ -107,9 +109,9 @@ void KeepRun(const Scenario& base, std::uint64_t seed, RunSpec* run) {
 // Restores the parts that the draws of faults may change, too.
 void KeepOptions(const Scenario& base, const SwarmOptions& options,
                  Scenario* s) {
-  KeepReplication(base.replication, options, &s->replication);
-  KeepStorage(base.storage, &s->storage);
-  Keep(base.wal, &s->wal, settings::DefaultWal());
+  KeepReplication(Kv(base).replication, options, &Kv(*s).replication);
+  KeepStorage(Kv(base).storage, &Kv(*s).storage);
+  Keep(Kv(base).wal, &Kv(*s).wal, settings::DefaultWal());
   Keep(base.network, &s->network);
   KeepWorkload(base.workload, &s->workload);
 }

@@ -1,7 +1,7 @@
 wringer_library(
   sim_workload
-  SOURCES key_picker.cc load_curve.cc merge_plan.cc op_source.cc recorder.cc
+  SOURCES key_picker.cc merge_plan.cc op_source.cc recorder.cc
           resp_client.cc sim_client.cc txn_source.cc
   DEPS engine_base engine_client engine_env engine_gateway engine_query
-       engine_resp engine_txn engine_wire reports_history sim_core sim_scenario absl::flat_hash_map
+       engine_resp engine_txn engine_wire reports_history sim_core sim_kv_scenario sim_scenario absl::flat_hash_map
   PRIVATE_DEPS absl::status absl::strings)

@@ -25,9 +25,9 @@
 #include "engine/base/types.h"
 #include "engine/wire/messages.h"
 #include "sim/kv/workload/key_picker.h"
-#include "sim/scenario/load_curve.h"
 #include "sim/kv/workload/merge_plan.h"
 #include "sim/kv/workload/txn_source.h"
+#include "sim/scenario/load_curve.h"
 #include "sim/scenario/workload_spec.h"
 
 namespace wringer::sim {

@@ -18,6 +18,7 @@
 #include "engine/query/run.h"
 #include "reports/history/history.h"
 #include "sim/kv/workload/op_source.h"
+#include "sim/run/workload_counts.h"
 #include "sim/world/core/world.h"
 
 namespace wringer::sim {
@@ -31,17 +32,6 @@ class WorkloadListener {
   // Called only for successful operations.
   virtual void OnAnswered(const client::Completion& /*completion*/) {}
   virtual void OnScanned(const query::Answer& /*answer*/) {}
-};
-
-struct WorkloadCounts {
-  std::uint64_t called = 0;
-  std::uint64_t ok = 0;
-  std::uint64_t failed = 0;
-  std::uint64_t unknown = 0;
-  std::uint64_t writes_ok = 0;
-  std::uint64_t retries = 0;  // attempts beyond the first
-  // Size of the values of acknowledged writes, without transactions.
-  std::uint64_t bytes_written = 0;
 };
 
 class Recorder {

@@ -1,14 +1,11 @@
 // Explains the result of an operation by the messages and disk operations that
 // led to it. They are recorded while the run is repeated.
 //
-// For every log entry in the PathQuestion and every replica, CausalPath records
-// when the replica received the entry and from which node, and when the entry
-// became durable, was promised, was executed and was lost again. For every
-// call, it records the messages between the client and the nodes. In a model
-// without a log, it also records the messages of the node that executed the
-// call. If one link loses several messages of a call for the same reason, they
-// form one step. At most kStepsMost steps are kept; further steps are only
-// counted.
+// For every call in the PathQuestion, CausalPath records the messages between
+// the client and the nodes. In a system without a log, it also records the
+// messages of the node that executed the call. If one link loses several
+// messages of a call for the same reason, they form one step. At most
+// kStepsMost steps are kept; further steps are only counted.
 #ifndef WR_SIM_RUN_RECORD_CAUSAL_PATH_H_
 #define WR_SIM_RUN_RECORD_CAUSAL_PATH_H_
 
@@ -21,7 +18,7 @@
 
 #include "engine/base/group.h"
 #include "engine/base/types.h"
-#include "sim/kv/oracle/cluster_observer.h"
+#include "sim/run/run_observer.h"
 #include "sim/world/core/trace.h"
 
 namespace wringer::sim {
@@ -38,6 +35,9 @@ struct PathQuestion {
   std::vector<std::uint64_t> entries;  // indexes in its log, ascending
   std::vector<PathCall> calls;
   bool has_log = true;
+  // The logs are compared at this time, or after this event if it is earlier.
+  Nanos until = 0;
+  std::uint64_t last_event = 0;
 };
 
 struct PathStep {
@@ -50,7 +50,7 @@ struct PathStep {
   Nanos last = 0;
 };
 
-class CausalPath final : public RunObserver {
+class CausalPath : public RunObserver {
  public:
   static constexpr std::size_t kStepsMost = 200;
 
@@ -62,28 +62,29 @@ class CausalPath final : public RunObserver {
   const std::vector<PathStep>& steps() const { return steps_; }
   std::size_t cut() const { return cut_; }
   // Replicas that had not received the entry at time `by`, ascending.
-  std::vector<NodeId> Without(std::uint64_t index, Nanos by) const;
+  virtual std::vector<NodeId> Without(std::uint64_t /*index*/,
+                                      Nanos /*by*/) const {
+    return {};
+  }
+  // A sentence for each replica whose log differs from the others.
+  virtual std::vector<std::string> DifferentLogs() const { return {}; }
+  // Add these to RunOptions::run_observers.
+  virtual std::vector<RunObserver*> observers() { return {this}; }
 
-  void Attach(const World* world, LookAt look) override;
-  void AfterEvent(const EventRecord& event) override;
-  Oracle* AttachGroup(const FirstGroup& group) override;
+  void Attach(const World* world, const NodeAccess&) override {
+    world_ = world;
+  }
+  void AfterEvent(const EventRecord&) override { received_.clear(); }
+
+ protected:
+  void Add(NodeId node, std::string what, std::string cause);
+  // The cause of the current event, as text.
+  std::string CauseOf(const EventRecord& event) const;
+
+  const PathQuestion question_;
+  const World* world_ = nullptr;
 
  private:
-  // Receives the reports of the group that the question is about.
-  struct Reports final : Oracle {
-    explicit Reports(CausalPath* to) : path(to) {}
-    void OnPromise(const replica::PromisingMessageSent& promise) override;
-    void OnApplied(const replica::EntryApplied& applied) override;
-    void OnRole(const replica::RoleChanged& role) override;
-    CausalPath* const path;
-  };
-  // The state of one entry on one replica.
-  struct Copy {
-    bool held = false;
-    bool durable = false;
-    bool promised = false;
-    Nanos first_held = -1;  // -1: never
-  };
   struct Message {
     NodeId from;
     Nanos sent = 0;
@@ -93,20 +94,9 @@ class CausalPath final : public RunObserver {
   using LostLink =
       std::tuple<const PathCall*, std::string, NodeId, std::string>;
 
-  void Add(NodeId node, std::string what, std::string cause);
   void AddLost(LostLink link, const std::string& message);
-  void LookAtNode(const EventRecord& event);
-  // The cause of the current event, as text.
-  std::string CauseOf(const EventRecord& event) const;
   const PathCall* CallBetween(NodeId client, NodeId node) const;
 
-  const PathQuestion question_;
-  const World* world_ = nullptr;
-  Reports reports_{this};
-  LookAt look_;
-  // The first group of each node. `look_` shows only the replica of this group.
-  std::map<NodeId, GroupId> first_group_;
-  std::map<std::pair<NodeId, std::uint64_t>, Copy> copies_;
   std::map<std::string, Message> sent_;  // by "m#812"
   std::string received_;  // the message received in the current event
   std::vector<PathStep> steps_;

@@ -3,15 +3,13 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/group.h"
 #include "engine/base/suggest.h"
 #include "engine/settings/units.h"
-#include "sim/kv/design/design.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/file/checks.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/random_kinds.h"
-#include "sim/kv/scenario/synced_store.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -29,7 +27,7 @@ void CheckTargets(const Scenario& s, const std::vector<Target>& targets,
     const std::string at = ItemPath(path, i, *diagnostics);
     if (CheckTarget(s, targets[i], at, diagnostics) &&
         targets[i].kind == Target::Kind::kNode &&
-        IsConfigNode(targets[i].node) && !DesignOf(s).TakesEpochsOf(s)) {
+        IsConfigNode(targets[i].node) && !TraitsOf(s).uses_config_service) {
       diagnostics->Error(at, "this design runs no config service",
                          "only primary_backup with failover = \"fenced\" or "
                          "\"scripted\" has one");
@@ -76,6 +74,12 @@ bool NamesClients(const Target& target) {
          target == Target::Of(Role::kClients);
 }
 
+// The nodes of a black box may say that they lead.
+bool HasRoles(const Scenario& s) {
+  const SystemTraits traits = TraitsOf(s);
+  return traits.has_leader || !traits.transparent;
+}
+
 void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
                   const std::string& path, DiagnosticsByPath* diagnostics) {
   const FaultTrigger& trigger = fault.trigger;
@@ -100,10 +104,10 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
       CheckId(trigger.fault, ids, fault.id, when + ".ended", diagnostics);
       break;
     case FaultTrigger::Kind::kRole:
-      if (!DesignOf(s).facts().has_leader) {
+      if (!HasRoles(s)) {
         diagnostics->Error(
             when + ".role",
-            absl::StrCat("the ", NameOf(s.replication.model),
+            absl::StrCat("the ", SystemOf(s).WordsFor(s).model,
                          " model has no leader and no followers"),
             "wait for an event or a time instead");
       }
@@ -176,29 +180,16 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
           absl::StrCat("a ", NameOf(fault.kind), " fault cannot hit clients"),
           "partition, link and pause faults can: they take \"c1\" and "
           "\"clients\"");
-    } else if (NeedsLeader(target) && !DesignOf(s).facts().has_leader) {
+    } else if (NeedsLeader(target) && !HasRoles(s)) {
       diagnostics->Warning(
           at,
-          absl::StrCat("the ", NameOf(s.replication.model), " model has no \"",
-                       NameOf(target.role), "\": this fault hits no node"),
+          absl::StrCat("the ", SystemOf(s).WordsFor(s).model,
+                       " model has no \"", NameOf(target.role),
+                       "\": this fault hits no node"),
           "name a node, \"any\" or \"minority\" to have an effect with every "
           "model");
     }
   }
-}
-
-void CheckLostWrite(const Scenario& s, const FaultSpec& fault,
-                    const std::string& path, DiagnosticsByPath* diagnostics) {
-  if (fault.kind != FaultKind::kLostWrite || NoticesLostWrites(s.storage)) {
-    return;
-  }
-  if (fault.files != FileClass::kAny && fault.files != FileClass::kStorage) {
-    return;
-  }
-  diagnostics->Warning(
-      path + ".do",
-      "SQLite does not notice a page with old bytes, and serves them",
-      "name other files, or set storage.engine = \"btree\", which notices it");
 }
 
 void CheckBackup(const FaultSpec& fault, const std::string& path,
@@ -264,66 +255,6 @@ void CheckSides(const FaultSpec& fault, const std::string& path,
   }
 }
 
-// A node that is granted an epoch must be in the in-sync set of this epoch.
-void CheckGrantedSet(const FaultSpec& fault, const std::string& path,
-                     DiagnosticsByPath* diagnostics) {
-  if (fault.config != ConfigAction::kGrant || fault.in_sync.empty()) return;
-  for (const Target& target : fault.nodes) {
-    if (target.kind != Target::Kind::kNode) continue;
-    if (absl::c_linear_search(fault.in_sync, target.node)) {
-      continue;
-    }
-    diagnostics->Error(
-        path + ".in_sync",
-        absl::StrCat(NodeName(target.node),
-                     " gets the epoch, but is not in the in-sync set"),
-        absl::StrCat("add \"", NodeName(target.node),
-                     "\" to in_sync, or leave in_sync out"));
-  }
-}
-
-void CheckInSync(const Scenario& s, const FaultSpec& fault,
-                 const std::string& path, DiagnosticsByPath* diagnostics) {
-  for (std::size_t i = 0; i < fault.in_sync.size(); ++i) {
-    CheckTarget(s, Target::Node(fault.in_sync[i]),
-                absl::StrCat(path, ".in_sync.", i), diagnostics);
-  }
-  CheckGrantedSet(fault, path, diagnostics);
-}
-
-void CheckShardFault(const Scenario& s, const FaultSpec& fault,
-                     const std::string& path, DiagnosticsByPath* diagnostics) {
-  if (s.cluster.groups == 1) {
-    diagnostics->Error(path + ".do", "a cluster with one group has no shards",
-                       "set cluster.groups to 2 or more");
-  } else if (fault.kind == FaultKind::kMoveShard &&
-             fault.group < kFirstDataGroup.value()) {
-    diagnostics->Error(path + ".group", "only groups from 2 on own shards",
-                       absl::StrCat("use 2 to ", s.cluster.groups + 1));
-  }
-}
-
-// Checks `fault.group`: the group that gets a shard, or whose members change.
-void CheckGroup(const Scenario& s, const FaultSpec& fault,
-                const std::string& path, DiagnosticsByPath* diagnostics) {
-  const bool several = s.cluster.groups > 1;
-  if (fault.kind == FaultKind::kMembership &&
-      fault.membership == MembershipAction::kSetVoters && several &&
-      fault.group == 0) {
-    diagnostics->Error(path + ".action", "each of the groups has other voters",
-                       "name one of them: group = 2");
-  }
-  if (several && fault.group > s.cluster.groups + 1) {
-    diagnostics->Error(path + ".group",
-                       absl::StrCat("there is no group ", fault.group),
-                       absl::StrCat("use up to ", s.cluster.groups + 1));
-  }
-  if (!several && fault.kind == FaultKind::kMembership && fault.group != 0) {
-    diagnostics->Error(path + ".group", "the cluster has one group only",
-                       "leave `group` out, or set cluster.groups to 2 or more");
-  }
-}
-
 void CheckRandom(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (!s.faults.random) {
     return;
@@ -334,7 +265,7 @@ void CheckRandom(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("faults.random.config",
                        "there are no members of a config service to hit",
                        "set cluster.config_service = \"raft\"");
-  } else if (random.config > 0 && !DesignOf(s).TakesEpochsOf(s)) {
+  } else if (random.config > 0 && !TraitsOf(s).uses_config_service) {
     // This is no error, because a comparison gives all designs the same faults.
     diagnostics->Warning(
         "faults.random.config",
@@ -424,17 +355,9 @@ void CheckFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
     CheckStrikes(s, fault, path, diagnostics);
     CheckVictims(s, fault, path, diagnostics);
     CheckSides(fault, path, diagnostics);
-    CheckLostWrite(s, fault, path, diagnostics);
     CheckCalls(fault, path, diagnostics);
     CheckBackup(fault, path, diagnostics);
     CheckForeignDisk(s, fault, path, diagnostics);
-    const bool config = fault.kind == FaultKind::kConfig;
-    if (config || fault.kind == FaultKind::kMembership) {
-      DesignOf(s).CheckOrder(s, fault, path, diagnostics);
-    }
-    if (config) CheckInSync(s, fault, path, diagnostics);
-    if (IsShardFault(fault.kind)) CheckShardFault(s, fault, path, diagnostics);
-    CheckGroup(s, fault, path, diagnostics);
     for (std::size_t j = 0; j < fault.faults.size(); ++j) {
       CheckId(fault.faults[j], ids, fault.id,
               ItemPath(path + ".faults", j, *diagnostics), diagnostics);

@@ -8,11 +8,11 @@
 namespace wringer::sim {
 namespace {
 
-bool IsVariable(const DocEntry& entry, DiagnosticLog* log) {
-  const Field* field = FindField(entry.key);
+bool IsVariable(const Table& top, const DocEntry& entry, DiagnosticLog* log) {
+  const Field* field = FindField(top, entry.key);
   if (field == nullptr) {
     log->Error(entry.span, absl::StrCat("unknown key `", entry.key, "`"),
-               HelpForUnknownPath(ScenarioTable(), entry.key));
+               HelpForUnknownPath(top, entry.key));
     return false;
   }
   if (field->form != Field::Form::kValue) {
@@ -26,27 +26,28 @@ bool IsVariable(const DocEntry& entry, DiagnosticLog* log) {
 
 }  // namespace
 
-void CheckMatrix(const DocValue& document, DiagnosticLog* log) {
+void CheckMatrix(const Table& top, const DocValue& document,
+                 DiagnosticLog* log) {
   const DocEntry* matrix = document.Find("matrix");
   if (matrix == nullptr) {
     return;
   }
   if (const DocEntry* axes = matrix->value.Find("axes")) {
     for (const DocEntry& axis : axes->value.entries) {
-      if (!IsVariable(axis, log)) {
+      if (!IsVariable(top, axis, log)) {
         continue;
       }
       for (const DocValue& value : axis.value.items) {
         Scenario scratch;
-        BindValue(ScenarioTable(), axis.key, value, &scratch, log);
+        BindValue(top, axis.key, value, &scratch, log);
       }
     }
   }
   if (const DocEntry* baseline = matrix->value.Find("baseline")) {
     for (const DocEntry& entry : baseline->value.entries) {
-      if (IsVariable(entry, log)) {
+      if (IsVariable(top, entry, log)) {
         Scenario scratch;
-        BindValue(ScenarioTable(), entry.key, entry.value, &scratch, log);
+        BindValue(top, entry.key, entry.value, &scratch, log);
       }
     }
   }

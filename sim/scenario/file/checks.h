@@ -3,23 +3,21 @@
 // A check is skipped if a table that its CrossCheck (sim/system) lists
 // has a mistake, so it may rely on the types and bounds of those tables.
 // CheckFaults also runs when some faults have mistakes; its diagnostics about
-// those faults are dropped. Rules that depend on the replication model are in
-// the model's file in sim/kv/design.
+// those faults are dropped. A system adds checks of its own.
 #ifndef WR_SIM_SCENARIO_FILE_CHECKS_H_
 #define WR_SIM_SCENARIO_FILE_CHECKS_H_
 
 #include "engine/settings/diagnostics_by_path.h"
 #include "engine/settings/document.h"
+#include "engine/settings/schema.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
 
-void CheckDesign(const Scenario& scenario, DiagnosticsByPath* diagnostics);
+void CheckZones(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 void CheckWorld(const Scenario& scenario, DiagnosticsByPath* diagnostics);
-void CheckWorkload(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 void CheckExpectations(const Scenario& scenario,
                        DiagnosticsByPath* diagnostics);
-void CheckDeployment(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 // Checks each fault by itself: targets, triggers, ids.
 void CheckFaults(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 // Checks faults against each other: which nodes are down at the same time, and
@@ -28,7 +26,8 @@ void CheckTimeline(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 // Reports faults that can never fire or have an effect.
 void CheckReach(const Scenario& scenario, DiagnosticsByPath* diagnostics);
 // Checks the axes and the baseline of [matrix] against the schema.
-void CheckMatrix(const DocValue& document, DiagnosticLog* log);
+void CheckMatrix(const Table& top, const DocValue& document,
+                 DiagnosticLog* log);
 
 }  // namespace wringer::sim
 

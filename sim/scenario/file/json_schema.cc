@@ -8,6 +8,7 @@
 #include "engine/settings/toml_text.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -64,7 +65,7 @@ std::string JsonOf(const Table& table, std::size_t depth) {
 }  // namespace
 
 std::string ScenarioJsonSchema() {
-  const std::string body = JsonOf(ScenarioTable(), 0);
+  const std::string body = JsonOf(DefaultSystem().table(), 0);
   return absl::StrCat(
       "{\"$schema\": \"https://json-schema.org/draft/2020-12/schema\",\n"
       "  \"title\": \"Wringer scenario, format ",

@@ -9,6 +9,7 @@
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -95,7 +96,7 @@ void Describe(const Table& table, const std::string& path, bool row,
 
 std::string ScenarioReference() {
   std::string out;
-  Describe(ScenarioTable(), "", false, &out);
+  Describe(DefaultSystem().table(), "", false, &out);
   return out;
 }
 

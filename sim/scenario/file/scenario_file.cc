@@ -69,9 +69,11 @@ void MuteBrokenFaults(const DocValue& document, const DiagnosticLog& log,
 std::vector<CrossCheck> CrossChecks(const System& system) {
   std::vector<CrossCheck> all = system.Checks();
   all.insert(all.end(),
-             {{CheckWorld, {"cluster", "network", "workload", "replication"}},
-              // It also reads the valid faults.
-              {CheckFaults, {"run", "cluster", "workload"}},
+             {{CheckZones, {"cluster"}},
+              {CheckWorld, {"cluster", "network", "workload", "replication"}},
+              {CheckFaults,
+               {"run", "cluster", "workload"},
+               /*reads_valid_faults=*/true},
               {CheckTimeline, {"run", "cluster", "faults"}},
               {CheckReach, {"run", "cluster", "network", "faults"}},
               {CheckExpectations,
@@ -102,7 +104,7 @@ void CheckAll(const Scenario& scenario, const DocValue& document,
       return absl::c_linear_search(broken, table);
     });
     if (!judgeable) continue;
-    if (cross.check == CheckFaults) {
+    if (cross.reads_valid_faults) {
       MuteBrokenFaults(document, *log, &diagnostics);
     }
     cross.check(scenario, &diagnostics);
@@ -163,7 +165,7 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
       SetRegions(*regions, &scenario);
     }
   }
-  CheckMatrix(document, &log);
+  CheckMatrix(system->table(), document, &log);
   const bool malformed = log.has_errors();
   if (options.across) {
     CheckAll(scenario, document, &log);

@@ -1,6 +1,4 @@
 // The schema of scenario files: a Table describes the keys of one TOML table.
-// The tables of [storage], [wal] and [replication] are in engine/settings,
-// because real nodes read them too.
 #ifndef WR_SIM_SCENARIO_SCHEMA_SCHEMA_H_
 #define WR_SIM_SCENARIO_SCHEMA_SCHEMA_H_
 
@@ -13,8 +11,8 @@
 
 namespace wringer::sim {
 
-// The top-level table, which contains all others.
-const Table& ScenarioTable();
+// The top-level table, without the tables that a system adds.
+const Table& CommonTable();
 // The part of it that applies to a system into which we cannot look.
 const Table& BlackBoxTable();
 // A table with only these of its keys.
@@ -31,7 +29,6 @@ const Table& WorkloadTable();
 const Table& FaultsTable();
 const Table& RandomFaultsTable();
 const Table& ExpectTable();
-const Table& DeploymentTable();
 const Table& RegressionTable();
 const Table& CapsuleTable();
 const Table& MatrixTable();
@@ -39,13 +36,6 @@ const Table& MatrixTable();
 // Checks that the keys of one fault fit together. Also sets the shape of a
 // partition.
 void FinishFault(const DocValue& row, void* fault, DiagnosticLog* log);
-
-inline const Field* FindField(Slice path) {
-  return settings::FindField(ScenarioTable(), path);
-}
-inline std::vector<std::string> AllPaths() {
-  return settings::AllPaths(ScenarioTable());
-}
 
 }  // namespace wringer::sim
 

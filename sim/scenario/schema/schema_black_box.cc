@@ -11,11 +11,6 @@ const Table& PlainRunTable() {
   return kTable;
 }
 
-const Table& PlainClusterTable() {
-  static const Table kTable = Only(ClusterTable(), {"nodes", "zones"});
-  return kTable;
-}
-
 const Table& PlainWorkloadTable() {
   static const Table kTable = Only(WorkloadTable(), {"clients"});
   return kTable;
@@ -41,13 +36,12 @@ Table Only(Table table, std::initializer_list<Slice> keys) {
 const Table& BlackBoxTable() {
   static const Table kTable = [] {
     Table table =
-        Only(ScenarioTable(),
+        Only(CommonTable(),
              {"format", "system", "name", "about", "tags", "seed", "run",
               "cluster", "network", "disk", "clocks", "workload", "faults",
               "expect", "regression", "capsule"});
     for (Field& field : table.fields) {
       if (field.key == "run") field.table = PlainRunTable;
-      if (field.key == "cluster") field.table = PlainClusterTable;
       if (field.key == "workload") field.table = PlainWorkloadTable;
       if (field.key == "expect") field.table = PlainExpectTable;
     }

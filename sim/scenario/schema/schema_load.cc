@@ -353,57 +353,6 @@ const Table& ExpectTable() {
   return kTable;
 }
 
-const Table& DeploymentTable() {
-  using S = DeploymentSpec;
-  static const Table kTable = Section<S>(
-      "Where the nodes run as real processes, for `wringer deploy`. It "
-      "does not change the simulated run.",
-      {Value<TextCodec, &S::folder>("folder", "n1 .. nN are folders in it",
-                                    "\"/var/lib/wringer/orders\"")
-           .Required(),
-       Value<TextCodec, &S::clients>(
-           "clients",
-           "address of n1 for Redis clients; the port of each further "
-           "node is one higher"),
-       Value<TextCodec, &S::peers>("peers",
-                                   "address of n1 for the other nodes"),
-       Value<TextCodec, &S::metrics>("metrics",
-                                     "address of n1 for /metrics and /health"),
-       Value<TextCodec, &S::password>("password",
-                                      "of Redis clients; \"\": none"),
-       Value<TextCodec, &S::users>(
-           "users", "more users, as in node.toml; needs a password",
-           "\"ann:read:secret1 bob:write:secret2\""),
-       Value<FlagCodec, &S::redirect>(
-           "redirect",
-           "nodes send clients to the leader by -MOVED; only for clients in "
-           "cluster mode"),
-       Value<TextCodec, &S::hosts>(
-           "hosts",
-           "machines that ssh can reach, the first for n1 and so on; "
-           "the addresses above then have these hosts. \"\": this "
-           "machine",
-           "\"10.0.0.1 ann@10.0.0.2 10.0.0.3\""),
-       Value<TextCodec, &S::certificates>(
-           "certificates",
-           "folder on each of the `hosts` with node.pem, node.key and ca.pem; "
-           "\"\": `wringer deploy` makes them if there are hosts"),
-       Value<FlagCodec, &S::systemd>(
-           "systemd",
-           "the nodes are services of systemd, which starts them again "
-           "if they die or the machine restarts"),
-       Value<TextCodec, &S::split_at>("split_at",
-                                      "with several cluster.groups: the "
-                                      "first key of each but the first",
-                                      "\"m t\""),
-       Value<Count32, &S::format>(
-           "format",
-           "the newest format of the log that the nodes may use; 0: all "
-           "that they know. Write the present one before an upgrade, to "
-           "be able to return")});
-  return kTable;
-}
-
 const Table& RegressionTable() {
   using S = RegressionSpec;
   static const Table kTable = Section<S>(
@@ -466,7 +415,7 @@ const Table& CapsuleTable() {
   return kTable;
 }
 
-const Table& ScenarioTable() {
+const Table& CommonTable() {
   using S = Scenario;
   static const Table kTable = Section<S>(
       "The file itself.",
@@ -488,10 +437,6 @@ const Table& ScenarioTable() {
            "mutants", "planted bugs to switch on", "[\"wal_ack_before_sync\"]"),
        SubTable<&S::run>("run", RunTable),
        SubTable<&S::cluster>("cluster", ClusterTable),
-       SubTable<&S::storage>("storage", StorageTable),
-       SubTable<&S::wal>("wal", WalTable),
-       SubTable<&S::replication>("replication", ReplicationTable),
-       SubTable<&S::overload>("overload", OverloadTable),
        SubTable<&S::network>("network", NetworkTable),
        SubTable<&S::disk>("disk", DiskTable),
        SubTable<&S::clocks>("clocks", ClocksTable),
@@ -499,7 +444,6 @@ const Table& ScenarioTable() {
        SubTable<&S::workload>("workload", WorkloadTable),
        SubTable<&S::faults>("faults", FaultsTable),
        SubTable<&S::expect>("expect", ExpectTable),
-       SubTable<&S::deployment>("deployment", DeploymentTable),
        SubTable<&S::regression>("regression", RegressionTable),
        SubTable<&S::matrix>("matrix", MatrixTable),
        SubTable<&S::capsule>("capsule", CapsuleTable)});

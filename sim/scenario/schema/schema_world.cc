@@ -77,6 +77,18 @@ const Table& LinkTable() {
 
 }  // namespace
 
+const Table& ClusterTable() {
+  using S = ClusterSpec;
+  static const Table kTable =
+      Section<S>("The nodes, n1 to nN.",
+                 {Value<Count32, &S::nodes>("nodes", "how many: n1 .. nN", "5")
+                      .Between(1, 999),
+                  Value<ZonesCodec, &S::zones>(
+                      "zones", "groups of nodes, for links and faults",
+                      "{ east = [\"n1\", \"n2\"], west = [\"n3\"] }")});
+  return kTable;
+}
+
 const Table& NetworkTable() {
   using S = NetworkSpec;
   using Q = LinkQuality;

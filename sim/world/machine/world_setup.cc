@@ -138,4 +138,14 @@ void SetClocks(const ClockSpec& spec, NodeRuntime* runtime) {
   runtime->SetDrift(draw.Between(spec.drift.low, spec.drift.high) * kPpbPerPpm);
 }
 
+Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed) {
+  const ClockSpec& clocks = scenario.clocks;
+  // Include a drift of 0, because checks compare the clocks with the true time.
+  const Nanos rates = std::max<Nanos>(clocks.drift.high, 0) -
+                      std::min<Nanos>(clocks.drift.low, 0);
+  // Expiry times are rounded to milliseconds.
+  return clocks.offset.high - clocks.offset.low +
+         (elapsed / 1'000'000 + 1) * rates + kMillisecond;
+}
+
 }  // namespace wringer::sim

@@ -30,6 +30,10 @@ absl::StatusOr<DiskOptions> DiskOptionsOf(const Scenario& scenario, NodeId node,
 // Draws the offset and the drift of the node's clocks from the world's seed.
 void SetClocks(const ClockSpec& spec, NodeRuntime* runtime);
 
+// Returns the maximum difference between two wall clocks without faults, when
+// the simulation has run for the time `elapsed`.
+Nanos WallClockSpread(const Scenario& scenario, Nanos elapsed);
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_WORLD_MACHINE_WORLD_SETUP_H_

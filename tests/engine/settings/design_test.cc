@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "engine/settings/binder.h"
 #include "engine/design/check_design.h"
+#include "engine/settings/binder.h"
 #include "engine/settings/dump.h"
 #include "engine/settings/names.h"
 #include "engine/settings/parse_toml.h"

@@ -21,7 +21,7 @@ wringer_test(
     situations_test.cc
     swarm_test.cc
   DEPS
-    sim_kv sim_campaign
+    sim_kv_doctor sim_campaign
     sim_scenario
     SQLite::SQLite3
   LABEL sim)

@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "sim/campaign/shrink/settings_list.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/swarm.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
@@ -95,9 +96,9 @@ constexpr Feature kFeatures[] = {
     {"LettersThatZstdCompresses",
      [](Scenario* s) {
        s->workload.values = {1000, 4000};
-       s->storage.engine = "lsm";
-       s->storage.lsm.compression = storage::lsm::Compression::kZstd;
-       s->storage.lsm.memtable_bytes = 16 * kKiB;
+       Kv(*s).storage.engine = "lsm";
+       Kv(*s).storage.lsm.compression = storage::lsm::Compression::kZstd;
+       Kv(*s).storage.lsm.memtable_bytes = 16 * kKiB;
      }},
     {"PipelinesOfRedisCommands",
      [](Scenario* s) { s->workload.through = ClientPath::kResp; }},
@@ -131,7 +132,7 @@ constexpr Feature kFeatures[] = {
      }},
     {"APrimaryThatReachesOnlyTheConfigService",
      [](Scenario* s) {
-       s->replication.model = ReplicationModel::kPrimaryBackup;
+       Kv(*s).replication.model = ReplicationModel::kPrimaryBackup;
        FaultSpec fault;
        fault.id = "cut";
        fault.kind = FaultKind::kPartition;
@@ -142,10 +143,10 @@ constexpr Feature kFeatures[] = {
        fault.partition.except = {Target::Of(Role::kConfig)};
        s->faults.timeline = {fault};
      }},
-    {"ShardsOfSeveralGroups", [](Scenario* s) { s->cluster.groups = 3; }},
+    {"ShardsOfSeveralGroups", [](Scenario* s) { Kv(s->cluster).groups = 3; }},
     {"AFaultOnANewLeaderOfOneOfSeveralGroups",
      [](Scenario* s) {
-       s->cluster.groups = 3;
+       Kv(s->cluster).groups = 3;
        FaultSpec fault =
            FaultOn("new", FaultKind::kCrash, 0, Target::Of(Role::kLeader));
        fault.trigger.kind = FaultTrigger::Kind::kEvent;
@@ -160,7 +161,7 @@ TEST_P(EveryFeature, IsRepeatedByTheList) {
   Scenario scenario;
   scenario.run.length = 1 * kSecond;
   scenario.cluster.nodes = 5;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   GetParam().add(&scenario);
   for (std::uint64_t seed = 1; seed <= 2; ++seed) ExpectExact(scenario, seed);
 }

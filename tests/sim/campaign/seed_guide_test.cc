@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/campaign/campaign_fixture.h"
 
 namespace wringer::sim {
@@ -18,7 +19,7 @@ namespace {
 // One seed in eight draws SQLite.
 Scenario Drawn(std::uint64_t seed) {
   Scenario scenario;
-  scenario.storage.engine = seed % 8 == 0 ? "sqlite" : "memory";
+  Kv(scenario).storage.engine = seed % 8 == 0 ? "sqlite" : "memory";
   return scenario;
 }
 

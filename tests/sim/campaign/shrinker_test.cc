@@ -12,6 +12,8 @@
 #include "sim/campaign/shrink/edits.h"
 #include "sim/campaign/shrink/parallel_prober.h"
 #include "sim/campaign/shrink/ranges.h"
+#include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/scenario/schema.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
@@ -77,9 +79,9 @@ Scenario Large() {
   s.mutants = {Mutant::kWalAckBeforeSync, Mutant::kRaftForgetsVote};
   s.run.length = 20 * kSecond;
   s.cluster.nodes = 5;
-  s.replication.model = ReplicationModel::kRaft;
-  s.replication.raft.keep_entries = 20;
-  s.wal.delay = 7 * kMillisecond;
+  Kv(s).replication.model = ReplicationModel::kRaft;
+  Kv(s).replication.raft.keep_entries = 20;
+  Kv(s).wal.delay = 7 * kMillisecond;
   s.workload.clients = 6;
   s.workload.keys.count = 12;
   for (std::uint64_t i = 0; i < 200; ++i) {
@@ -114,7 +116,7 @@ TEST(Shrinker, LeavesWhatTheFailureNeedsAndNothingElse) {
   FakeProber prober([](const Scenario& s) {
     return HasFault(s, FaultKind::kPowerLoss) &&
            Writes(s, ScriptKind::kPut) >= 2 && s.cluster.nodes >= 3 &&
-           s.wal.delay == 7 * kMillisecond && !s.mutants.empty() &&
+           Kv(s).wal.delay == 7 * kMillisecond && !s.mutants.empty() &&
            s.mutants[0] == Mutant::kWalAckBeforeSync;
   });
   Shrinker shrinker(&prober, {}, nullptr);
@@ -125,8 +127,8 @@ TEST(Shrinker, LeavesWhatTheFailureNeedsAndNothingElse) {
   EXPECT_EQ(result.after.operations, 2u);
   EXPECT_EQ(result.after.clients, 1u);
   EXPECT_EQ(result.after.nodes, 3u);
-  EXPECT_EQ(result.scenario.wal.delay, 7 * kMillisecond);
-  EXPECT_EQ(result.scenario.replication.raft.keep_entries,
+  EXPECT_EQ(Kv(result.scenario).wal.delay, 7 * kMillisecond);
+  EXPECT_EQ(Kv(result.scenario).replication.raft.keep_entries,
             RaftOptions{}.keep_entries);
   EXPECT_EQ(result.scenario.mutants.size(), 1u);
   EXPECT_EQ(result.mutants_dropped,
@@ -239,11 +241,11 @@ TEST(Shrinker, ContinuesWithDrawnOperationsIfTheListDoesNotFail) {
 
 TEST(Shrinker, KeepsAnOptionOfAnotherModelIfTheFailureNeedsIt) {
   const auto fails = [](const Scenario& s) {
-    return s.replication.raft.keep_entries == 20;
+    return Kv(s).replication.raft.keep_entries == 20;
   };
   FakeProber prober(fails);
   Scenario scenario = Large();
-  scenario.replication.model = ReplicationModel::kPrimaryBackup;
+  Kv(scenario).replication.model = ReplicationModel::kPrimaryBackup;
   Shrinker shrinker(&prober, {}, nullptr);
   const ShrinkResult result = shrinker.Run(scenario);
   EXPECT_TRUE(result.reproduced);

@@ -7,6 +7,7 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/swarm.h"
 #include "sim/run/run.h"
 
@@ -112,7 +113,7 @@ TEST(Situations, OneNodeFallsWhenTheLastReturns) {
 }
 
 TEST(Situations, NodesAreUpgradedOneByOne) {
-  ExpectSeen([](const Scenario& s) { return s.cluster.upgrade; },
+  ExpectSeen([](const Scenario& s) { return Kv(s.cluster).upgrade; },
              Reached(Mark::kFormatRaised), 50);
 }
 
@@ -160,8 +161,8 @@ TEST(Situations, AScrubFindsOldDataThatHaveRotted) {
 TEST(Situations, SessionsAreEvicted) {
   ExpectSeen(
       [](const Scenario& s) {
-        return s.cluster.sessions < s.workload.clients &&
-               s.replication.model != ReplicationModel::kQuorum;
+        return Kv(s.cluster).sessions < s.workload.clients &&
+               Kv(s).replication.model != ReplicationModel::kQuorum;
       },
       Reached(Mark::kSessionEvicted), 10);
 }
@@ -170,7 +171,7 @@ TEST(Situations, HintsAndTombstonesExpire) {
   SwarmOptions options;
   options.model = ReplicationModel::kQuorum;
   const Drawn expires = [](const Scenario& s) {
-    return s.replication.quorum.gc_grace < s.run.length;
+    return Kv(s).replication.quorum.gc_grace < s.run.length;
   };
   ExpectSeen(expires, Reached(Mark::kQuorumHintExpired), 100, options);
   ExpectSeen(expires, Reached(Mark::kQuorumTombstoneCollected), 100, options);

@@ -11,6 +11,7 @@
 #include "sim/kv/design/design.h"
 #include "sim/kv/design/expectation.h"
 #include "sim/kv/run/settling.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/features.h"
 #include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"
@@ -51,8 +52,8 @@ TEST(Swarm, MoreThanHalfOfTheClientsCanHaveASession) {
   int scarce = 0;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
     const Scenario drawn = Drawn(seed);
-    EXPECT_GT(2 * drawn.cluster.sessions, drawn.workload.clients) << seed;
-    scarce += drawn.cluster.sessions < drawn.workload.clients;
+    EXPECT_GT(2 * Kv(drawn.cluster).sessions, drawn.workload.clients) << seed;
+    scarce += Kv(drawn.cluster).sessions < drawn.workload.clients;
   }
   EXPECT_GT(scarce, 0) << "no scenario evicts sessions";
 }
@@ -62,12 +63,13 @@ TEST(Swarm, MoreThanHalfOfTheClientsCanHaveASession) {
 TEST(Swarm, ADrawnScenarioWithOtherGroupsPassesTheChecks) {
   SwarmOptions options;
   options.model = ReplicationModel::kRaft;
-  options.adjust = [](Scenario* s) { s->cluster.groups = 2; };
+  options.adjust = [](Scenario* s) { Kv(s->cluster).groups = 2; };
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
     const Scenario drawn = DrawSwarm(Scenario{}, seed, options);
     const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
     ASSERT_TRUE(parsed.ok()) << seed << parsed.diagnostics.back().message;
-    EXPECT_TRUE(drawn.cluster.groups == 1 || SyncsBeforeAck(drawn.wal)) << seed;
+    EXPECT_TRUE(Kv(drawn.cluster).groups == 1 || SyncsBeforeAck(Kv(drawn).wal))
+        << seed;
   }
 }
 
@@ -92,8 +94,8 @@ TEST(Swarm, APartThatTheBaseSetsChangesNoOtherDraw) {
   Scenario set;
   set.network.quality.loss = 1;
   ExpectNoOtherChange(&Scenario::network, set.network);
-  set.storage.scrub = 77 * kSecond;
-  ExpectNoOtherChange(&Scenario::storage, set.storage);
+  Kv(set).storage.scrub = 77 * kSecond;
+  ExpectNoOtherChange(&Scenario::storage, Kv(set).storage);
   set.disk.torn_garbage = 1;
   ExpectNoOtherChange(&Scenario::disk, set.disk);
 }
@@ -142,9 +144,9 @@ TEST(Swarm, EveryKeyIsDrawnOrListed) {
 
 TEST(Swarm, AStatedWalStays) {
   Scenario base;
-  base.wal = WalOptions{};
+  Kv(base).wal = WalOptions{};
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    EXPECT_EQ(DrawSwarm(base, seed).wal, base.wal) << seed;
+    EXPECT_EQ(DrawSwarm(base, seed).wal, Kv(base).wal) << seed;
   }
 }
 
@@ -152,7 +154,7 @@ TEST(Swarm, DirectIoIsDrawnOnlyWithoutAHardDisk) {
   std::set<DiskDevice> direct;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
     const Scenario s = Drawn(seed);
-    if (s.storage.lsm.direct_io || s.storage.btree.direct_io) {
+    if (Kv(s).storage.lsm.direct_io || Kv(s).storage.btree.direct_io) {
       direct.insert(s.disk.device);
     }
   }
@@ -162,7 +164,7 @@ TEST(Swarm, DirectIoIsDrawnOnlyWithoutAHardDisk) {
 
 TEST(Swarm, DirectIoOfTheBaseStaysOnAHardDisk) {
   Scenario base;
-  base.storage.lsm.direct_io = true;
+  Kv(base).storage.lsm.direct_io = true;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     EXPECT_TRUE(DrawSwarm(base, seed).storage.lsm.direct_io) << seed;
   }
@@ -174,7 +176,7 @@ TEST(Swarm, EveryModelWithReplicasLosesDisks) {
     const Scenario drawn = Drawn(seed);
     for (const FaultSpec& fault : drawn.faults.timeline) {
       if (fault.kind != FaultKind::kWipe) continue;
-      models.insert(drawn.replication.model);
+      models.insert(Kv(drawn).replication.model);
     }
   }
   EXPECT_EQ(models,
@@ -225,8 +227,8 @@ TEST(Swarm, PlacesAreDamagedOnlyWhereTheWalSyncs) {
           fault.kind != FaultKind::kBadSector) {
         continue;
       }
-      EXPECT_TRUE(drawn.wal.sync == SyncPolicy::kEvery ||
-                  drawn.wal.sync == SyncPolicy::kGroup)
+      EXPECT_TRUE(Kv(drawn).wal.sync == SyncPolicy::kEvery ||
+                  Kv(drawn).wal.sync == SyncPolicy::kGroup)
           << seed;
     }
   }
@@ -289,7 +291,7 @@ TEST(Swarm, WhatTheBaseStatesStays) {
     const Scenario drawn = DrawSwarm(base, seed, options);
     EXPECT_EQ(drawn.cluster.nodes, 5u);
     EXPECT_EQ(drawn.workload.clients, 3u);
-    EXPECT_EQ(drawn.replication.model, ReplicationModel::kQuorum);
+    EXPECT_EQ(Kv(drawn).replication.model, ReplicationModel::kQuorum);
     EXPECT_EQ(drawn.faults.random->crash.weight, 7u);
   }
 }
@@ -375,8 +377,9 @@ TEST(Swarm, FeaturesThatNeedManyOptionsGetTheirShare) {
     ++runs[s.tags.back()];
     runs["merges of sets"] +=
         load.mix.merge > 0 &&
-        s.replication.quorum.versions == VersionScheme::kMerge;
-    runs["transactions over groups"] += transactions && s.cluster.groups > 1;
+        Kv(s).replication.quorum.versions == VersionScheme::kMerge;
+    runs["transactions over groups"] +=
+        transactions && Kv(s.cluster).groups > 1;
     runs["transactions on snapshots"] +=
         transactions && load.levels.isolation == txn::Isolation::kSnapshot;
     runs["values that expire"] += load.ttl > 0;
@@ -419,8 +422,8 @@ TEST(Swarm, ALongFaultOutlastsTheRecoveryTime) {
 TEST(Swarm, AnOpenLoadFitsAHardDisk) {
   Scenario base;
   base.disk.device = DiskDevice::kHdd7200;
-  base.wal.sync = SyncPolicy::kEvery;
-  base.wal.segment = 1 * kMiB;
+  Kv(base).wal.sync = SyncPolicy::kEvery;
+  Kv(base).wal.segment = 1 * kMiB;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     EXPECT_LT(DrawSwarm(base, seed).workload.pace.per_second, 60u) << seed;
   }

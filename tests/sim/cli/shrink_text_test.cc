@@ -4,6 +4,7 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/file/scenario_file.h"
 
 namespace wringer::cli {
@@ -32,7 +33,7 @@ class ShrinkText : public testing::Test {
     lose.trigger.at = 118 * kMillisecond;
     lose.nodes = {sim::Target::Node(NodeId(1))};
     s.faults.timeline = {lose};
-    s.wal.delay = 7 * kMillisecond;
+    sim::Kv(s).wal.delay = 7 * kMillisecond;
     tolerance_.faults = {{112 * kMillisecond, 131 * kMillisecond, false}};
     tolerance_.operations = {{5 * kMillisecond, 90 * kMillisecond, true}};
     tolerance_.any_value = {true};

@@ -4,6 +4,7 @@
 
 #include "engine/base/random.h"
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "tests/sim/scenario/random_scenario.h"
 #include "tests/sim/scenario/testing.h"
@@ -51,7 +52,7 @@ TEST(DumpProperty, TheShortFormOfARegressionIsShort) {
   scenario.seed = 1;
   scenario.run.length = 800 * kMillisecond;
   scenario.cluster.nodes = 2;
-  scenario.replication.primary_backup.ack = AckRule::kAsync;
+  Kv(scenario).replication.primary_backup.ack = AckRule::kAsync;
   scenario.workload.clients = 1;
   scenario.workload.script = {ScriptedOp{}};
   FaultSpec cut;

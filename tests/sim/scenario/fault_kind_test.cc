@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/substitute.h"
+#include "sim/kv/scenario/schema.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {
@@ -87,16 +88,16 @@ void DrawDesign(Draw* d, Scenario* s) {
   if (d->Coin()) {
     s->cluster.zones = {{"east", {NodeId{1}, NodeId{3}}}, {"we.st", {}}};
   }
-  s->storage.memory.checkpoint_every =
+  Kv(*s).storage.memory.checkpoint_every =
       static_cast<std::uint64_t>(d->Wide(4096, 1 << 30));
-  s->wal.sync = d->Coin() ? SyncPolicy::kEvery : SyncPolicy::kGroup;
-  s->wal.delay = d->Wide(0, kSecond);
-  s->wal.gather = d->Coin();
-  s->wal.prefill = static_cast<std::uint64_t>(d->Wide(0, 1 << 20));
-  s->wal.segment = static_cast<std::uint64_t>(d->Wide(16384, 1 << 30));
-  s->replication.model =
+  Kv(*s).wal.sync = d->Coin() ? SyncPolicy::kEvery : SyncPolicy::kGroup;
+  Kv(*s).wal.delay = d->Wide(0, kSecond);
+  Kv(*s).wal.gather = d->Coin();
+  Kv(*s).wal.prefill = static_cast<std::uint64_t>(d->Wide(0, 1 << 20));
+  Kv(*s).wal.segment = static_cast<std::uint64_t>(d->Wide(16384, 1 << 30));
+  Kv(*s).replication.model =
       d->Coin() ? ReplicationModel::kPrimaryBackup : ReplicationModel::kRaft;
-  PrimaryBackupOptions& pb = s->replication.primary_backup;
+  PrimaryBackupOptions& pb = Kv(*s).replication.primary_backup;
   pb.ack = d->Any<AckRule>();
   pb.k = d->Small(1, s->cluster.nodes - 1);
   pb.acked_by = d->Any<AckedBy>();
@@ -106,7 +107,7 @@ void DrawDesign(Draw* d, Scenario* s) {
   pb.failover = d->Any<FailoverRule>();
   pb.heartbeat = d->Wide(1, 400 * kMillisecond);
   pb.primary = NodeId{d->Small(1, s->cluster.nodes)};
-  RaftOptions& raft = s->replication.raft;
+  RaftOptions& raft = Kv(*s).replication.raft;
   raft.election = d->RangeIn<Nanos>(120 * kMillisecond, 5 * kSecond);
   raft.heartbeat = d->Wide(1, 100 * kMillisecond);
   raft.pre_vote = d->Coin();
@@ -114,9 +115,9 @@ void DrawDesign(Draw* d, Scenario* s) {
   raft.snapshot_every = static_cast<std::uint64_t>(d->Wide(0, 1'000'000));
   raft.drift_bound = d->Small(0, 500'000);
   raft.on_corrupt_entry = d->Any<CorruptEntryRule>();
-  s->replication.quorum.versions = d->Any<VersionScheme>();
-  s->replication.quorum.repair = d->Any<RepairRule>();
-  s->replication.quorum.anti_entropy = d->Wide(0, 3600 * kSecond);
+  Kv(*s).replication.quorum.versions = d->Any<VersionScheme>();
+  Kv(*s).replication.quorum.repair = d->Any<RepairRule>();
+  Kv(*s).replication.quorum.anti_entropy = d->Wide(0, 3600 * kSecond);
   pb.drift_bound = d->Small(0, 400'000);
   if (replication::IsChain(pb.ship)) {
     pb.ack = AckRule::kSync;
@@ -129,12 +130,12 @@ void DrawDesign(Draw* d, Scenario* s) {
   }
   // Detectors that the model uses.
   if (pb.failover == FailoverRule::kUnfenced ||
-      s->replication.model != ReplicationModel::kPrimaryBackup) {
-    s->replication.detector.kind = d->Any<DetectorKind>();
+      Kv(*s).replication.model != ReplicationModel::kPrimaryBackup) {
+    Kv(*s).replication.detector.kind = d->Any<DetectorKind>();
   } else if (pb.failover == FailoverRule::kFenced) {
-    s->replication.detector.kind = DetectorKind::kPhi;
+    Kv(*s).replication.detector.kind = DetectorKind::kPhi;
   }
-  s->replication.detector.interval = d->Wide(1, kSecond);
+  Kv(*s).replication.detector.interval = d->Wide(1, kSecond);
 }
 
 void DrawWorld(Draw* d, Scenario* s) {
@@ -172,7 +173,7 @@ void DrawWorld(Draw* d, Scenario* s) {
   s->disk.after_fsync_error = d->Any<AfterFsyncError>();
   s->clocks.offset = d->RangeIn<Nanos>(-kSecond, kSecond);
   s->clocks.drift = d->RangeIn<std::int64_t>(-500'000, 500'000);
-  s->overload.protection = d->Coin();
+  Kv(*s).overload.protection = d->Coin();
   s->cpu = {d->Wide(0, kSecond), d->Wide(0, kSecond), d->Wide(0, kSecond)};
 }
 
@@ -378,7 +379,7 @@ void DrawFaults(Draw* d, Scenario* s) {
       f.kind = d->Any<FaultKind>();
     } while (f.kind == FaultKind::kConfig || IsShardFault(f.kind) ||
              (f.kind == FaultKind::kMembership &&
-              s->replication.model != ReplicationModel::kRaft));
+              Kv(*s).replication.model != ReplicationModel::kRaft));
     DrawTrigger(d, *s, &f.trigger);
     if (f.kind < FaultKind::kClockStep && d->Coin()) {
       f.duration = d->RangeIn<Nanos>(1, kSecond);

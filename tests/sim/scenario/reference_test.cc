@@ -6,6 +6,7 @@
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/schema.h"
 #include "sim/scenario/schema/schema.h"
 #include "tests/sim/scenario/testing.h"
 

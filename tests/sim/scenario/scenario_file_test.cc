@@ -6,6 +6,7 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/names.h"
 #include "tests/sim/scenario/testing.h"
@@ -39,9 +40,9 @@ TEST(ScenarioFile, OptionsOfAnotherModelMayStay) {
       "[replication]\nmodel = \"raft\"\n"
       "quorum = { n = 5, w = 3, r = 3, repair = \"blocking\" }\n"
       "primary_backup = { ack = \"semi-sync\", k = 900 }\n");
-  EXPECT_EQ(s.replication.model, ReplicationModel::kRaft);
-  EXPECT_EQ(s.replication.quorum.repair, RepairRule::kBlocking);
-  EXPECT_EQ(s.replication.primary_backup.k, 900u);
+  EXPECT_EQ(Kv(s).replication.model, ReplicationModel::kRaft);
+  EXPECT_EQ(Kv(s).replication.quorum.repair, RepairRule::kBlocking);
+  EXPECT_EQ(Kv(s).replication.primary_backup.k, 900u);
 }
 
 TEST(ScenarioFile, InlineTablesAndHeadersMeanTheSame) {

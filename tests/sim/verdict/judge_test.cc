@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "sim/explain/verdict_words.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/waived_answers.h"
 #include "tests/reports/sketch.h"
@@ -20,7 +21,7 @@ using reports::Tag;
 class JudgeTest : public testing::Test {
  protected:
   JudgeTest() {
-    scenario_.replication.primary_backup.ack = AckRule::kAsync;
+    Kv(scenario_).replication.primary_backup.ack = AckRule::kAsync;
     LedgerEntry crash;
     crash.fault.kind = FaultKind::kCrash;
     crash.nodes = {NodeId(1)};
@@ -192,7 +193,7 @@ TEST_F(JudgeTest, ARefusedCompareAndSetWithoutALaterSuccessHasNoEffect) {
 // Raft survives a damaged disk. But if nothing on the disk shows the damage,
 // the node forgets what it had acknowledged.
 TEST_F(JudgeTest, OnlyASilentLossOfADiskExcusesRaft) {
-  scenario_.replication.model = ReplicationModel::kRaft;
+  Kv(scenario_).replication.model = ReplicationModel::kRaft;
   LedgerEntry& entry = result_.ledger.entries()[0];
   for (const FaultKind kind :
        {FaultKind::kLostWrite, FaultKind::kIgnoredSync, FaultKind::kOldDisk}) {

@@ -3,6 +3,7 @@
 
 #include "gtest/gtest.h"
 #include "sim/explain/verdict_words.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/verdict/judge.h"
 #include "tests/reports/sketch.h"
 
@@ -13,7 +14,7 @@ namespace {
 class LivenessRulesTest : public testing::Test {
  protected:
   LivenessRulesTest() {
-    scenario_.replication.model = ReplicationModel::kRaft;
+    Kv(scenario_).replication.model = ReplicationModel::kRaft;
     result_.load_ended = facts_.clients_stopped = 40 * kSecond;
     result_.converged_after = 10 * kMillisecond;
     result_.metrics.operations.called = result_.metrics.operations.ok = 2;

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {
@@ -94,8 +95,9 @@ TEST(AddLostTransactions, DoesNotClaimWhatReadCommittedHides) {
   Scenario scenario;
   scenario.workload.levels.isolation = txn::Isolation::kReadCommitted;
   EXPECT_TRUE(CheckOf({0, 1, 1, 3}, 4, 3, scenario).holds());
-  scenario.replication.model = ReplicationModel::kQuorum;  // may lose writes
-  scenario.replication.quorum.w = 1;
+  Kv(scenario).replication.model =
+      ReplicationModel::kQuorum;  // may lose writes
+  Kv(scenario).replication.quorum.w = 1;
   EXPECT_EQ(CheckOf({0, 1, 1, 3}, 4, 3, scenario).status,
             CheckStatus::kNotApplicable);
 }

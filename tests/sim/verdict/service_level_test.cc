@@ -6,6 +6,7 @@
 #include "gtest/gtest.h"
 #include "sim/explain/slow_spells.h"
 #include "sim/explain/verdict_words.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/verdict/judge.h"
 #include "sim/verdict/losses.h"
 #include "tests/reports/sketch.h"
@@ -20,7 +21,7 @@ using reports::Sketch;
 class ServiceLevelTest : public testing::Test {
  protected:
   ServiceLevelTest() {
-    scenario_.replication.model = ReplicationModel::kRaft;
+    Kv(scenario_).replication.model = ReplicationModel::kRaft;
     result_.load_ended = 20 * kSecond;
     result_.converged_after = 10 * kMillisecond;
     result_.metrics.operations.called = result_.metrics.operations.ok = 2;
@@ -198,8 +199,8 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheElectionBehindIt) {
 }
 
 TEST_F(ServiceLevelTest, ADeadPrimaryIsNotExplainedAsADeadBackup) {
-  scenario_.replication.model = ReplicationModel::kPrimaryBackup;
-  scenario_.replication.primary_backup.ack = replication::AckRule::kSync;
+  Kv(scenario_).replication.model = ReplicationModel::kPrimaryBackup;
+  Kv(scenario_).replication.primary_backup.ack = replication::AckRule::kSync;
   Leads("n1", 0, 1);
   Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
   EXPECT_EQ(Why(), "the leader n1 was away, and no other node took over");

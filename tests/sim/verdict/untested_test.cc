@@ -5,6 +5,7 @@
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
 #include "sim/explain/verdict_words.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/verdict/judge.h"
 #include "tests/reports/sketch.h"
 
@@ -181,7 +182,7 @@ TEST_F(UntestedTest, APlantedBugMustBeReached) {
 TEST_F(UntestedTest, WithoutFaultsTheDesignExcusesAnswers) {
   EXPECT_EQ(WhyNotJudged(Judged()),
             "the design promises nothing about the others");
-  scenario_.replication.primary_backup.ack = AckRule::kAsync;
+  Kv(scenario_).replication.primary_backup.ack = AckRule::kAsync;
   AddFault(1);
   EXPECT_EQ(WhyNotJudged(Judged()), "faults excuse the others");
 }

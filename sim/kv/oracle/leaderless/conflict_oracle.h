@@ -33,24 +33,9 @@
 #include "absl/container/flat_hash_map.h"
 #include "engine/base/slice.h"
 #include "sim/kv/oracle/oracle.h"
+#include "sim/run/inside_facts.h"
 
 namespace wringer::sim {
-
-struct WriteConflicts {
-  std::uint64_t answered = 0;         // acknowledged writes
-  std::uint64_t lost = 0;             // acknowledged writes that were lost
-  std::uint64_t dropped = 0;          // values replaced without being seen
-  std::uint64_t revived = 0;          // values that came back
-  std::uint64_t changes = 0;          // acknowledged counter and set updates
-  std::uint64_t changes_missing = 0;  // updates missing at the end
-  std::uint64_t changes_doubled = 0;  // additions that took effect twice
-
-  std::uint64_t changes_wrong() const {
-    return changes_missing + changes_doubled;
-  }
-  // Counts lost writes and missing updates together.
-  std::uint64_t all_lost() const { return lost + changes_missing; }
-};
 
 class ConflictOracle final : public Oracle {
  public:

@@ -15,9 +15,9 @@
 
 #include "engine/posix/address.h"
 #include "engine/posix/small_files.h"
+#include "engine/posix/subprocess.h"
 #include "engine/server/deploy/deployment_spec.h"
 #include "engine/server/deploy/node_state.h"
-#include "engine/posix/subprocess.h"
 #include "engine/server/deploy/tasks.h"
 #include "tests/engine/posix/temporary_folder.h"
 
@@ -61,12 +61,12 @@ TEST(TextFile, SaysWhichFileCannotBeWritten) {
 }
 
 TEST(Program, ReturnsItsOutputAndItsCode) {
-  const Ended ended =
-      RunProgram({.words = {"sh", "-c", "pwd; exit 3"}, .folder = "/"});
+  const posix::Ended ended =
+      posix::RunProgram({.words = {"sh", "-c", "pwd; exit 3"}, .folder = "/"});
   EXPECT_EQ(ended.out, "/\n");
   EXPECT_EQ(ended.code, 3);
   EXPECT_FALSE(ended.ok());
-  EXPECT_EQ(RunProgram({.words = {"no-such-program"}}).code, 127);
+  EXPECT_EQ(posix::RunProgram({.words = {"no-such-program"}}).code, 127);
 }
 
 // The main thread of the child ends first, so its command line is empty while
@@ -112,12 +112,13 @@ TEST(Addresses, OfNodesOnOtherMachines) {
 TEST(Program, ReadsItsInputFromATextOrAFile) {
   const TemporaryFolder folder;
   const std::string path = folder.path() + "/out";
-  EXPECT_TRUE(RunProgram({.words = {"cat"},
-                          .capture = false,
-                          .input = "a text",
-                          .out_file = path})
+  EXPECT_TRUE(posix::RunProgram({.words = {"cat"},
+                                 .capture = false,
+                                 .input = "a text",
+                                 .out_file = path})
                   .ok());
-  EXPECT_EQ(RunProgram({.words = {"cat"}, .in_file = path}).out, "a text");
+  EXPECT_EQ(posix::RunProgram({.words = {"cat"}, .in_file = path}).out,
+            "a text");
 }
 
 TEST(Tasks, FindsAnAddressInBracketsThatIsTaken) {

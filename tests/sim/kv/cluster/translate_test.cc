@@ -2,6 +2,7 @@
 #include "sim/kv/cluster/translate.h"
 
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {
@@ -16,17 +17,17 @@ TEST(Translate, ADefaultScenarioHasThreeReplicasAndAConfigService) {
 
 TEST(Translate, OnlyModelsWithGrantedEpochsHaveAConfigService) {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   EXPECT_FALSE(HasConfigService(scenario));
-  scenario.replication.model = ReplicationModel::kPrimaryBackup;
-  scenario.replication.primary_backup.failover = FailoverRule::kUnfenced;
+  Kv(scenario).replication.model = ReplicationModel::kPrimaryBackup;
+  Kv(scenario).replication.primary_backup.failover = FailoverRule::kUnfenced;
   EXPECT_FALSE(HasConfigService(scenario));
 }
 
 TEST(Translate, SemiSyncAsksForItsCopies) {
   Scenario scenario;
-  scenario.replication.primary_backup.ack = AckRule::kSemiSync;
-  scenario.replication.primary_backup.k = 2;
+  Kv(scenario).replication.primary_backup.ack = AckRule::kSemiSync;
+  Kv(scenario).replication.primary_backup.k = 2;
   const replica::ReplicaOptions node =
       NodeOptionsOf(scenario, NodeId(2), false, 7);
   EXPECT_EQ(node.replication.primary_backup.ack, AckRule::kSemiSync);
@@ -37,14 +38,14 @@ TEST(Translate, SemiSyncAsksForItsCopies) {
 
 TEST(Translate, RareCheckpointsNeedALargerReserve) {
   Scenario scenario;
-  scenario.storage.memory.checkpoint_every = 64 * kMiB;
+  Kv(scenario).storage.memory.checkpoint_every = 64 * kMiB;
   EXPECT_EQ(NodeOptionsOf(scenario, NodeId(1), true, 7).reserve_bytes(),
             256 * kMiB);
 }
 
 TEST(Translate, AnUnsyncedWalMeansDurableInThePageCacheOnly) {
   Scenario scenario;
-  scenario.wal.sync = SyncPolicy::kNone;
+  Kv(scenario).wal.sync = SyncPolicy::kNone;
   const replica::ReplicaOptions node =
       NodeOptionsOf(scenario, NodeId(1), true, 7);
   EXPECT_EQ(node.log.wal.sync, wal::SyncPolicy::kNone);
@@ -55,7 +56,7 @@ TEST(Translate, AnUnsyncedWalMeansDurableInThePageCacheOnly) {
 TEST(Translate, TheConfigGroupSyncsWhateverTheReplicasDo) {
   Scenario scenario;
   scenario.cluster.config_service = ConfigServiceKind::kRaft;
-  scenario.wal.sync = SyncPolicy::kNone;
+  Kv(scenario).wal.sync = SyncPolicy::kNone;
   const NodeId member(kConfigNodeBase + 1);
   EXPECT_EQ(NodeOptionsOf(scenario, member, true, 7).log.wal.sync,
             wal::SyncPolicy::kGroup);
@@ -64,7 +65,7 @@ TEST(Translate, TheConfigGroupSyncsWhateverTheReplicasDo) {
 
 TEST(Translate, ScriptedFailoverIsFencedButNotAutomatic) {
   Scenario scenario;
-  scenario.replication.primary_backup.failover = FailoverRule::kScripted;
+  Kv(scenario).replication.primary_backup.failover = FailoverRule::kScripted;
   EXPECT_FALSE(ConfigServiceOptionsOf(scenario).automatic);
   EXPECT_TRUE(TakesEpochs(
       NodeOptionsOf(scenario, NodeId(1), true, 7).replication.primary_backup));
@@ -106,10 +107,10 @@ TEST(Translate, EveryDeviceAndFileSystemOfScenariosExists) {
 TEST(Translate, AsynchronousDesignsDoNotPromiseFinalEntries) {
   Scenario scenario;
   EXPECT_TRUE(OracleGuaranteesOf(scenario).applied_is_final);
-  scenario.replication.primary_backup.ack = AckRule::kAsync;
+  Kv(scenario).replication.primary_backup.ack = AckRule::kAsync;
   EXPECT_FALSE(OracleGuaranteesOf(scenario).applied_is_final);
   scenario = Scenario();
-  scenario.replication.primary_backup.failover = FailoverRule::kUnfenced;
+  Kv(scenario).replication.primary_backup.failover = FailoverRule::kUnfenced;
   EXPECT_FALSE(OracleGuaranteesOf(scenario).one_leader);
 }
 

@@ -6,6 +6,7 @@
 
 #include "gtest/gtest.h"
 #include "sim/kv/cluster/translate.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {
@@ -13,7 +14,7 @@ namespace {
 
 Scenario ScenarioOf(ReplicationModel model) {
   Scenario scenario;
-  scenario.replication.model = model;
+  Kv(scenario).replication.model = model;
   DesignOf(model).Fit(&scenario);
   return scenario;
 }
@@ -43,7 +44,7 @@ TEST(Design, EveryLevelThatScenariosMayAskForIsOneOfTheEngine) {
   for (const ReplicationModel model : AllModels()) {
     SCOPED_TRACE(std::string(NameOf(model)));
     Scenario scenario = ScenarioOf(model);
-    scenario.replication.quorum.versions = VersionScheme::kAbd;
+    Kv(scenario).replication.quorum.versions = VersionScheme::kAbd;
     const auto can = CapabilitiesOf(scenario);
     ASSERT_TRUE(can.ok()) << can.status();
     WorkloadSpec& workload = scenario.workload;
@@ -77,7 +78,7 @@ TEST(Design, AWitnessVotesAndKeepsNoData) {
   EXPECT_EQ(DesignOf(s).CopiesOfAKey(s), 3u);
   EXPECT_EQ(DesignOf(s).CopiesWhenAcknowledged(s), 2u);
   EXPECT_EQ(DesignOf(s).WitnessOf(s), kNoNode);
-  s.replication.raft.witness = true;
+  Kv(s).replication.raft.witness = true;
   EXPECT_EQ(DesignOf(s).CopiesOfAKey(s), 2u);
   EXPECT_EQ(DesignOf(s).CopiesWhenAcknowledged(s), 1u);
   EXPECT_EQ(DesignOf(s).WitnessOf(s), NodeId(3));
@@ -88,11 +89,11 @@ TEST(Design, AWitnessVotesAndKeepsNoData) {
 TEST(Design, AWitnessNeedsThreeNodesAndOneGroup) {
   Scenario s = ScenarioOf(ReplicationModel::kRaft);
   const auto fits = [&s](std::uint32_t nodes, std::uint32_t groups) {
-    s.replication.raft.witness = true;
+    Kv(s).replication.raft.witness = true;
     s.cluster.nodes = nodes;
-    s.cluster.groups = groups;
+    Kv(s.cluster).groups = groups;
     DesignOf(s).Fit(&s);
-    return s.replication.raft.witness;
+    return Kv(s).replication.raft.witness;
   };
   EXPECT_FALSE(fits(2, 1));
   EXPECT_TRUE(fits(3, 1));
@@ -102,7 +103,7 @@ TEST(Design, AWitnessNeedsThreeNodesAndOneGroup) {
 
 TEST(Design, AChainAcknowledgesWhatAllOfItHas) {
   Scenario s = ScenarioOf(ReplicationModel::kPrimaryBackup);
-  PrimaryBackupOptions& pb = s.replication.primary_backup;
+  PrimaryBackupOptions& pb = Kv(s).replication.primary_backup;
   for (const ShipRule ship : {ShipRule::kChain, ShipRule::kCraq}) {
     pb.ship = ship;
     pb.ack = AckRule::kAsync;
@@ -118,7 +119,7 @@ TEST(Design, AChainAcknowledgesWhatAllOfItHas) {
 TEST(Design, OneReplicaOfAChainAnswersLeaseReadsAndAnyOfCraq) {
   Scenario s = ScenarioOf(ReplicationModel::kPrimaryBackup);
   s.cluster.config_service = ConfigServiceKind::kScripted;
-  PrimaryBackupOptions& pb = s.replication.primary_backup;
+  PrimaryBackupOptions& pb = Kv(s).replication.primary_backup;
   pb.failover = FailoverRule::kFenced;
   s.workload.levels.read.kind = ReadLevelSpec::Kind::kLease;
   EXPECT_TRUE(DesignOf(s).CheckReadLevel(s).ok());
@@ -139,7 +140,7 @@ TEST(Design, OneReplicaOfAChainAnswersLeaseReadsAndAnyOfCraq) {
 TEST(Design, ARegionAcknowledgesAlone) {
   Scenario s = ScenarioOf(ReplicationModel::kQuorum);
   s.cluster.nodes = 5;
-  QuorumOptions& q = s.replication.quorum;
+  QuorumOptions& q = Kv(s).replication.quorum;
   EXPECT_FALSE(DesignOf(s).GuaranteesOfCopies(s).leaders_by_region);
   EXPECT_EQ(s.workload.mix.merge, 0u);
   q.scope = QuorumScope::kRegion;
@@ -160,7 +161,7 @@ TEST(Design, ARegionAcknowledgesAlone) {
 
 TEST(Design, OnlySomeVersionsKeepWhatWasWrittenAtTheSameTime) {
   Scenario s = ScenarioOf(ReplicationModel::kQuorum);
-  VersionScheme& versions = s.replication.quorum.versions;
+  VersionScheme& versions = Kv(s).replication.quorum.versions;
   const auto keeps = [&] {
     return DesignOf(s).GuaranteesOfCopies(s).keeps_concurrent;
   };
@@ -179,7 +180,7 @@ TEST(Design, OnlySomeVersionsKeepWhatWasWrittenAtTheSameTime) {
 TEST(Design, RaftMayRestOnOneDiskOnlyIfAllOtherVotersCanLeave) {
   Scenario s;
   s.cluster.nodes = 4;
-  s.replication.model = ReplicationModel::kRaft;
+  Kv(s).replication.model = ReplicationModel::kRaft;
   const auto leave = [&s](std::uint32_t node) {
     FaultSpec fault;
     fault.kind = FaultKind::kMembership;

@@ -3,13 +3,14 @@
 #include <utility>
 
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {
 
 Scenario LeaseReads() {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kLease;
   return scenario;
 }
@@ -27,21 +28,21 @@ TEST(Expectation, AClockBeyondTheBoundEndsThePromise) {
   Scenario scenario = LeaseReads();
   FaultSpec drift;
   drift.kind = FaultKind::kClockDrift;
-  drift.rate = 2 * std::int64_t{scenario.replication.raft.drift_bound};
+  drift.rate = 2 * std::int64_t{Kv(scenario).replication.raft.drift_bound};
   scenario.faults.timeline = {drift};
   EXPECT_NE(MayViolate(scenario, {FaultKind::kClockDrift}) & kLin, 0);
 }
 
 TEST(Expectation, APrimaryWithLeaseReadsDependsOnClocks) {
   Scenario scenario = LeaseReads();
-  scenario.replication.model = ReplicationModel::kPrimaryBackup;
-  scenario.replication.primary_backup.failover = FailoverRule::kFenced;
+  Kv(scenario).replication.model = ReplicationModel::kPrimaryBackup;
+  Kv(scenario).replication.primary_backup.failover = FailoverRule::kFenced;
   FaultSpec freeze;
   freeze.kind = FaultKind::kClockFreeze;
   for (const auto& [ack, design] :
        {std::pair(AckRule::kSync, "primary-backup sync, lease reads"),
         std::pair(AckRule::kSemiSync, "semi-sync blocking, lease reads")}) {
-    scenario.replication.primary_backup.ack = ack;
+    Kv(scenario).replication.primary_backup.ack = ack;
     scenario.faults.timeline.clear();
     EXPECT_EQ(ExpectationNames(scenario), design);
     EXPECT_EQ(MayViolate(scenario, {FaultKind::kPause}), kNothing);
@@ -60,9 +61,9 @@ TEST(Expectation, OtherDesignsAreJudgedByTheirRow) {
 
 Scenario LastWriterWins() {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kQuorum;
-  scenario.replication.quorum.versions = VersionScheme::kLww;
-  scenario.replication.quorum.repair = RepairRule::kBlocking;
+  Kv(scenario).replication.model = ReplicationModel::kQuorum;
+  Kv(scenario).replication.quorum.versions = VersionScheme::kLww;
+  Kv(scenario).replication.quorum.repair = RepairRule::kBlocking;
   scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kQuorum;
   return scenario;
 }
@@ -73,13 +74,13 @@ TEST(Expectation, ClocksThatAreOffBreakLastWriterWins) {
 
 TEST(Expectation, WithoutSyncsADesignThatShowsWritesEarlyMayLoseThem) {
   Scenario scenario;
-  PrimaryBackupOptions& pb = scenario.replication.primary_backup;
+  PrimaryBackupOptions& pb = Kv(scenario).replication.primary_backup;
   pb.visible = Visibility::kBeforeAck;
   for (const auto failover : {FailoverRule::kFenced, FailoverRule::kUnfenced}) {
     pb.failover = failover;
-    scenario.wal.sync = SyncPolicy::kGroup;
+    Kv(scenario).wal.sync = SyncPolicy::kGroup;
     EXPECT_EQ(MayViolate(scenario, {FaultKind::kPowerLoss}) & kDur, 0);
-    scenario.wal.sync = SyncPolicy::kNone;
+    Kv(scenario).wal.sync = SyncPolicy::kNone;
     EXPECT_NE(MayViolate(scenario, {FaultKind::kPowerLoss}) & kDur, 0);
     // The hazards of its own row apply as well.
     EXPECT_NE(MayViolate(scenario, {FaultKind::kCrash}) & kLin, 0);
@@ -88,12 +89,12 @@ TEST(Expectation, WithoutSyncsADesignThatShowsWritesEarlyMayLoseThem) {
 
 TEST(Expectation, ReadsThatWriteBackToTooFewAreNotAtomicWhateverWritesAsk) {
   Scenario scenario = LastWriterWins();
-  scenario.replication.quorum.versions = VersionScheme::kAbd;
-  scenario.replication.quorum.r = 1;
+  Kv(scenario).replication.quorum.versions = VersionScheme::kAbd;
+  Kv(scenario).replication.quorum.r = 1;
   scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kAll;
-  scenario.replication.quorum.w = 3;
+  Kv(scenario).replication.quorum.w = 3;
   EXPECT_EQ(ExpectationNames(scenario), "quorum, ABD versions");
-  scenario.replication.quorum.w = 1;
+  Kv(scenario).replication.quorum.w = 1;
   EXPECT_EQ(ExpectationNames(scenario), "quorum, ABD, late repair");
 }
 

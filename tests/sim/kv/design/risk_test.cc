@@ -8,15 +8,16 @@
 #include "gtest/gtest.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/design/spare.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {
 
 Scenario LwwQuorum() {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kQuorum;
-  scenario.replication.quorum.versions = VersionScheme::kLww;
-  scenario.replication.quorum.repair = RepairRule::kBlocking;
+  Kv(scenario).replication.model = ReplicationModel::kQuorum;
+  Kv(scenario).replication.quorum.versions = VersionScheme::kLww;
+  Kv(scenario).replication.quorum.repair = RepairRule::kBlocking;
   scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kQuorum;
   return scenario;
 }
@@ -24,11 +25,11 @@ Scenario LwwQuorum() {
 // The scenarios have no faults: the risk is a fact about the design.
 TEST(Risk, UnsyncedWritesMayBeLostWithThePower) {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kSingle;
+  Kv(scenario).replication.model = ReplicationModel::kSingle;
   scenario.cluster.nodes = 1;
   EXPECT_EQ(RiskText(RiskOf(scenario)),
             "may lose acknowledged writes after the loss of a disk");
-  scenario.wal.sync = SyncPolicy::kInterval;
+  Kv(scenario).wal.sync = SyncPolicy::kInterval;
   EXPECT_EQ(
       RiskText(RiskOf(scenario)),
       "may lose acknowledged writes after a power loss or the loss of a disk");
@@ -41,27 +42,28 @@ TEST(Risk, SqliteThatDoesNotSyncItsCommits) {
   const std::string loses =
       "may lose acknowledged writes after a power loss, and " + always;
   Scenario raft;
-  raft.replication.model = ReplicationModel::kRaft;
-  raft.storage.engine = "sqlite";
+  Kv(raft).replication.model = ReplicationModel::kRaft;
+  Kv(raft).storage.engine = "sqlite";
   EXPECT_EQ(RiskText(RiskOf(raft)), always);
-  raft.storage.sqlite.synchronous = Synchronous::kOff;
+  Kv(raft).storage.sqlite.synchronous = Synchronous::kOff;
   EXPECT_EQ(RiskText(RiskOf(raft)), loses);
-  raft.storage.sqlite.synchronous = Synchronous::kNormal;
+  Kv(raft).storage.sqlite.synchronous = Synchronous::kNormal;
   EXPECT_EQ(RiskText(RiskOf(raft)), always) << "the log has what SQLite loses";
 
   Scenario quorum = LwwQuorum();
-  quorum.replication.quorum.versions = VersionScheme::kAbd;
+  Kv(quorum).replication.quorum.versions = VersionScheme::kAbd;
   EXPECT_EQ(RiskText(RiskOf(quorum)), "");
-  quorum.storage = raft.storage;
+  Kv(quorum).storage = Kv(raft).storage;
   EXPECT_EQ(RiskText(RiskOf(quorum)), loses);
 
-  raft.storage.sqlite.journal_mode = storage::sqlite::JournalMode::kTruncate;
+  Kv(raft).storage.sqlite.journal_mode =
+      storage::sqlite::JournalMode::kTruncate;
   EXPECT_EQ(RiskText(RiskOf(raft)), loses);
 }
 
 TEST(Risk, OneNodeOfRaftIsOneDisk) {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   EXPECT_EQ(RiskText(RiskOf(scenario)), "");
   scenario.cluster.nodes = 1;
   EXPECT_EQ(RiskText(RiskOf(scenario)),
@@ -70,7 +72,7 @@ TEST(Risk, OneNodeOfRaftIsOneDisk) {
 
 TEST(Risk, TransfersThatMayOverwriteEachOther) {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.workload.levels.isolation = txn::Isolation::kReadCommitted;
   EXPECT_EQ(RiskText(RiskOf(scenario)), "");
   scenario.workload.mix.transfer = 1;
@@ -82,7 +84,7 @@ TEST(Risk, TransfersThatMayOverwriteEachOther) {
 
 TEST(Risk, TransactionsThatReadWhatTheyDoNotWrite) {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.workload.mix.pair = 1;
   EXPECT_EQ(RiskText(RiskOf(scenario)), "");
   scenario.workload.levels.isolation = txn::Isolation::kSnapshot;
@@ -102,13 +104,13 @@ TEST(Risk, APartitionMayOutlastTombstonesAndHints) {
   EXPECT_FALSE(fears_partitions(scenario));
   scenario.workload.mix.del = 1;
   EXPECT_TRUE(fears_partitions(scenario));
-  scenario.replication.quorum.gc_grace = 0;
+  Kv(scenario).replication.quorum.gc_grace = 0;
   EXPECT_FALSE(fears_partitions(scenario));
 }
 
 TEST(Risk, WritesInMemoryMayBeLostInACrash) {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kSingle;
+  Kv(scenario).replication.model = ReplicationModel::kSingle;
   scenario.cluster.nodes = 1;
   scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kMem;
   EXPECT_NE(MayViolate(scenario, {FaultKind::kCrash}) & kDur, 0);
@@ -118,11 +120,11 @@ TEST(Risk, WritesInMemoryMayBeLostInACrash) {
 
 TEST(Risk, QuorumsThatDoNotOverlapAreAlwaysNamed) {
   Scenario scenario = LwwQuorum();
-  scenario.replication.quorum.r = 2;
-  scenario.replication.quorum.w = 1;
+  Kv(scenario).replication.quorum.r = 2;
+  Kv(scenario).replication.quorum.w = 1;
   const Risk weak = RiskOf(scenario);
   EXPECT_NE(RiskText(weak).find("R + W <= N"), std::string::npos);
-  scenario.replication.quorum.w = 2;
+  Kv(scenario).replication.quorum.w = 2;
   const Risk overlaps = RiskOf(scenario);
   EXPECT_EQ(RiskText(overlaps).find("R + W <= N"), std::string::npos);
   EXPECT_EQ(overlaps.loses & ~weak.loses, 0u) << "it must be the safer one";
@@ -145,18 +147,18 @@ TEST(Risk, LevelsOfTheClientsCount) {
 
 TEST(Spare, IsAskedFromTheDesign) {
   Scenario scenario;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   EXPECT_EQ(NodesItCanLose(scenario), 1u);
   scenario.cluster.nodes = 5;
   EXPECT_EQ(NodesItCanLose(scenario), 2u);
-  scenario.cluster.groups = 4;
+  Kv(scenario.cluster).groups = 4;
   EXPECT_EQ(NodesItCanLose(scenario), 1u) << "a group has three copies";
-  scenario.cluster.groups = 1;
-  scenario.replication.model = ReplicationModel::kPrimaryBackup;
-  scenario.replication.primary_backup.ack = AckRule::kSync;
-  scenario.replication.primary_backup.degrade = DegradeRule::kBlock;
+  Kv(scenario.cluster).groups = 1;
+  Kv(scenario).replication.model = ReplicationModel::kPrimaryBackup;
+  Kv(scenario).replication.primary_backup.ack = AckRule::kSync;
+  Kv(scenario).replication.primary_backup.degrade = DegradeRule::kBlock;
   EXPECT_EQ(NodesItCanLose(scenario), 0u) << "writes wait for every node";
-  scenario.replication.model = ReplicationModel::kSingle;
+  Kv(scenario).replication.model = ReplicationModel::kSingle;
   EXPECT_EQ(NodesItCanLose(scenario), 0u);
 }
 
@@ -169,7 +171,8 @@ struct Row {
 
 std::vector<Row> PrimaryBackups() {
   const auto ack = [](AckRule rule) {
-    return [rule](Scenario* s) { s->replication.primary_backup.ack = rule; };
+    return
+        [rule](Scenario* s) { Kv(*s).replication.primary_backup.ack = rule; };
   };
   return {
       {"sync", ack(AckRule::kSync), "may stop writing while one node is down"},
@@ -178,29 +181,29 @@ std::vector<Row> PrimaryBackups() {
        "answering reads while one node is down"},
       {"semi-sync that goes on alone",
        [](Scenario* s) {
-         s->replication.primary_backup.ack = AckRule::kSemiSync;
-         s->replication.primary_backup.degrade = DegradeRule::kAsync;
+         Kv(*s).replication.primary_backup.ack = AckRule::kSemiSync;
+         Kv(*s).replication.primary_backup.degrade = DegradeRule::kAsync;
        },
        "may lose acknowledged writes after any kind of fault, and may stop "
        "answering reads while one node is down"},
       {"semi-sync that goes on alone, and shows writes early",
        [](Scenario* s) {
-         s->replication.primary_backup.ack = AckRule::kSemiSync;
-         s->replication.primary_backup.degrade = DegradeRule::kAsync;
-         s->replication.primary_backup.visible = Visibility::kBeforeAck;
+         Kv(*s).replication.primary_backup.ack = AckRule::kSemiSync;
+         Kv(*s).replication.primary_backup.degrade = DegradeRule::kAsync;
+         Kv(*s).replication.primary_backup.visible = Visibility::kBeforeAck;
        },
        "may lose acknowledged writes after any kind of fault, and may stop "
        "answering reads while one node is down"},
       {"all replicas of a set that may shrink",
        [](Scenario* s) {
-         s->replication.primary_backup.degrade = DegradeRule::kShrink;
+         Kv(*s).replication.primary_backup.degrade = DegradeRule::kShrink;
          s->workload.levels.write.kind = WriteLevelSpec::Kind::kAll;
        },
        "may lose acknowledged writes after the loss of a disk or an order of "
        "an operator"},
       {"copies in the page cache",
        [](Scenario* s) {
-         s->replication.primary_backup.acked_by = AckedBy::kRemoteWrite;
+         Kv(*s).replication.primary_backup.acked_by = AckedBy::kRemoteWrite;
        },
        "may lose acknowledged writes after a power loss or the loss of a disk, "
        "and may stop writing while one node is down"},
@@ -216,8 +219,8 @@ std::vector<Row> PrimaryBackups() {
 TEST(Risk, OfEachPrimaryBackup) {
   for (const Row& row : PrimaryBackups()) {
     Scenario scenario;
-    scenario.replication.model = ReplicationModel::kPrimaryBackup;
-    PrimaryBackupOptions& pb = scenario.replication.primary_backup;
+    Kv(scenario).replication.model = ReplicationModel::kPrimaryBackup;
+    PrimaryBackupOptions& pb = Kv(scenario).replication.primary_backup;
     pb.failover = FailoverRule::kFenced;
     pb.degrade = DegradeRule::kBlock;
     row.set(&scenario);
@@ -227,7 +230,7 @@ TEST(Risk, OfEachPrimaryBackup) {
 
 TEST(Risk, APrimaryWithoutFailoverMustStayUp) {
   Scenario scenario;
-  PrimaryBackupOptions& pb = scenario.replication.primary_backup;
+  PrimaryBackupOptions& pb = Kv(scenario).replication.primary_backup;
   pb.ack = AckRule::kSemiSync;
   EXPECT_FALSE(RiskOf(scenario).one_stops);
   for (const auto rule : {FailoverRule::kNone, FailoverRule::kScripted}) {
@@ -251,7 +254,7 @@ void ExpectWorse(const Scenario& worse, const char* why, Scenario* last) {
 
 TEST(Risk, GrowsForAQuorumThatMayAlreadyLoseWrites) {
   Scenario s = LwwQuorum();
-  QuorumOptions& quorum = s.replication.quorum;
+  QuorumOptions& quorum = Kv(s).replication.quorum;
   quorum.r = 3;
   quorum.versions = VersionScheme::kKeep;
   s.workload.mix.del = 1;
@@ -264,17 +267,17 @@ TEST(Risk, GrowsForAQuorumThatMayAlreadyLoseWrites) {
   ExpectWorse(s, "counts hints", &last);
   quorum.hint_ttl = quorum.gc_grace = kSecond;
   ExpectWorse(s, "drops them after 1s, and forgets deletions after 1s", &last);
-  s.wal.sync = SyncPolicy::kInterval;
+  Kv(s).wal.sync = SyncPolicy::kInterval;
   ExpectWorse(s, "only every 2ms", &last);
-  s.wal.delay = 3 * kMillisecond;
+  Kv(s).wal.delay = 3 * kMillisecond;
   ExpectWorse(s, "only every 3ms", &last);
-  s.wal.sync = SyncPolicy::kNone;
+  Kv(s).wal.sync = SyncPolicy::kNone;
   ExpectWorse(s, "a power loss", &last);
 }
 
 TEST(Risk, GrowsForAPrimaryThatMayAlreadyLoseWrites) {
   Scenario s;
-  PrimaryBackupOptions& pb = s.replication.primary_backup;
+  PrimaryBackupOptions& pb = Kv(s).replication.primary_backup;
   pb.ack = AckRule::kSemiSync;
   pb.degrade = DegradeRule::kAsync;
   Scenario last = s;
@@ -299,7 +302,7 @@ TEST(Risk, GrowsForAPrimaryThatMayAlreadyLoseWrites) {
 TEST(Risk, DoesNotDependOnTheFaultsOfTheScenario) {
   for (const ReplicationModel model : AllModels()) {
     Scenario scenario;
-    scenario.replication.model = model;
+    Kv(scenario).replication.model = model;
     DesignOf(model).Fit(&scenario);
     const Risk calm = RiskOf(scenario);
     FaultSpec fault;
@@ -316,7 +319,7 @@ TEST(Risk, DoesNotDependOnTheFaultsOfTheScenario) {
 TEST(Risk, HoldsEveryLossThatAVerdictExcuses) {
   for (const ReplicationModel model : AllModels()) {
     Scenario scenario;
-    scenario.replication.model = model;
+    Kv(scenario).replication.model = model;
     DesignOf(model).Fit(&scenario);
     for (std::size_t i = 0; i < kFaultKindCount; ++i) {
       const auto kind = FaultKind(i);
@@ -330,7 +333,7 @@ TEST(Risk, HoldsEveryLossThatAVerdictExcuses) {
 
 TEST(Spare, AQuorumLosesAsManyNodesAsItsSizesAllow) {
   Scenario scenario = LwwQuorum();
-  QuorumOptions& quorum = scenario.replication.quorum;
+  QuorumOptions& quorum = Kv(scenario).replication.quorum;
   scenario.cluster.nodes = 5;
   quorum.n = 5;
   quorum.w = quorum.r = 3;

@@ -4,5 +4,5 @@ wringer_test(
           node_curves_test.cc query_cost_test.cc ranges_test.cc
           recoverability_test.cc resp_test.cc run_test.cc settling_test.cc
           shards_test.cc stream_calls_test.cc trouble_test.cc
-  DEPS sim_kv engine_query sim_cluster sim_scene sim_run sim_scenario
+  DEPS sim_kv engine_query sim_cluster sim_kv_record sim_run sim_scenario
   LABEL sim)

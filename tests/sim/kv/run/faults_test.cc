@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/base/marks.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -116,7 +117,7 @@ TEST(ClusterFaults, AnOsCrashLosesThePageCache) {
   std::vector<std::uint64_t> lost;
   for (const FaultKind kind : {FaultKind::kCrash, FaultKind::kOsCrash}) {
     Scenario scenario = With(Sample(kind));
-    scenario.wal.sync = SyncPolicy::kNone;
+    Kv(scenario).wal.sync = SyncPolicy::kNone;
     const RunResult result = MustRun(scenario);
     ExpectHealthy(result);
     lost.push_back(result.ledger.entries()[0].effect.lost_on_disk);
@@ -138,7 +139,7 @@ TEST(ClusterFaults, DamageAroundInterruptedWritesLosesNothingPromised) {
     scenario.disk.device = DiskDevice::kSataSsd;
     scenario.disk.torn_garbage = 500'000;
     scenario.disk.neighbour_damage = true;
-    scenario.storage.engine = engine;
+    Kv(scenario).storage.engine = engine;
     for (std::uint64_t seed = 1; seed <= 8; ++seed) {
       SCOPED_TRACE(testing::Message() << engine << ", seed " << seed);
       scenario.faults.timeline[0].trigger.count = 50 + 7 * seed;
@@ -155,7 +156,7 @@ TEST(ClusterFaults, ANodeRefusesTheDiskOfAnother) {
         ReplicationModel::kQuorum}) {
     SCOPED_TRACE(std::string(NameOf(model)));
     Scenario scenario = With(Sample(FaultKind::kForeignDisk));
-    scenario.replication.model = model;
+    Kv(scenario).replication.model = model;
     if (model != ReplicationModel::kPrimaryBackup) {
       scenario.cluster.config_service = ConfigServiceKind::kNone;
     }
@@ -200,10 +201,10 @@ TEST(ClusterFaults, AForeignDiskNeedsEveryGroupOfTheNode) {
                        {Target::Node(NodeId(1))}, kFaultFor);
   fault.disk_of = NodeId(4);
   Scenario scenario = With(fault);
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.cluster.config_service = ConfigServiceKind::kNone;
   scenario.cluster.nodes = 5;
-  scenario.cluster.groups = 3;
+  Kv(scenario.cluster).groups = 3;
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
   EXPECT_EQ(result.ledger.entries()[0].verdict(), FaultVerdict::kMasked);
@@ -225,7 +226,7 @@ TEST(ClusterFaults, APowerLossOrOsCrashAfterACrashLosesThePageCache) {
     Scenario scenario = With(Sample(FaultKind::kCrash));
     scenario.faults.timeline.push_back(
         OnN2("g", kind, kFaultAt + kMillisecond));
-    scenario.wal.sync = SyncPolicy::kNone;
+    Kv(scenario).wal.sync = SyncPolicy::kNone;
     const RunResult result = MustRun(scenario);
     ExpectHealthy(result);
     EXPECT_GT(result.ledger.Find("g")->effect.lost_on_disk, 0u);
@@ -234,7 +235,7 @@ TEST(ClusterFaults, APowerLossOrOsCrashAfterACrashLosesThePageCache) {
 
 Scenario With(FaultSpec fault, ReplicationModel model) {
   Scenario scenario = With(std::move(fault));
-  scenario.replication.model = model;
+  Kv(scenario).replication.model = model;
   scenario.cluster.config_service = ConfigServiceKind::kNone;
   return scenario;
 }
@@ -301,7 +302,7 @@ TEST(ClusterFaults, TheLeaderOfEveryGroupIsATrigger) {
   fault.trigger.event = FaultEvent::kLeaderChanged;
   fault.trigger.count = 4;  // three groups and the directory
   Scenario scenario = With(fault, ReplicationModel::kRaft);
-  scenario.cluster.groups = 3;
+  Kv(scenario.cluster).groups = 3;
   EXPECT_TRUE(MustRun(scenario).ledger.entries()[0].fired);
 }
 
@@ -465,7 +466,7 @@ TEST(ClusterFaults, NamesAndTheJournalCanFail) {
     fault.on = one;
     fault.errors = 0;
     Scenario scenario = With(fault);
-    scenario.wal.segment = 16 * kKiB;
+    Kv(scenario).wal.segment = 16 * kKiB;
     const RunResult result = MustRun(scenario);
     ExpectHealthy(result);
     const LedgerEntry& entry = result.ledger.entries()[0];
@@ -485,15 +486,16 @@ RunResult LosePagesOf(const std::string& engine, std::uint64_t seed) {
                                         kFaultAt + kFaultFor * 9 / 10,
                                         lost.nodes, kFaultFor));
   scenario.cluster.config_service = ConfigServiceKind::kNone;
-  scenario.replication.model = ReplicationModel::kRaft;
-  scenario.replication.raft.snapshot_every = 20;
-  scenario.storage.engine = engine;
-  scenario.storage.lsm.memtable_bytes = 2 * kKiB;
-  scenario.storage.lsm.block_bytes = 512;
-  scenario.storage.btree.page_bytes = 1 * kKiB;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.raft.snapshot_every = 20;
+  Kv(scenario).storage.engine = engine;
+  Kv(scenario).storage.lsm.memtable_bytes = 2 * kKiB;
+  Kv(scenario).storage.lsm.block_bytes = 512;
+  Kv(scenario).storage.btree.page_bytes = 1 * kKiB;
   // Lost writes would hit the log of SQLite first in the mode `wal`, and SQLite
   // detects those.
-  scenario.storage.sqlite.journal_mode = storage::sqlite::JournalMode::kDelete;
+  Kv(scenario).storage.sqlite.journal_mode =
+      storage::sqlite::JournalMode::kDelete;
   scenario.workload.keys.count = 200;
   RunOptions options;
   options.seed = seed;
@@ -529,10 +531,10 @@ RunResult BreakSectorsOf(const std::string& engine, FileClass files,
                          std::uint64_t seed) {
   Scenario scenario = With(Sample(FaultKind::kCrash));
   scenario.cluster.config_service = ConfigServiceKind::kNone;
-  scenario.replication.model = ReplicationModel::kRaft;
-  scenario.replication.raft.snapshot_every = 20;
-  scenario.storage.engine = engine;
-  scenario.storage.lsm.memtable_bytes = 2 * kKiB;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.raft.snapshot_every = 20;
+  Kv(scenario).storage.engine = engine;
+  Kv(scenario).storage.lsm.memtable_bytes = 2 * kKiB;
   scenario.workload.keys.count = 200;
   for (const char* id : {"a", "b", "c", "d"}) {
     FaultSpec broken = Sample(FaultKind::kBadSector);
@@ -579,11 +581,11 @@ RunResult MisdirectReadsOf(const std::string& engine, std::uint64_t reads,
                                         kFaultAt + kFaultFor / 2, fault.nodes,
                                         kFaultFor / 6));
   scenario.cluster.config_service = ConfigServiceKind::kNone;
-  scenario.replication.model = ReplicationModel::kRaft;
-  scenario.replication.raft.snapshot_every = 20;
-  scenario.storage.engine = engine;
-  scenario.storage.lsm.memtable_bytes = 2 * kKiB;
-  scenario.storage.scrub = 16 * kMiB;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.raft.snapshot_every = 20;
+  Kv(scenario).storage.engine = engine;
+  Kv(scenario).storage.lsm.memtable_bytes = 2 * kKiB;
+  Kv(scenario).storage.scrub = 16 * kMiB;
   scenario.workload.keys.count = 200;
   RunOptions options;
   options.seed = seed;
@@ -687,7 +689,7 @@ TEST(ClusterFaults, AMembershipChangeLeavesTheOthersAlone) {
   Scenario scenario = Small();
   scenario.cluster.nodes = 5;
   scenario.cluster.config_service = ConfigServiceKind::kNone;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.run.length = 2 * kSecond;
   using Action = MembershipAction;
   scenario.faults.timeline = {

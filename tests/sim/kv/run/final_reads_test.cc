@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -12,9 +13,9 @@ namespace {
 // must not change which nodes had to hold a key.
 TEST(FinalReadsTest, TheOwnersOfKeysAreThoseOfTheMomentOfTheDumps) {
   Scenario scenario = Small();
-  scenario.replication.model = ReplicationModel::kRaft;
-  scenario.cluster.groups = 2;
-  scenario.cluster.copies = 3;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
+  Kv(scenario.cluster).groups = 2;
+  Kv(scenario.cluster).copies = 3;
   reports::History history;
   World world({.seed = 1});
   TraceHub trace(&world);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -11,7 +12,7 @@ namespace {
 
 Scenario WithSmallCore(ReplicationModel model, std::uint32_t nodes) {
   Scenario scenario = Small();
-  scenario.replication.model = model;
+  Kv(scenario).replication.model = model;
   scenario.cluster.nodes = nodes;
   scenario.run.core = CoreRule::kSmallest;
   return scenario;
@@ -59,7 +60,7 @@ TEST(HealthyCoreTest, AMajorityOfRaftServesWhateverBecameOfTheOthers) {
 TEST(HealthyCoreTest, LeaderlessOwnersThatAreLeftAgreeAndServe) {
   Scenario scenario = WithSmallCore(ReplicationModel::kQuorum, 5);
   scenario.workload.mix.cas = 0;
-  scenario.replication.quorum.anti_entropy = 1 * kSecond;
+  Kv(scenario).replication.quorum.anti_entropy = 1 * kSecond;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const RunResult result = RunSeed(scenario, seed);
     ExpectHealthy(result);
@@ -69,7 +70,7 @@ TEST(HealthyCoreTest, LeaderlessOwnersThatAreLeftAgreeAndServe) {
 
 TEST(HealthyCoreTest, SomebodyInSyncTakesOver) {
   Scenario scenario = WithSmallCore(ReplicationModel::kPrimaryBackup, 3);
-  scenario.replication.primary_backup.degrade = DegradeRule::kShrink;
+  Kv(scenario).replication.primary_backup.degrade = DegradeRule::kShrink;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const RunResult result = RunSeed(scenario, seed);
     ExpectHealthy(result);
@@ -80,7 +81,7 @@ TEST(HealthyCoreTest, SomebodyInSyncTakesOver) {
 TEST(HealthyCoreTest, AMinorityOfTheConfigServiceMayFailAsWell) {
   Scenario scenario = WithSmallCore(ReplicationModel::kPrimaryBackup, 3);
   scenario.cluster.config_service = ConfigServiceKind::kRaft;
-  scenario.replication.primary_backup.degrade = DegradeRule::kShrink;
+  Kv(scenario).replication.primary_backup.degrade = DegradeRule::kShrink;
   const RunResult result = RunSeed(scenario, 3);
   ExpectHealthy(result);
   EXPECT_EQ(std::count_if(result.lost.begin(), result.lost.end(), IsConfigNode),
@@ -102,7 +103,7 @@ TEST(HealthyCoreTest, NoNodeFailsForGoodIfTheDesignNeedsAllNodes) {
 TEST(HealthyCoreTest, ANodeGetsItsBackupWhenTheLoadEnds) {
   Scenario scenario = WithSmallCore(ReplicationModel::kQuorum, 5);
   scenario.workload.mix.cas = 0;
-  scenario.replication.quorum.anti_entropy = 1 * kSecond;
+  Kv(scenario).replication.quorum.anti_entropy = 1 * kSecond;
   FaultSpec backup = At("backup", FaultKind::kOldDisk, scenario.run.length / 2,
                         {Target::Node(NodeId{5})});
   backup.duration = NanosRange{scenario.run.length, scenario.run.length};

@@ -1,5 +1,7 @@
 // An index whose client leaves before it is complete.
 #include "engine/query/parser.h"
+#include "sim/kv/run/run_cluster.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -9,7 +11,7 @@ namespace {
 Scenario Indexing() {
   Scenario scenario = Small();
   scenario.cluster.config_service = ConfigServiceKind::kNone;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.run.length = 6 * kSecond;
   scenario.workload.keys.count = 1500;
   scenario.workload.clients = 1;
@@ -22,10 +24,12 @@ Scenario Indexing() {
 
 std::string IndexUsed(const Scenario& scenario) {
   RunOptions options;
-  options.query = *query::Parse("scan k* where color = 'red' limit 5");
+  options.own.As<KvOptions>().query =
+      *query::Parse("scan k* where color = 'red' limit 5");
   const RunResult result = MustRun(scenario, options);
-  EXPECT_TRUE(result.answer.has_value() && result.answer->ok());
-  return (*result.answer)->groups.at(0).index;
+  EXPECT_TRUE(result.own.As<KvResult>().answer.has_value() &&
+              result.own.As<KvResult>().answer->ok());
+  return (*result.own.As<KvResult>().answer)->groups.at(0).index;
 }
 
 TEST(Index, TheGroupBuildsTheRestAfterItsClientHasLeft) {

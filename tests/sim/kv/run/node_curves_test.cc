@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "sim/kv/run/curve_recorder.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -14,7 +15,7 @@ const NodeId kHit(3);
 Scenario With(ReplicationModel model, FaultSpec fault) {
   Scenario scenario = Small();
   scenario.run.length = 2 * kSecond;
-  scenario.replication.model = model;
+  Kv(scenario).replication.model = model;
   scenario.faults.timeline = {std::move(fault)};
   return scenario;
 }
@@ -44,18 +45,18 @@ std::uint64_t Greatest(const NodeCurves& curves, NodeId node,
 RunResult WithKeptLog(ReplicationModel model, std::uint64_t keep_log) {
   Scenario scenario = With(
       model, At("f", FaultKind::kCrash, kFrom, {Target::Node(kHit)}, kFor));
-  scenario.replication.keep_log = keep_log;
-  scenario.replication.raft.snapshot_every = 50;
-  scenario.replication.raft.keep_entries = 0;
-  scenario.storage.engine = "lsm";
-  scenario.storage.lsm.memtable_bytes = 4 * kKiB;
-  scenario.wal.segment = 16 * kKiB;
+  Kv(scenario).replication.keep_log = keep_log;
+  Kv(scenario).replication.raft.snapshot_every = 50;
+  Kv(scenario).replication.raft.keep_entries = 0;
+  Kv(scenario).storage.engine = "lsm";
+  Kv(scenario).storage.lsm.memtable_bytes = 4 * kKiB;
+  Kv(scenario).wal.segment = 16 * kKiB;
   scenario.workload.clients = 32;
   scenario.workload.timeout = 100 * kMillisecond;
   scenario.workload.retries = 20;
   scenario.workload.mix = {.get = 0, .put = 1};
-  scenario.replication.primary_backup.degrade = DegradeRule::kShrink;
-  scenario.replication.primary_backup.degrade_after = 50 * kMillisecond;
+  Kv(scenario).replication.primary_backup.degrade = DegradeRule::kShrink;
+  Kv(scenario).replication.primary_backup.degrade_after = 50 * kMillisecond;
   RunResult result = MustRun(scenario);
   ExpectHealthy(result);
   return result;

@@ -1,5 +1,6 @@
 // Tests when a cluster need not recover from its faults, and when nodes are
 // restarted to help it.
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -7,7 +8,7 @@ namespace {
 
 Scenario Raft() {
   Scenario scenario = Small();
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.run.settle = 3 * kSecond;
   return scenario;
 }
@@ -43,7 +44,7 @@ TEST(RecoverabilityTest, NorNeedAConfigServiceWhoseMajorityLostItsDisks) {
 
 TEST(RecoverabilityTest, WithoutAnOperatorNobodyLeadsByHand) {
   Scenario scenario = Small();
-  scenario.replication.primary_backup.failover = FailoverRule::kScripted;
+  Kv(scenario).replication.primary_backup.failover = FailoverRule::kScripted;
   scenario.run.settle = 3 * kSecond;
   scenario.faults.timeline = {At("one", FaultKind::kCrash, 500 * kMillisecond,
                                  {Target::Node(NodeId(1))},
@@ -83,8 +84,8 @@ TEST(RecoverabilityTest, WritesThatWaitForAStoppedBackupAreByDesign) {
 TEST(RecoverabilityTest, UnsyncedReplicasSurviveAPowerLossOfAll) {
   Scenario scenario = Small();
   scenario.cluster.config_service = ConfigServiceKind::kRaft;
-  scenario.wal.sync = SyncPolicy::kNone;
-  scenario.replication.primary_backup.acked_by = AckedBy::kRemoteWrite;
+  Kv(scenario).wal.sync = SyncPolicy::kNone;
+  Kv(scenario).replication.primary_backup.acked_by = AckedBy::kRemoteWrite;
   scenario.faults.timeline = {At("all", FaultKind::kPowerLoss,
                                  500 * kMillisecond, {Target::Of(Role::kAll)},
                                  100 * kMillisecond)};

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -11,7 +12,7 @@ namespace {
 Scenario ThroughResp() {
   Scenario scenario = Small();
   scenario.run.length = 2 * kSecond;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.cluster.config_service = ConfigServiceKind::kNone;
   scenario.workload.through = ClientPath::kResp;
   scenario.workload.keys.count = 4;
@@ -70,8 +71,8 @@ TEST(RespTest, EveryCommandReturnsAlthoughLeadersDie) {
 // Without a log, the gateway sends single operations.
 TEST(RespTest, ALeaderlessClusterKeepsItsPromises) {
   Scenario scenario = ThroughResp();
-  scenario.replication.model = ReplicationModel::kQuorum;
-  scenario.replication.quorum.versions = VersionScheme::kAbd;
+  Kv(scenario).replication.model = ReplicationModel::kQuorum;
+  Kv(scenario).replication.quorum.versions = VersionScheme::kAbd;
   scenario.faults.timeline = {At("a", FaultKind::kCrash, 500 * kMillisecond,
                                  {Target::Node(NodeId(2))},
                                  300 * kMillisecond)};

@@ -1,5 +1,6 @@
 // A run from boot to the last look.
 #include "engine/base/marks.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -32,12 +33,12 @@ TEST(RunTest, AHealthyClusterAnswersAgreesAndIsReadOnceMore) {
 TEST(RunTest, AnOverloadedPrimaryRefusesWhatItCannotDo) {
   Scenario scenario = Small();
   scenario.run.length = 4 * kSecond;
-  scenario.wal.sync = SyncPolicy::kEvery;
+  Kv(scenario).wal.sync = SyncPolicy::kEvery;
   scenario.disk.device = DiskDevice::kHdd7200;
   scenario.workload.pace.kind = PaceSpec::Kind::kOpen;
   scenario.workload.pace.per_second = 400;
   for (const bool protection : {false, true}) {
-    scenario.overload.protection = protection;
+    Kv(scenario).overload.protection = protection;
     const RunResult result = MustRun(scenario);
     ExpectHealthy(result);
     const Mark refusal = protection ? Mark::kRequestShed : Mark::kWriteShed;
@@ -140,7 +141,7 @@ TEST(RunTest, EveryModelOfThisBuildRuns) {
   for (const ReplicationModel model :
        {ReplicationModel::kSingle, ReplicationModel::kPrimaryBackup}) {
     Scenario scenario = Small();
-    scenario.replication.model = model;
+    Kv(scenario).replication.model = model;
     if (model == ReplicationModel::kSingle) scenario.cluster.nodes = 1;
     SCOPED_TRACE(std::string(NameOf(model)));
     const RunResult result = MustRun(scenario);
@@ -153,14 +154,14 @@ TEST(RunTest, EveryModelOfThisBuildRuns) {
 // as lost if no replica has it in its store.
 TEST(Run, WritesThatNoStoreHasAreLost) {
   Scenario scenario = Small();
-  scenario.replication.model = ReplicationModel::kQuorum;
-  scenario.wal.sync = SyncPolicy::kNone;
+  Kv(scenario).replication.model = ReplicationModel::kQuorum;
+  Kv(scenario).wal.sync = SyncPolicy::kNone;
   scenario.workload.mix = {.get = 0, .put = 1};
   scenario.faults.timeline = {At("all", FaultKind::kPowerLoss, kSecond / 2,
                                  {Target::Of(Role::kAll)}, 50 * kMillisecond)};
   scenario.faults.timeline[0].keep = 0;
   EXPECT_FALSE(MustRun(scenario).lost_by_logs->empty());
-  scenario.wal.sync = SyncPolicy::kGroup;
+  Kv(scenario).wal.sync = SyncPolicy::kGroup;
   EXPECT_TRUE(MustRun(scenario).lost_by_logs->empty());
 }
 

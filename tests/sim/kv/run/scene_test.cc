@@ -3,8 +3,9 @@
 #include <map>
 #include <set>
 
-#include "sim/kv/record/message_reader.h"
 #include "sim/kv/record/cluster_scene.h"
+#include "sim/kv/record/message_reader.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -21,7 +22,7 @@ struct Filmed {
 
 Filmed FilmOf(const Scenario& scenario,
               SceneRecorder::Options options = {.most_messages = 1'000'000}) {
-  SceneRecorder recorder(scenario, options);
+  ClusterScene recorder(scenario, options);
   RunOptions run;
   run.run_observers.push_back(&recorder);
   Filmed filmed{MustRun(scenario, std::move(run)), {}};
@@ -31,7 +32,7 @@ Filmed FilmOf(const Scenario& scenario,
 
 Scenario With(ReplicationModel model) {
   Scenario scenario = Small();
-  scenario.replication.model = model;
+  Kv(scenario).replication.model = model;
   return scenario;
 }
 
@@ -188,7 +189,7 @@ TEST(SceneRecorder, KnowsWhatOfAFileAPowerFailureCannotTake) {
 TEST(SceneRecorder, SeesAShardMoveBetweenGroups) {
   Scenario scenario = With(ReplicationModel::kRaft);
   scenario.cluster.nodes = 6;
-  scenario.cluster.groups = 2;
+  Kv(scenario.cluster).groups = 2;
   scenario.cluster.config_service = ConfigServiceKind::kNone;
   FaultSpec move = At("move", FaultKind::kMoveShard, 300 * kMillisecond, {});
   move.key = "k0";

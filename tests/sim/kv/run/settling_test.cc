@@ -1,6 +1,7 @@
 // Tests which clusters are stuck after the load, and which are only slow.
 #include "sim/kv/run/settling.h"
 
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -56,10 +57,10 @@ TEST(SettlingTest, ASlowSnapshotIsAwaited) {
   Scenario scenario = Small();
   scenario.run.length = 4 * kSecond;
   scenario.run.settle = 2 * kSecond;
-  scenario.replication.model = ReplicationModel::kRaft;
-  scenario.replication.raft.snapshot_chunk = kKiB;
-  scenario.replication.raft.snapshot_every = 20;
-  scenario.replication.raft.keep_entries = 0;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.raft.snapshot_chunk = kKiB;
+  Kv(scenario).replication.raft.snapshot_every = 20;
+  Kv(scenario).replication.raft.keep_entries = 0;
   scenario.network.quality.latency = {30 * kMillisecond, 30 * kMillisecond, 0};
   scenario.workload.preload = true;
   scenario.workload.keys.count = 100;
@@ -78,7 +79,7 @@ TEST(SettlingTest, ASlowSnapshotIsAwaited) {
 TEST(SettlingTest, ALateWriteDoesNotCountFromTheEndOfTheLoad) {
   Scenario scenario = Small();
   scenario.run.length = 2 * kSecond;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.workload.timeout = 3 * kSecond;
   scenario.faults.timeline = {
       At("down", FaultKind::kCrash, kSecond,

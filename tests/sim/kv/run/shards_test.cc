@@ -9,6 +9,8 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/marks.h"
 #include "engine/query/parser.h"
+#include "sim/kv/run/run_cluster.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
 namespace wringer::sim {
@@ -19,9 +21,9 @@ constexpr Nanos kMoveAt = 300 * kMillisecond;
 Scenario Sharded() {
   Scenario scenario = Small();
   scenario.cluster.nodes = 4;
-  scenario.cluster.groups = 2;
+  Kv(scenario.cluster).groups = 2;
   scenario.cluster.config_service = ConfigServiceKind::kNone;
-  scenario.replication.model = ReplicationModel::kRaft;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
   return scenario;
 }
 
@@ -147,19 +149,19 @@ TEST(Shards, OrdersAreCarriedOutOneAfterTheOther) {
 TEST(Shards, TheBalancerDividesTheKeysOfAFullGroup) {
   Scenario scenario = Sharded();
   scenario.run.length = 3 * kSecond;
-  scenario.cluster.shards = 1;
-  scenario.cluster.balancer = {.on = true,
-                               .every = 100 * kMillisecond,
-                               .rest = 500 * kMillisecond,
-                               .split_above = 64 << 20,
-                               .hot = 50};
+  Kv(scenario.cluster).shards = 1;
+  Kv(scenario.cluster).balancer = {.on = true,
+                                   .every = 100 * kMillisecond,
+                                   .rest = 500 * kMillisecond,
+                                   .split_above = 64 << 20,
+                                   .hot = 50};
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
   EXPECT_EQ(Places(result), 2u);
 }
 
 Scenario Hashed(Scenario scenario) {
-  scenario.cluster.placement = shard::Placement::kHash;
+  Kv(scenario.cluster).placement = shard::Placement::kHash;
   return scenario;
 }
 
@@ -180,32 +182,32 @@ TEST(Shards, KeysPlacedByHashMoveWithTheirSlots) {
   EXPECT_EQ(ledger[0].verdict(), FaultVerdict::kEffective);
   EXPECT_EQ(ledger[1].effect.text,
             absl::StrCat("a shard is to begin at slot ", shard::SlotOf("k7")));
-  const shard::Table& table = result.shards.back().table;
-  EXPECT_EQ(table.FindUserKey("k2").group, GroupId{3});
-  EXPECT_EQ(table.FindUserKey("k3").group, GroupId{2});
+  const ShardMap& map = *result.shards.back().map;
+  EXPECT_EQ(map.GroupOf("k2"), 3u);
+  EXPECT_EQ(map.GroupOf("k3"), 2u);
 }
 
 TEST(Shards, TheBalancerDividesSlotsInTheMiddleOfTheirLoad) {
   Scenario scenario = Hashed(Sharded());
   scenario.run.length = 3 * kSecond;
-  scenario.cluster.shards = 1;
-  scenario.cluster.balancer = {.on = true,
-                               .every = 100 * kMillisecond,
-                               .rest = 500 * kMillisecond,
-                               .split_above = 64 << 20,
-                               .hot = 50};
+  Kv(scenario.cluster).shards = 1;
+  Kv(scenario.cluster).balancer = {.on = true,
+                                   .every = 100 * kMillisecond,
+                                   .rest = 500 * kMillisecond,
+                                   .split_above = 64 << 20,
+                                   .hot = 50};
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
   EXPECT_EQ(Places(result), 2u);
-  for (const shard::Row& row : result.shards.back().table.rows()) {
-    EXPECT_LE(row.keys.begin.size(), 2u);
+  for (const ShardMap::Shard& shard : result.shards.back().map->Shards()) {
+    EXPECT_TRUE(shard.begin.empty() || shard.begin.starts_with("slot "));
   }
 }
 
 // The part of the operations, in percent, that the busiest group gets while the
 // clients go through 100 neighbouring keys.
 std::size_t BusiestGroup(Scenario scenario) {
-  scenario.cluster.groups = 4;
+  Kv(scenario.cluster).groups = 4;
   scenario.workload.keys = {.count = 1000, .pick = {KeyPick::Kind::kAscending}};
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
@@ -214,7 +216,7 @@ std::size_t BusiestGroup(Scenario scenario) {
   for (const reports::Operation& op : result.history.ops()) {
     const Slice key = result.history.key_name(op.key);
     if (op.op_id > 1000 || key.size() != 4 || key[1] != '2') continue;
-    ++operations[result.shards.back().table.FindUserKey(key).group];
+    ++operations[GroupId(result.shards.back().map->GroupOf(key))];
     ++all;
   }
   EXPECT_EQ(all, 100u);
@@ -249,14 +251,16 @@ TEST(Shards, AShardLeavesAGroupWhoseDisksAreNearlyFull) {
 
 TEST(Shards, AGroupWithoutKeysGetsAnIndexToo) {
   Scenario scenario = Moving();
-  scenario.cluster.shards = 1;
+  Kv(scenario.cluster).shards = 1;
   scenario.workload.records = true;
   scenario.workload.index_at = 1;  // even before the client has started
   RunOptions options;
-  options.query = *query::Parse("explain count k* where color = 'red'");
+  options.own.As<KvOptions>().query =
+      *query::Parse("explain count k* where color = 'red'");
   const RunResult result = MustRun(scenario, options);
-  EXPECT_TRUE(absl::StrContains(absl::StrJoin((*result.answer)->plan, "\n"),
-                                "by_color in group 3"));
+  EXPECT_TRUE(absl::StrContains(
+      absl::StrJoin((*result.own.As<KvResult>().answer)->plan, "\n"),
+      "by_color in group 3"));
 }
 
 query::Answer AnswerOf(Scenario scenario, const char* text) {
@@ -265,10 +269,12 @@ query::Answer AnswerOf(Scenario scenario, const char* text) {
   scenario.workload.keys.count = 100;
   scenario.workload.mix = {.get = 1, .put = 0};
   RunOptions options;
-  options.query = *query::Parse(text);
+  options.own.As<KvOptions>().query = *query::Parse(text);
   const RunResult result = MustRun(scenario, options);
-  EXPECT_TRUE(result.answer.has_value() && result.answer->ok()) << text;
-  return **result.answer;
+  EXPECT_TRUE(result.own.As<KvResult>().answer.has_value() &&
+              result.own.As<KvResult>().answer->ok())
+      << text;
+  return **result.own.As<KvResult>().answer;
 }
 
 TEST(Shards, AQueryHasOneAnswerWithEitherPlacement) {
@@ -301,7 +307,7 @@ TEST(Shards, EveryGroupGoesOnWithoutTheNodesThatFailForGood) {
 
 TEST(Shards, ANodeLeavesAllItsGroupsAndJoinsThemAgain) {
   Scenario scenario = Moving();
-  scenario.cluster.copies = 4;
+  Kv(scenario.cluster).copies = 4;
   FaultSpec leaves = At("leaves", FaultKind::kMembership, 200 * kMillisecond,
                         {Target::Node(NodeId{3})});
   leaves.membership = MembershipAction::kRemove;
@@ -322,7 +328,7 @@ TEST(Shards, ANodeLeavesAllItsGroupsAndJoinsThemAgain) {
 // All nodes have replicas of both groups.
 TEST(Shards, TheVotersOfOneGroupChange) {
   Scenario scenario = Sharded();
-  scenario.cluster.copies = 4;
+  Kv(scenario.cluster).copies = 4;
   FaultSpec voters = At("voters", FaultKind::kMembership, 300 * kMillisecond,
                         {Target::Node(NodeId{1}), Target::Node(NodeId{2}),
                          Target::Node(NodeId{4})});
@@ -344,8 +350,8 @@ Scenario WithoutN2() {
   Scenario scenario = Sharded();
   scenario.run.length = 3 * kSecond;
   scenario.cluster.nodes = 5;
-  scenario.cluster.groups = 3;
-  scenario.cluster.balancer.replace_after = 300 * kMillisecond;
+  Kv(scenario.cluster).groups = 3;
+  Kv(scenario.cluster).balancer.replace_after = 300 * kMillisecond;
   scenario.faults.timeline = {At("dead", FaultKind::kCrash, 300 * kMillisecond,
                                  {Target::Node(NodeId{2})})};
   return scenario;
@@ -455,7 +461,7 @@ TEST(Shards, AReplicaThatHaltsStopsNoOtherGroup) {
   Scenario scenario = Sharded();
   scenario.run.length = 2 * kSecond;
   scenario.run.settle = 3 * kSecond;
-  scenario.storage.memory.checkpoint_every = 4 * kKiB;
+  Kv(scenario).storage.memory.checkpoint_every = 4 * kKiB;
   const Target n2 = Target::Node(NodeId{2});
   FaultSpec rot = At("rot", FaultKind::kBitRot, kSecond, {n2});
   rot.files = FileClass::kStorage;

@@ -3,6 +3,7 @@
 
 #include "sim/kv/design/common.h"
 #include "sim/kv/oracle/promises.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {
@@ -67,7 +68,7 @@ class Toy final : public Design {
   void Fit(Scenario* s) const override {
     s->cluster.nodes = 1;
     s->cluster.config_service = ConfigServiceKind::kNone;
-    s->replication.detector.kind = DetectorKind::kNone;
+    Kv(*s).replication.detector.kind = DetectorKind::kNone;
     s->workload.mix.cas = 0;
   }
 };

@@ -1,0 +1,11 @@
+add_compile_options(${WR_RARE_FLAGS})
+
+wringer_library(
+  engine_design
+  SOURCES
+    check_design.cc
+    design.cc
+    names.cc
+  DEPS
+    engine_base
+    engine_settings)

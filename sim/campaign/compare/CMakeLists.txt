@@ -1,0 +1,9 @@
+wringer_library(
+  sim_compare
+  SOURCES
+    cells.cc
+    compared_run.cc
+    tested.cc
+  DEPS
+    reports_compare
+    sim_sweep)

@@ -1,0 +1,13 @@
+wringer_library(
+  sim_sweep
+  SOURCES
+    build_id.cc
+    drawn_run.cc
+    files.cc
+    host.cc
+    sweep_outcome.cc
+  HEADERS
+    options.h
+  DEPS
+    sim_campaign
+    sim_report)

@@ -1,0 +1,10 @@
+add_compile_options(${WR_RARE_FLAGS})
+
+wringer_library(
+  sim_kv_doctor
+  SOURCES
+    doctor_checks.cc
+    self_test.cc
+  DEPS
+    sim_kv
+    sim_sweep)

@@ -1,0 +1,128 @@
+#include "sim/kv/for_reports.h"
+
+#include "absl/strings/str_cat.h"
+#include "reports/history/describe.h"
+#include "reports/report/figures.h"
+#include "sim/kv/design/design.h"
+#include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/scenario/synced_store.h"
+
+namespace wringer::sim {
+namespace {
+
+std::string WalWords(const WalOptions& wal) {
+  using reports::DurationText;
+  switch (wal.sync) {
+    case SyncPolicy::kEvery:
+      return "wal synced every record";
+    case SyncPolicy::kGroup:
+      return wal.gather ? "wal group"
+                        : absl::StrCat("wal group ", DurationText(wal.delay));
+    case SyncPolicy::kInterval:
+      return absl::StrCat("wal synced every ", DurationText(wal.delay));
+    case SyncPolicy::kNone:
+      break;
+  }
+  return "wal never synced";
+}
+
+struct Choice {
+  const char* model;  // the model that the choice applies to; null: all
+  std::vector<std::string> settings;
+  const char* text;
+};
+
+const std::vector<Choice>& Choices() {
+  static const auto* const choices = new std::vector<Choice>{
+      {"primary_backup",
+       {"replication.primary_backup.ack=sync"},
+       "Confirm a write only when every copy has it."},
+      {"primary_backup",
+       {"replication.primary_backup.visible=after-ack"},
+       "Show a write to readers only when it is confirmed."},
+      {"quorum",
+       {"replication.quorum.sloppy=false"},
+       "Store a write only on the nodes that own its key."},
+      {"quorum",
+       {"replication.quorum.versions=abd", "workload.levels.read=strong"},
+       "Store what a read finds at a majority before the client gets it."},
+      {nullptr, {"wal.sync=group"}, "Sync a write before it is confirmed."},
+      {nullptr,
+       {"workload.levels.read=strong"},
+       "Let a node prove that it leads before it answers a read."},
+      {nullptr,
+       {"workload.levels.isolation=snapshot"},
+       "Let a transaction read all keys as of one moment."},
+      {nullptr,
+       {"workload.levels.isolation=serializable"},
+       "Let a transaction begin again if what it read has changed."},
+      {nullptr, {"replication.model=raft"}, "Let a majority decide (Raft)."}};
+  return *choices;
+}
+
+}  // namespace
+
+SystemWords WordsOfDesign(const Scenario& scenario) {
+  const Design& design = DesignOf(scenario);
+  return {.title = design.Title(scenario),
+          .summary = absl::StrCat(design.Summary(scenario), ", ",
+                                  WalWords(Kv(scenario).wal)),
+          .design_class = ExpectationNames(scenario),
+          .model = std::string(NameOf(Kv(scenario).replication.model)),
+          .weakness = SyncsItsStore(Kv(scenario).storage)
+                          ? ""
+                          : " (storage.sqlite.synchronous is \"off\")"};
+}
+
+std::string WhyCallsFail(const Scenario& scenario, Slice error) {
+  if (error == "unsupported" && Kv(scenario.cluster).upgrade) {
+    return "calls failed with \"unsupported\": with cluster.upgrade, new "
+           "commands work only after every node has restarted";
+  }
+  if (error != "session unknown") return "";
+  if (Kv(scenario.cluster).sessions >= scenario.workload.clients) {
+    return "the cluster had forgotten its clients";
+  }
+  return absl::StrCat(scenario.workload.clients,
+                      " clients evicted each other's sessions, because the "
+                      "cluster keeps only ",
+                      Kv(scenario.cluster).sessions,
+                      ": raise cluster.sessions");
+}
+
+// Reports the disk space that replication.keep_log used, and whether
+// snapshots were still needed.
+std::string KeptLogText(const Scenario& scenario, const RunResult& result) {
+  if (Kv(scenario).replication.keep_log == 0) return "";
+  std::uint64_t longest = 0;
+  NodeId node;
+  std::uint64_t received = 0;
+  for (const NodeCurve& curve : result.curves.nodes) {
+    for (const std::uint64_t bytes : curve.log) {
+      if (bytes <= longest) continue;
+      longest = bytes;
+      node = curve.node;
+    }
+    for (const NodeWork& work : curve.work) received += work.received;
+  }
+  if (node == kNoNode) return "";
+  return absl::StrCat(
+      "up to ", reports::SizeText(longest), " on ", NodeName(node),
+      received == 0
+          ? "; no replica needed a snapshot"
+          : absl::StrCat("; snapshots of ", reports::SizeText(received),
+                         " were sent nevertheless"));
+}
+
+std::vector<Alternative> SaferSettings(const Scenario& scenario) {
+  std::vector<Alternative> all;
+  for (const Choice& choice : Choices()) {
+    if (choice.model == nullptr ||
+        NameOf(Kv(scenario).replication.model) == Slice(choice.model)) {
+      all.push_back({choice.settings, choice.text});
+    }
+  }
+  return all;
+}
+
+}  // namespace wringer::sim

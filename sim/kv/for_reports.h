@@ -1,0 +1,22 @@
+// What reports say about our database. sim/system/system.h describes these
+// functions.
+#ifndef WR_SIM_KV_FOR_REPORTS_H_
+#define WR_SIM_KV_FOR_REPORTS_H_
+
+#include <string>
+#include <vector>
+
+#include "sim/kv/scenario/kv_spec.h"
+#include "sim/run/run.h"
+#include "sim/system/system.h"
+
+namespace wringer::sim {
+
+SystemWords WordsOfDesign(const Scenario& scenario);
+std::string WhyCallsFail(const Scenario& scenario, Slice error);
+std::string KeptLogText(const Scenario& scenario, const RunResult& result);
+std::vector<Alternative> SaferSettings(const Scenario& scenario);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_KV_FOR_REPORTS_H_
