@@ -15,7 +15,9 @@ using reports::Outcome;
 // The tag of a value that no write can have stored. Reading it is a phantom.
 constexpr reports::Tag kNoWrite = reports::Tag{1} << 62;
 
-reports::Tag TagOf(Slice value) {
+}  // namespace
+
+reports::Tag CallRecorder::TagOf(Slice value) {
   if (value.empty()) return reports::kInitialTag;
   reports::Tag tag = 0;
   const bool named = absl::ConsumePrefix(&value, "v") &&
@@ -23,12 +25,10 @@ reports::Tag TagOf(Slice value) {
   return named ? tag : kNoWrite;
 }
 
-}  // namespace
-
 OpIndex CallRecorder::Begin(NodeId client, OpKind kind, Slice key,
                             Slice expected) {
   reports::Operation op;
-  op.op_id = history_->size() + 1;
+  op.op_id = NextId();
   op.client = client.value() - kClientNodeBase;
   op.kind = kind;
   op.key = history_->InternKey(key);
@@ -75,6 +75,28 @@ void CallRecorder::End(OpIndex op, NodeId server, Outcome outcome) {
   history_->Complete(op, outcome, Now());
 }
 
+std::size_t CallRecorder::BeginTxn(NodeId client) {
+  return history_->CallTxn(
+      {.op_id = NextId(), .client = client.value() - kClientNodeBase}, Now());
+}
+
+reports::TxnAccess& CallRecorder::AccessOf(std::size_t index, Slice key) {
+  const reports::KeyId id = history_->InternKey(key);
+  for (reports::TxnAccess& access : txn(index).accesses) {
+    if (access.key == id) return access;
+  }
+  return txn(index).accesses.emplace_back(reports::TxnAccess{.key = id});
+}
+
+void CallRecorder::EndTxn(std::size_t index, NodeId server, Outcome outcome) {
+  if (server != kNoNode)
+    txn(index).node = history_->InternName(NodeName(server));
+  history_->CompleteTxn(index, outcome, Now());
+  if (outcome == Outcome::kOk && txn(index).Writes()) {
+    on_write_acked_(NodeId(kClientNodeBase + txn(index).client));
+  }
+}
+
 std::vector<std::string> CallRecorder::Keys() const {
   std::vector<std::string> keys;
   for (reports::KeyId key = 0; key < history_->key_count(); ++key) {
@@ -85,13 +107,17 @@ std::vector<std::string> CallRecorder::Keys() const {
 
 WorkloadCounts CallRecorder::Counts() const {
   WorkloadCounts counts;
-  for (const reports::Operation& op : history_->ops()) {
+  const auto count = [&counts](Outcome outcome, bool writes) {
     ++counts.called;
-    ++(op.outcome == Outcome::kOk     ? counts.ok
-       : op.outcome == Outcome::kFail ? counts.failed
-                                      : counts.unknown);
-    if (op.WriteAcknowledged()) ++counts.writes_ok;
-  }
+    ++(outcome == Outcome::kOk     ? counts.ok
+       : outcome == Outcome::kFail ? counts.failed
+                                   : counts.unknown);
+    if (writes && outcome == Outcome::kOk) ++counts.writes_ok;
+  };
+  for (const reports::Operation& op : history_->ops())
+    count(op.outcome, op.WriteAcknowledged());
+  for (const reports::Transaction& txn : history_->transactions())
+    count(txn.outcome, txn.Writes());
   return counts;
 }
 

@@ -36,6 +36,18 @@ class CallRecorder {
   // The client gave up. The operation may still take effect.
   void Abandoned(reports::OpIndex op);
 
+  // ---- transactions ----
+  // Returns the index in History::transactions(). The caller adds the accesses.
+  std::size_t BeginTxn(NodeId client);
+  reports::Transaction& txn(std::size_t index) {
+    return history_->transaction(index);
+  }
+  // The access of the transaction to `key`; a new one if it had none.
+  reports::TxnAccess& AccessOf(std::size_t index, Slice key);
+  void EndTxn(std::size_t index, NodeId server, reports::Outcome outcome);
+  // The id of the write that stored `value`.
+  static reports::Tag TagOf(Slice value);
+
   void set_on_write_acked(std::function<void(NodeId client)> tell) {
     on_write_acked_ = std::move(tell);
   }
@@ -45,6 +57,9 @@ class CallRecorder {
 
  private:
   void End(reports::OpIndex op, NodeId server, reports::Outcome outcome);
+  reports::Tag NextId() const {
+    return history_->size() + history_->transactions().size() + 1;
+  }
   reports::Moment Now() const {
     return {world_->events_run(), world_->scenario_now()};
   }

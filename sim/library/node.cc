@@ -14,6 +14,15 @@ void ThrowUnlessOk(const absl::Status& status) {
   if (!status.ok()) throw std::runtime_error(std::string(status.message()));
 }
 
+// Each checker sees only one kind of write.
+void Claim(NodeHost* host, Slice key, bool by_transaction) {
+  if (host->recorder() == nullptr) return;
+  const auto use = host->key_is_of_transactions.emplace(key, by_transaction);
+  if (use.first->second == by_transaction) return;
+  throw std::logic_error(absl::StrCat(
+      "the key ", key, " is used by a transaction and by an operation"));
+}
+
 }  // namespace
 
 // ---- DiskFile ----
@@ -46,6 +55,7 @@ Operation::Operation(Node* node, Kind kind, Slice key, Slice expected)
     value_ = absl::StrCat("v", node->random_.Next());
     return;
   }
+  Claim(node->host_, key, /*by_transaction=*/false);
   number_ = recorder->Begin(node->id(),
                             kind == Kind::kGet   ? reports::OpKind::kGet
                             : kind == Kind::kPut ? reports::OpKind::kPut
@@ -84,6 +94,70 @@ void Operation::Failed(Slice error) {
   const NodeId server = End(true);
   if (auto* calls = node_->host_->recorder()) {
     calls->Failed(number_, server, error);
+  }
+}
+
+// ---- Transaction ----
+
+Transaction::Transaction(Node* node) : node_(node) {
+  if (!IsClient(node->id())) {
+    throw std::logic_error("only a client can begin a transaction");
+  }
+  sim::CallRecorder* const calls = node->host_->recorder();
+  if (calls != nullptr) number_ = calls->BeginTxn(node->id());
+  value_ = absl::StrCat(
+      "v", calls != nullptr ? calls->txn(number_).op_id : node->random_.Next());
+}
+
+Transaction::~Transaction() {
+  sim::CallRecorder* const calls = node_->host_->recorder();
+  if (ended_ || calls == nullptr) return;
+  calls->EndTxn(number_, kNoNode, reports::Outcome::kUnknown);
+}
+
+void Transaction::Read(Slice key, Slice value) {
+  Claim(node_->host_, key, /*by_transaction=*/true);
+  sim::CallRecorder* const calls = node_->host_->recorder();
+  if (value == value_ || !known_.emplace(key).second || calls == nullptr)
+    return;
+  reports::TxnAccess& access = calls->AccessOf(number_, key);
+  access.reads = true;
+  access.seen = access.replaced = sim::CallRecorder::TagOf(value);
+}
+
+void Transaction::Write(Slice key) {
+  Claim(node_->host_, key, /*by_transaction=*/true);
+  written_.emplace(key);
+  if (auto* calls = node_->host_->recorder())
+    calls->AccessOf(number_, key).writes = true;
+}
+
+void Transaction::Replaced(Slice key, Slice value) {
+  Write(key);
+  known_.emplace(key);
+  if (auto* calls = node_->host_->recorder()) {
+    calls->AccessOf(number_, key).replaced = sim::CallRecorder::TagOf(value);
+  }
+}
+
+void Transaction::Committed() {
+  for (const std::string& key : written_) {
+    if (known_.contains(key)) continue;
+    throw std::logic_error(
+        absl::StrCat("call Read() or Replaced() for the key ", key,
+                     ", which the transaction writes"));
+  }
+  End(/*committed=*/true);
+}
+
+void Transaction::Aborted() { End(/*committed=*/false); }
+
+void Transaction::End(bool committed) {
+  if (std::exchange(ended_, true))
+    throw std::logic_error("a transaction was ended twice");
+  if (auto* calls = node_->host_->recorder()) {
+    calls->EndTxn(number_, node_->last_sender_,
+                  committed ? reports::Outcome::kOk : reports::Outcome::kFail);
   }
 }
 
@@ -184,6 +258,8 @@ Operation Node::BeginPut(Slice key) {
 Operation Node::BeginCompareAndSet(Slice key, Slice expected) {
   return {this, Operation::Kind::kCas, key, expected};
 }
+
+Transaction Node::BeginTransaction() { return Transaction(this); }
 
 void Node::Log(Slice text) { host_->OnLog(id(), text); }
 void Node::SetState(Slice state) { host_->OnState(id(), state); }

@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <typeindex>
 #include <vector>
@@ -94,6 +95,44 @@ class Operation {
   bool ended_ = false;
 };
 
+// A transaction of a client, for the isolation checker. It must not use a key
+// that an Operation uses. If it is destroyed without an end, its outcome is
+// unknown. Misuse throws std::logic_error.
+class Transaction {
+ public:
+  ~Transaction();
+  Transaction(const Transaction&) = delete;
+  Transaction& operator=(const Transaction&) = delete;
+
+  // What it must write to each of its keys. No other write has this value.
+  const std::string& value() const { return value_; }
+
+  // It has read `value` from `key`, before it wrote that key. Empty: the key
+  // has no value. Only the first read of a key counts.
+  void Read(Slice key, Slice value);
+  // It is about to write `key`. Call it before the request is sent.
+  void Write(Slice key);
+  // Its write replaced `value`. Without this call, the write must replace what
+  // the transaction has read, so a write without a read needs it.
+  void Replaced(Slice key, Slice value);
+
+  void Committed();
+  // It has no effect, and never will have one.
+  void Aborted();
+
+ private:
+  friend class Node;
+  explicit Transaction(Node* node);
+  void End(bool committed);
+
+  Node* const node_;
+  std::size_t number_ = 0;
+  std::string value_;
+  std::set<std::string> written_;
+  std::set<std::string> known_;  // keys whose earlier value is known
+  bool ended_ = false;
+};
+
 class Node : private env::MessageReceiver, private env::TimerTarget {
  public:
   // Only the library creates nodes.
@@ -151,6 +190,7 @@ class Node : private env::MessageReceiver, private env::TimerTarget {
   Operation BeginPut(Slice key);
   // `expected`: a value that a read has returned, or "" for none.
   Operation BeginCompareAndSet(Slice key, Slice expected);
+  Transaction BeginTransaction();
 
   // ---- for people: both appear on the page and in `explain` ----
   void Log(Slice text);
@@ -162,6 +202,7 @@ class Node : private env::MessageReceiver, private env::TimerTarget {
 
  private:
   friend class Operation;
+  friend class Transaction;
   void OnMessage(NodeId from, Slice bytes) override;
   void OnTimer(std::uint64_t) override { arrived_.WakeAll(); }
   Message Take();

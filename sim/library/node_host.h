@@ -3,6 +3,8 @@
 #ifndef WR_SIM_LIBRARY_NODE_HOST_H_
 #define WR_SIM_LIBRARY_NODE_HOST_H_
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "sim/black_box/call_recorder.h"
@@ -24,6 +26,8 @@ class NodeHost {
   virtual sim::CallRecorder* recorder() = 0;
 
   SharedObjects shared;
+  // By key, whether transactions use it. Otherwise operations do.
+  std::map<std::string, bool> key_is_of_transactions;
 };
 
 }  // namespace wringer

@@ -19,8 +19,8 @@ const Table& PlainWorkloadTable() {
 const Table& PlainExpectTable() {
   static const Table kTable =
       Only(ExpectTable(),
-           {"consistency", "lost_acks", "sessions", "staleness", "violation",
-            "also", "availability", "latency", "throughput"});
+           {"consistency", "lost_acks", "sessions", "isolation", "staleness",
+            "violation", "also", "availability", "latency", "throughput"});
   return kTable;
 }
 

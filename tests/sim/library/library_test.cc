@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "absl/strings/str_split.h"
 #include "sim/library/wringer.h"
 
 namespace wringer {
@@ -112,6 +113,64 @@ Simulation Reader(std::string value, bool retries) {
 TEST(Library, OperationsGetTheCheckers) {
   EXPECT_TRUE(Says(Reader("v99999", true).FirstFailure(1, kShort), "safety/"));
   EXPECT_TRUE(Says(Reader("junk", true).FirstFailure(1, kShort), "safety/"));
+}
+
+// Each transaction reads x and y, and writes one of them. The server commits it
+// if that key is unchanged, and, with `checks_reads`, the other one too.
+Simulation Optimistic(bool checks_reads) {
+  Simulation simulation("optimistic");
+  simulation.Servers(1, [checks_reads](Node& node) {
+    std::string values[2];
+    for (;;) {
+      const Message request = node.Receive();
+      const std::vector<std::string> words = absl::StrSplit(request.bytes, ' ');
+      if (words.size() == 1) {
+        node.Send(request.from, values[0] + " " + values[1]);
+        continue;
+      }
+      const std::size_t key = words[2] == "y";
+      const bool commits = words[key] == values[key] &&
+                           (!checks_reads || words[1 - key] == values[1 - key]);
+      if (commits) values[key] = words[3];
+      node.Send(request.from, commits ? "yes" : "no");
+    }
+  });
+  simulation.Clients(3, [](Node& node) {
+    for (;; node.Sleep(Nanos(node.Random(kMillisecond)))) {
+      Transaction txn = node.BeginTransaction();
+      node.Send(NodeId(1), "read");
+      const std::string seen = node.Receive().bytes;
+      txn.Read("x", seen.substr(0, seen.find(' ')));
+      txn.Read("y", seen.substr(seen.find(' ') + 1));
+      const char* const key = node.Random(2) == 0 ? "x" : "y";
+      txn.Write(key);
+      node.Send(NodeId(1), seen + " " + key + " " + txn.value());
+      node.Receive().bytes == "yes" ? txn.Committed() : txn.Aborted();
+    }
+  });
+  return simulation;
+}
+
+TEST(Library, TransactionsGetTheIsolationChecker) {
+  const std::string calm =
+      "run.length = '200ms'\nnetwork.latency = '100us..300us'\n"
+      "faults.timeline = [{ id = 'p', at = '50ms', do = 'pause', node = 'n1', "
+      "for = '10ms' }]\n";
+  EXPECT_EQ(Optimistic(true).FirstFailure(2, calm), "");
+  EXPECT_TRUE(Says(Optimistic(false).FirstFailure(2, calm), "safety/"));
+  EXPECT_EQ(
+      Optimistic(false).FirstFailure(2, calm + "expect.isolation = 'snapshot'"),
+      "");
+}
+
+TEST(Library, AWriteWithoutAnEarlierValueIsRefused) {
+  Simulation simulation("blind");
+  simulation.Servers(1, [](Node&) {}).Clients(1, [](Node& node) {
+    Transaction txn = node.BeginTransaction();
+    txn.Write("x");
+    txn.Committed();
+  });
+  EXPECT_TRUE(Says(simulation.FirstFailure(1, kShort), "Read() or Replaced()"));
 }
 
 TEST(Library, AClientThatWaitsForeverFailsLiveness) {

@@ -2,8 +2,7 @@
 #
 #   cmake -DBUILD=DIR -DSOURCE=DIR -DWORK=DIR -P outside_test.cmake
 #
-# With an installed copy they are linked and run. With add_subdirectory the
-# project is only configured, because it would build all libraries a second time.
+# They are linked and run, with an installed copy and with add_subdirectory.
 function(step expected)
   execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${WORK} OUTPUT_VARIABLE said
                   ERROR_VARIABLE said RESULT_VARIABLE code)
@@ -16,11 +15,21 @@ file(REMOVE_RECURSE ${WORK})
 file(COPY ${SOURCE}/sim/library/examples/ DESTINATION ${WORK})
 configure_file(${CMAKE_CURRENT_LIST_DIR}/outside.cmake ${WORK}/CMakeLists.txt COPYONLY)
 
-step(0 ${CMAKE_COMMAND} --install ${BUILD} --prefix prefix)
-step(0 ${CMAKE_COMMAND} -S . -B installed -G Ninja -DCMAKE_PREFIX_PATH=${WORK}/prefix)
-step(0 ${CMAKE_COMMAND} --build installed)
-step(1 ${WORK}/installed/register sweep --swarm --seeds 1..40)
-step(1 ${WORK}/installed/two_phase_commit sweep --swarm --seeds 1..40)
+function(build_and_run folder)
+  step(0 ${CMAKE_COMMAND} -S . -B ${folder} -G Ninja ${ARGN})
+  step(0 ${CMAKE_COMMAND} --build ${folder} -j 2)
+  foreach(example register two_phase_commit)
+    step(1 ${WORK}/${folder}/${example} sweep --swarm --seeds 1..40)
+    execute_process(COMMAND nm -C ${WORK}/${folder}/${example} OUTPUT_VARIABLE names
+                    COMMAND_ERROR_IS_FATAL ANY)
+    if(names MATCHES "wringer::(replica|replication|storage|wal|shard|wire|client)::[^\n]*")
+      message(FATAL_ERROR "${example} links the database: ${CMAKE_MATCH_0}")
+    endif()
+  endforeach()
+endfunction()
 
-step(0 ${CMAKE_COMMAND} -S . -B included -G Ninja -DWRINGER_SOURCE=${SOURCE})
+step(0 ${CMAKE_COMMAND} --install ${BUILD} --prefix prefix)
+build_and_run(installed -DCMAKE_PREFIX_PATH=${WORK}/prefix)
+build_and_run(included -DWRINGER_SOURCE=${SOURCE} -DCMAKE_UNITY_BUILD=ON
+              -DCMAKE_UNITY_BUILD_BATCH_SIZE=32 -DWR_PCH=ON)
 file(REMOVE_RECURSE ${WORK})
