@@ -30,7 +30,7 @@ add_custom_command(
 # What a run says, as text, JSON and page. No files, no terminal: WebAssembly has
 # this library, too.
 wringer_library(
-  sim_cli_report
+  sim_report
   SOURCES
     print_run.cc
     program.cc
@@ -54,6 +54,6 @@ wringer_library(
     sim_verdict)
 set_source_files_properties(${built_commit} PROPERTIES
                             SKIP_UNITY_BUILD_INCLUSION ON)
-target_sources(sim_cli_report PRIVATE ${built_commit})
-target_include_directories(sim_cli_report
+target_sources(sim_report PRIVATE ${built_commit})
+target_include_directories(sim_report
                            PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/build_info)
