@@ -81,9 +81,11 @@ std::string InventedMaps(const Tracee& tracee) {
 }
 
 bool IsInProcfs(Slice path) {
-  return absl::StartsWith(path, "/proc/self") ||
-         absl::StartsWith(path, "/proc/thread-self") ||
-         absl::StartsWith(path, kRealProcFolder);
+  if (absl::StartsWith(path, kRealProcFolder)) return true;
+  return absl::ConsumePrefix(&path, "/proc/") &&
+         (path.find_first_of("123456789") == 0 ||
+          absl::StartsWith(path, "self") ||
+          absl::StartsWith(path, "thread-self"));
 }
 
 // Most files there tell real times and sizes, so they do not exist for guests.

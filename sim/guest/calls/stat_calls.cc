@@ -24,6 +24,7 @@ struct FileIdentity {
   dev_t device = 0;
   std::uint64_t inode = 0;
   timespec modified{};
+  std::optional<timespec> created{};  // unset: the same
   // Of the host's users, a sandbox knows only the one who runs the supervisor.
   // So that it does not matter who that is, root owns all files of the host.
   unsigned owner = kGuestUser;
@@ -42,6 +43,10 @@ FileIdentity IdentityOf(Kernel& kernel, const struct stat& status) {
   const DataFolder* data = kernel.data();
   if (const MirrorFile* file = data == nullptr ? nullptr : data->Find(status)) {
     identity.modified = ToTimespec(data->ModifiedAt(*file));
+    if (const std::optional<FileOrigin> origin = data->OriginOf(*file)) {
+      identity.inode = origin->inode;
+      identity.created = ToTimespec(origin->created);
+    }
   }
   // Files of the host keep their times, because caches such as Python's compare
   // them.
@@ -87,6 +92,10 @@ Outcome StatExtended(Thread& thread) {
   extended.stx_mtime.tv_nsec = std::uint32_t(identity.modified.tv_nsec);
   extended.stx_atime = extended.stx_btime = extended.stx_ctime =
       extended.stx_mtime;
+  if (identity.created) {
+    extended.stx_btime.tv_sec = identity.created->tv_sec;
+    extended.stx_btime.tv_nsec = std::uint32_t(identity.created->tv_nsec);
+  }
   // The id of the mount, and newer fields, follow the device.
   std::string bytes(reinterpret_cast<const char*>(&extended),
                     offsetof(struct statx, stx_dev_minor) + 4);
@@ -116,10 +125,15 @@ Outcome StatFileSystem(Thread& thread) {
 Outcome ListFolder(Thread& thread) {
   const std::int64_t size = thread.tracee.Run();
   const OpenFile folder(thread, thread.int_arg(0));
-  if (!thread.kernel.sandbox().IsProcfs(folder.status.st_dev)) return size;
+  if (thread.kernel.sandbox().NumberOfDevice(folder.status.st_dev) == 0) {
+    return size;
+  }
+  struct stat listed = folder.status;
   for (std::int64_t at = 0; at < size;) {
     const std::uint64_t entry = thread.arg(1) + std::uint64_t(at);
-    thread.tracee.Write(entry, ino64_t{1});
+    listed.st_ino = thread.tracee.Read<ino64_t>(entry);
+    thread.tracee.Write(entry,
+                        ino64_t{IdentityOf(thread.kernel, listed).inode});
     at +=
         thread.tracee.Read<std::uint16_t>(entry + offsetof(dirent64, d_reclen));
   }

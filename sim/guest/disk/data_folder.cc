@@ -14,12 +14,13 @@ namespace {
 
 using OperationKind = FileOperation::Kind;
 
-// The real times of the tmpfs must not reach the disk.
-std::string WithoutTimes(Slice packed) {
+// The real times of the tmpfs must not reach the disk. Their places keep the
+// origin of the file.
+std::string WithOrigin(Slice packed, const FileOrigin& origin) {
   FileAttributes attributes = Unpack(packed);
-  attributes.modified = 0;
+  attributes.modified = origin.created;
   attributes.changes = 0;
-  attributes.file = 0;
+  attributes.file = origin.inode;
   return Pack(attributes);
 }
 
@@ -68,11 +69,12 @@ DataFolder::DataFolder(const std::string& folder, SimDisk* disk,
 absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Mount(
     const std::string& folder, SimDisk* disk, NodeRuntime* runtime,
     FileTimes* times) {
-  WR_RETURN_IF_ERROR(WriteState(disk->VisibleImage(), folder));
+  const DurableImage image = disk->VisibleImage();
+  WR_RETURN_IF_ERROR(WriteState(image, folder));
   std::unique_ptr<DataFolder> data(
       new DataFolder(folder, disk, runtime, times));
   WR_RETURN_IF_ERROR(data->mirror_.Import());
-  WR_RETURN_IF_ERROR(data->OpenImported());
+  WR_RETURN_IF_ERROR(data->OpenImported(image));
   return data;
 }
 
@@ -84,12 +86,12 @@ DataFolder::~DataFolder() {
 }
 
 // The disk already has what the mirror has recorded so far.
-absl::Status DataFolder::OpenImported() {
+absl::Status DataFolder::OpenImported(const DurableImage& image) {
   for (const FileOperation& op : std::exchange(recording_.operations, {})) {
     if (op.kind == OperationKind::kCreate ||
         op.kind == OperationKind::kMakeFolder ||
         op.kind == OperationKind::kAttributes) {
-      known_[op.file].attributes = WithoutTimes(op.data);
+      known_[op.file].attributes = op.data;
     } else if (op.kind == OperationKind::kLink) {
       WR_ASSIGN_OR_RETURN(auto file, files_->Open(op.path, {}));
       known_[op.file].file.reset(static_cast<SimFile*>(file.release()));
@@ -98,6 +100,18 @@ absl::Status DataFolder::OpenImported() {
         time != times_.end() && !op.path.empty()) {
       known_[op.file].modified = time->second;
     }
+  }
+  for (auto& [number, known] : known_) {
+    const std::string stored =
+        image.Attributes(FolderMirror::PathOf(mirror_.file(number)));
+    if (stored.empty()) continue;
+    const FileAttributes attributes = Unpack(stored);
+    known.origin = {attributes.file, attributes.modified};
+    last_inode_ = std::max(last_inode_, attributes.file);
+  }
+  for (auto& [number, known] : known_) {
+    if (known.origin.inode == 0) known.origin.inode = ++last_inode_;
+    known.attributes = WithOrigin(known.attributes, known.origin);
   }
   return absl::OkStatus();
 }
@@ -275,7 +289,8 @@ absl::Status DataFolder::ApplyAttributes(const FileOperation& op) {
   const auto found = known_.find(op.file);
   if (found == known_.end()) return absl::OkStatus();
   DiskFile& known = found->second;
-  std::string attributes = WithoutTimes(op.data);
+  if (known.origin.inode == 0) known.origin = {++last_inode_, runtime_->Wall()};
+  std::string attributes = WithOrigin(op.data, known.origin);
   if (attributes == known.attributes) return absl::OkStatus();
   known.attributes = attributes;
   if (known.file == nullptr) return files_->SetAttributes(op.path, attributes);
@@ -288,11 +303,21 @@ absl::Status DataFolder::ApplyAttributes(const FileOperation& op) {
 void DataFolder::CloseRemovedFiles() {
   std::erase_if(known_, [this](const auto& known) {
     const MirrorFile& file = mirror_.file(known.first);
-    return file.names == 0 && file.folder != nullptr;
+    if (file.names > 0 || file.folder == nullptr) return false;
+    removed_[known.first] = known.second.origin;
+    return true;
   });
 }
 
 // -------------------------------------------------------------------- times
+
+std::optional<FileOrigin> DataFolder::OriginOf(const MirrorFile& file) const {
+  const auto found = known_.find(file.number);
+  if (found != known_.end()) return found->second.origin;
+  const auto removed = removed_.find(file.number);
+  if (removed != removed_.end()) return removed->second;
+  return std::nullopt;
+}
 
 Nanos DataFolder::ModifiedAt(const MirrorFile& file) const {
   const auto found = known_.find(file.number);

@@ -36,6 +36,12 @@ struct DiskRequest {
 // Carries simulated modification times from one start to the next, by path.
 using FileTimes = StringMap<Nanos>;
 
+// What tells a file from its copies. It stays the same through all restarts.
+struct FileOrigin {
+  FileNumber inode = 0;
+  Nanos created = kWallEpoch;  // on the node's wall clock
+};
+
 class DataFolder {
  public:
   // Writes the files of `disk` to the empty `folder`. The pointers must outlive
@@ -50,6 +56,7 @@ class DataFolder {
   const MirrorFile* Find(const struct stat& file) const {
     return mirror_.Find(KeyOf(file));
   }
+  std::optional<FileOrigin> OriginOf(const MirrorFile& file) const;
   // On the node's wall clock.
   Nanos ModifiedAt(const MirrorFile& file) const;
   void SetModified(const MirrorFile& file, Nanos at);
@@ -93,11 +100,12 @@ class DataFolder {
     std::shared_ptr<SimFile> file;  // null for a folder
     std::string attributes;
     Nanos modified = kWallEpoch;
+    FileOrigin origin;
   };
 
   DataFolder(const std::string& folder, SimDisk* disk, NodeRuntime* runtime,
              FileTimes* times);
-  absl::Status OpenImported();
+  absl::Status OpenImported(const DurableImage& image);
   // Does the recorded operations to the disk, except a sync. Returns the last
   // sync or rename.
   std::optional<FileOperation> ApplyRecorded();
@@ -122,6 +130,8 @@ class DataFolder {
   FolderMirror mirror_;
   CallReader reader_;
   std::map<FileNumber, DiskFile> known_;
+  std::map<FileNumber, FileOrigin> removed_;  // they may still be open
+  FileNumber last_inode_ = 1;
   std::string problem_;
   std::function<void(const FileOperation&)> on_sync_or_rename_;
 };

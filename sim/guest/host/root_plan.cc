@@ -69,6 +69,8 @@ void PlanDevices(RootPlanner* plan) {
 void PlanMachineFacts(RootPlanner* plan) {
   using Kind = RootStep::Kind;
   plan->Mount(Kind::kProcfs, kRealProcFolder);
+  // The supervisor adds a link for each process.
+  plan->Mount(Kind::kTmpfs, "/proc", "size=1m");
   for (const std::string name : {"/self", "/thread-self"}) {
     plan->Add(Kind::kLink, "/proc" + name, kRealProcFolder + name);
   }

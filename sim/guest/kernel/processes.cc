@@ -3,8 +3,10 @@
 #include <signal.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -32,6 +34,10 @@ bool MayBeSameFutex(const Thread& waiter, const Process& waker,
   return shared && wait.shared && (wait.address ^ address) % kPageBytes == 0;
 }
 
+std::string ProcEntryOf(const Sandbox& sandbox, const Process& process) {
+  return sandbox.HostPath(absl::StrCat("/proc/", process.id));
+}
+
 }  // namespace
 
 Thread& Kernel::AddProcess(const Tracee& tracee, Process* parent) {
@@ -45,6 +51,10 @@ Thread& Kernel::AddProcess(const Tracee& tracee, Process* parent) {
   }
   Thread& thread = AddThread(tracee, process);
   process.id = thread.id;
+  // Without the link, other guests only miss /proc/ID.
+  std::ignore =
+      ::symlink(absl::StrCat(kRealProcFolder, "/", process.id).c_str(),
+                ProcEntryOf(*sandbox_, process).c_str());
   return thread;
 }
 
@@ -80,6 +90,7 @@ void Kernel::Bury(Process& process) {
     status = thread.tracee.Reap();
     Retire(thread);
   }
+  ::unlink(ProcEntryOf(*sandbox_, process).c_str());
   process.real_timer.reset();
   process.timers.clear();
   MoveOwner(&process, &processes_, &ended_processes_);
