@@ -14,6 +14,7 @@ wringer_library(
     html_data.cc
     html_text.cc
     junit.cc
+    logs/log_table.cc
     perfetto.cc
     result_json.cc
     run_text.cc

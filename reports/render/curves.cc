@@ -70,8 +70,8 @@ std::string Line(Slice name, const Values& values, const Style& style,
 
 std::int64_t EndOfLoad(const RunReport& run, const History& history) {
   const FinalState& final_state = history.final_state();
-  return final_state.recorded ? std::min(run.end_ns, final_state.healed_ns)
-                              : run.end_ns;
+  const bool known = final_state.recorded || final_state.healed_ns > 0;
+  return known ? std::min(run.end_ns, final_state.healed_ns) : run.end_ns;
 }
 
 Buckets LoadOf(const RunReport& run, const History& history,

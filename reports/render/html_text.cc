@@ -11,6 +11,7 @@
 #include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 #include "reports/render/figures/txn_figure.h"
+#include "reports/render/logs/log_table.h"
 #include "reports/report/figures.h"
 
 namespace wringer::reports {
@@ -441,9 +442,9 @@ std::string PageTitle(const RunReport& report) {
 std::string PageText(const RunReport& r) {
   return absl::StrCat(
       "<main>\n", Header(r), Anomalies(r), Stage(r),
-      "<section id=\"curves\" aria-label=\"Curves over time\"></section>\n"
-      "<div class=\"two\">\n<section>",
-      Checks(r), Figures(r), "</section>\n<section>", Faults(r), Settings(r),
+      "<section id=\"curves\" aria-label=\"Curves over time\"></section>\n",
+      LogTable(r), "<div class=\"two\">\n<section>", Checks(r), Figures(r),
+      "</section>\n<section>", Faults(r), Settings(r),
       "</section>\n</div>\n<details class=\"text\"><summary>The same report as "
       "text</summary><pre>",
       HtmlEscaped(r.text), "</pre></details>\n</main>\n");

@@ -260,6 +260,14 @@ struct ReportNodeCurve {
   std::vector<std::int64_t> disk_queue;
 };
 
+// A line that a node has logged.
+struct ReportLogLine {
+  std::int64_t at_ns = 0;  // negative before the load
+  std::string node{};
+  std::string text{};
+  bool of_connection = false;  // the simulator says that one begins or ends
+};
+
 struct RunReport {
   // ==== For every output ====
 
@@ -339,8 +347,10 @@ struct RunReport {
   std::vector<ReportEvidence> evidence;
   std::string limits;  // what the run does not show
   std::vector<ReportCheck> checks;
-  std::vector<ReportRole> roles;  // by node, then by time
-  std::vector<ReportWork> works;  // sorted by end time
+  std::vector<ReportRole> roles;   // by node, then by time
+  std::vector<ReportWork> works;   // sorted by end time
+  std::vector<ReportLogLine> log;  // by time
+  std::uint64_t log_lines_left_out = 0;
   std::vector<ReportSetting> settings;
   std::string text;           // the report as a terminal shows it
   std::string scenario_text;  // a file that repeats the run; may be empty

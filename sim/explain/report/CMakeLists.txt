@@ -32,6 +32,7 @@ add_custom_command(
 wringer_library(
   sim_report
   SOURCES
+    node_logs.cc
     print_run.cc
     program.cc
     remedies.cc

@@ -15,6 +15,7 @@
 #include "reports/history/describe.h"
 #include "reports/report/from_history.h"
 #include "reports/report/story.h"
+#include "sim/explain/report/node_logs.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/report/remedies.h"
 #include "sim/explain/report/settings.h"
@@ -416,10 +417,13 @@ void Reporter::Explain() {
 
 void Reporter::OnTrace(const sim::TraceLine& line) {
   copies_->OnTrace(line);
+  AddLogLine(line, &report_);
   const bool state = line.word == sim::kStateWord;
   if (report_.stories.empty() || (!state && line.word != sim::kLogWord)) return;
   const ReportStory& story = report_.stories[0];
-  if (line.at < story.from_ns || line.at > story.to_ns) return;
+  if (line.in_preload || line.at < story.from_ns || line.at > story.to_ns) {
+    return;
+  }
   if (told_.size() == kLogLinesMost) told_.erase(told_.begin());
   told_.push_back(
       {.at_ns = line.at,
@@ -428,6 +432,8 @@ void Reporter::OnTrace(const sim::TraceLine& line) {
 }
 
 RunReport Reporter::Finish(bool repeated) {
+  if (!repeated) report_.log.clear();
+  ShortenLog(&report_);
   if (repeated && !told_.empty()) {
     std::vector<ReportStep>& steps = report_.stories[0].steps;
     steps.insert(steps.begin(), told_.begin(), told_.end());

@@ -1,0 +1,67 @@
+#include "sim/explain/report/node_logs.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <vector>
+
+#include "sim/run/invariant.h"
+#include "sim/system/runs_on_host.h"
+
+namespace wringer::cli {
+namespace {
+
+constexpr std::size_t kLogLinesOnAPage = 2'000;  // and as many of connections
+constexpr std::size_t kLogLineBytesMost = 400;
+
+std::vector<Nanos> LandmarksOf(const reports::RunReport& report) {
+  std::vector<Nanos> times = {0};
+  for (const reports::ReportFault& fault : report.faults) {
+    if (fault.fired()) times.insert(times.end(), {fault.from_ns, fault.to_ns});
+  }
+  if (report.stories.empty()) return times;
+  for (const reports::ReportStep& step : report.stories[0].steps) {
+    times.push_back(step.at_ns);
+  }
+  return times;
+}
+
+}  // namespace
+
+void AddLogLine(const sim::TraceLine& line, reports::RunReport* report) {
+  const bool of_connection = line.word == sim::kConnectionWord;
+  if (!of_connection && line.word != sim::kLogWord) return;
+  std::string text(line.detail.substr(0, kLogLineBytesMost));
+  if (text.size() < line.detail.size()) text += " ...";
+  report->log.push_back(
+      {.at_ns = line.in_preload ? line.at - report->boot_ns : line.at,
+       .node = NodeName(line.node),
+       .text = std::move(text),
+       .of_connection = of_connection});
+}
+
+void ShortenLog(reports::RunReport* report) {
+  const std::vector<Nanos> landmarks = LandmarksOf(*report);
+  const auto distance = [&landmarks](const reports::ReportLogLine& line) {
+    Nanos least = sim::kNever;
+    for (const Nanos at : landmarks) {
+      least = std::min<Nanos>(least, std::llabs(line.at_ns - at));
+    }
+    return least;
+  };
+  for (const bool of_connection : {false, true}) {
+    std::vector<Nanos> distances;
+    for (const reports::ReportLogLine& line : report->log) {
+      if (line.of_connection != of_connection) continue;
+      distances.push_back(distance(line));
+    }
+    if (distances.size() <= kLogLinesOnAPage) continue;
+    std::ranges::sort(distances);
+    report->log_lines_left_out +=
+        std::erase_if(report->log, [&](const reports::ReportLogLine& line) {
+          return line.of_connection == of_connection &&
+                 distance(line) >= distances[kLogLinesOnAPage];
+        });
+  }
+}
+
+}  // namespace wringer::cli

@@ -1,0 +1,20 @@
+// Collects for the page what the nodes of a run have logged.
+#ifndef WR_SIM_EXPLAIN_REPORT_NODE_LOGS_H_
+#define WR_SIM_EXPLAIN_REPORT_NODE_LOGS_H_
+
+#include "reports/report/run_report.h"
+#include "sim/world/core/trace.h"
+
+namespace wringer::cli {
+
+// Adds the line to RunReport::log if it is of a log or a connection.
+// REQUIRES: RunReport::boot_ns is set.
+void AddLogLine(const sim::TraceLine& line, reports::RunReport* report);
+
+// Shortens a long log. It keeps the lines that are nearest in time to a fault
+// or to a step of the first story.
+void ShortenLog(reports::RunReport* report);
+
+}  // namespace wringer::cli
+
+#endif  // WR_SIM_EXPLAIN_REPORT_NODE_LOGS_H_
