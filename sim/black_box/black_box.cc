@@ -48,8 +48,10 @@ BlackBox::BlackBox(const Scenario* scenario, const RunOptions* options)
 
 absl::StatusOr<RunResult> BlackBox::Run() {
   WR_RETURN_IF_ERROR(SetUp());
-  for (const NodeId node : servers_) Restart(node);
-  AwaitReady();
+  if (const absl::Status booted = Boot(); !booted.ok()) {
+    Collect();
+    return booted;
+  }
   if (!loop_.over()) Load();
   if (!loop_.over()) AwaitService();
   result_.liveness.clients_stopped = world_.scenario_now();
@@ -108,11 +110,34 @@ absl::Status BlackBox::SetUp() {
   return Prepare();
 }
 
+absl::Status BlackBox::Boot() {
+  for (const NodeId node : servers_) Restart(node);
+  AwaitReady();
+  return absl::OkStatus();
+}
+
 void BlackBox::Trigger(FaultEvent event, NodeId node) {
   if (driver_ != nullptr) driver_->OnEvent(event, node);
 }
 
+LoadWork BlackBox::WorkSoFar() const {
+  const WorkloadCounts counts = calls_.Counts();
+  LoadWork work{.operations = counts.ok,
+                .writes = counts.writes_ok,
+                .messages = network_.stats().messages,
+                .message_bytes = network_.stats().bytes};
+  for (const NodeId node : servers_) {
+    const DiskStats& disk = machine(node).disk().stats();
+    work.syncs += disk.syncs;
+    work.file_bytes_written += disk.bytes_written;
+    work.device_bytes_written += disk.device_bytes_written;
+    work.device_bytes_read += disk.device_bytes_read;
+  }
+  return work;
+}
+
 void BlackBox::Load() {
+  const LoadWork before = WorkSoFar();
   result_.load_began = world_.now();
   world_.StartScenarioClock();
   result_.history.CountTimesFrom(result_.load_began);
@@ -121,6 +146,17 @@ void BlackBox::Load() {
   for (const NodeId client : clients_) StartNode(&machine(client));
   loop_.RunTo(result_.load_began + scenario_.run.length);
   result_.load_ended = world_.scenario_now();
+  result_.metrics.load = WorkSoFar();
+  for (const auto amount :
+       {&LoadWork::operations, &LoadWork::writes, &LoadWork::messages,
+        &LoadWork::message_bytes, &LoadWork::syncs,
+        &LoadWork::file_bytes_written, &LoadWork::device_bytes_written,
+        &LoadWork::device_bytes_read}) {
+    result_.metrics.load.*amount -= before.*amount;
+  }
+  for (const NodeId node : servers_) {
+    result_.metrics.disk_bytes_used += machine(node).disk().used_bytes();
+  }
 }
 
 void BlackBox::AwaitService() {

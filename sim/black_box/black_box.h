@@ -76,6 +76,8 @@ class BlackBox : public FaultTarget {
   virtual DeathReport StopNode(Machine* host, Death death,
                                const PowerLossChoice& choice) = 0;
   virtual void SetPaused(Machine* host, bool paused);
+  // Starts the servers, and calls AwaitReady. An error ends the run.
+  virtual absl::Status Boot();
   // Runs loop() until the load may begin.
   virtual void AwaitReady() {}
   // True if no client will call anything any more.
@@ -89,6 +91,8 @@ class BlackBox : public FaultTarget {
 
   // Fires the faults that wait for this event.
   void Trigger(FaultEvent event, NodeId node);
+  // Writes a trace line of env::Component::kNode.
+  void Trace(NodeId node, Slice word, Slice detail);
   RunLoop& loop() { return loop_; }
   const Scenario& scenario() const { return scenario_; }
   Machine& machine(NodeId node) const { return *machines_.at(node); }
@@ -101,7 +105,7 @@ class BlackBox : public FaultTarget {
   void AwaitEnd();
   void Collect();
   void Note(NodeId node, reports::NodeEventKind kind, Slice note = {});
-  void Trace(NodeId node, Slice word, Slice detail);
+  LoadWork WorkSoFar() const;
 
   const Scenario& scenario_;
   const RunOptions& options_;

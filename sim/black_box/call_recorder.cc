@@ -75,6 +75,11 @@ void CallRecorder::End(OpIndex op, NodeId server, Outcome outcome) {
   history_->Complete(op, outcome, Now());
 }
 
+void CallRecorder::NoteLocalRead(OpIndex index) {
+  reports::Operation& op = history_->op(index);
+  op.read_asked = op.read_given = reports::ReadLevel::kLocal;
+}
+
 std::size_t CallRecorder::BeginTxn(NodeId client) {
   return history_->CallTxn(
       {.op_id = NextId(), .client = client.value() - kClientNodeBase}, Now());
@@ -88,7 +93,9 @@ reports::TxnAccess& CallRecorder::AccessOf(std::size_t index, Slice key) {
   return txn(index).accesses.emplace_back(reports::TxnAccess{.key = id});
 }
 
-void CallRecorder::EndTxn(std::size_t index, NodeId server, Outcome outcome) {
+void CallRecorder::EndTxn(std::size_t index, NodeId server, Outcome outcome,
+                          Slice error) {
+  txn(index).error = history_->InternName(error);
   if (server != kNoNode)
     txn(index).node = history_->InternName(NodeName(server));
   history_->CompleteTxn(index, outcome, Now());

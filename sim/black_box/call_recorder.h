@@ -36,6 +36,9 @@ class CallRecorder {
   // The client gave up. The operation may still take effect.
   void Abandoned(reports::OpIndex op);
 
+  // Call it after Begin if the get may return an old value.
+  void NoteLocalRead(reports::OpIndex op);
+
   // ---- transactions ----
   // Returns the index in History::transactions(). The caller adds the accesses.
   std::size_t BeginTxn(NodeId client);
@@ -44,7 +47,9 @@ class CallRecorder {
   }
   // The access of the transaction to `key`; a new one if it had none.
   reports::TxnAccess& AccessOf(std::size_t index, Slice key);
-  void EndTxn(std::size_t index, NodeId server, reports::Outcome outcome);
+  // A transaction that fails without an `error` has met a conflict.
+  void EndTxn(std::size_t index, NodeId server, reports::Outcome outcome,
+              Slice error = {});
   // The id of the write that stored `value`.
   static reports::Tag TagOf(Slice value);
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "sim/campaign/materialise.h"
+#include "sim/system/runs_on_host.h"
 
 namespace wringer::sim {
 namespace {
@@ -50,6 +51,9 @@ Scenario MakeCapsule(const Scenario& scenario, const RunResult& result,
       .at = verdict.at,
       .checkpoints = Checkpoints(result.digest_marks),
   };
+  if (const RunsOnHost* host = HostSystemOf(scenario)) {
+    host->NoteHost(result, &capsule);
+  }
   return capsule;
 }
 

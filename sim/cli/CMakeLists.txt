@@ -72,6 +72,7 @@ wringer_library(
   DEPS
     sim_cli
     sim_crashcheck
+    sim_guest
     sim_kv_doctor
     sim_score)
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/cli/terminal.h"
+#include "sim/system/runs_on_host.h"
 
 namespace wringer::cli {
 namespace {
@@ -29,8 +30,26 @@ sim::DigestTrail TrailOf(const sim::RunResult& result) {
   return {result.digest_marks, result.events, result.digest};
 }
 
+std::string CallDivergenceReport(const sim::Scenario& scenario,
+                                 std::uint64_t seed) {
+  const sim::RunsOnHost* const host = sim::HostSystemOf(scenario);
+  if (host == nullptr) return "";
+  sim::RunOptions options;
+  options.seed = seed;
+  host->RecordCalls(&options);
+  const auto first = sim::Run(scenario, options);
+  const auto second = sim::Run(scenario, options);
+  if (!first.ok() || !second.ok()) return "";
+  const std::string difference = host->CompareCalls(*first, *second).difference;
+  return difference.empty() ? "  Two further runs made equal system calls.\n"
+                            : difference;
+}
+
 std::string DivergenceReport(const sim::Scenario& scenario, std::uint64_t seed,
                              sim::EventWindow window) {
+  if (sim::HostSystemOf(scenario) != nullptr) {
+    return CallDivergenceReport(scenario, seed);
+  }
   sim::WindowRecorder left(window);
   sim::WindowRecorder right(window);
   const std::string where = absl::StrCat("  ", WindowText(window), "\n");

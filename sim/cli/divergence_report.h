@@ -27,6 +27,12 @@ std::string CapsuleDivergenceReport(const sim::Scenario& capsule,
                                     std::uint64_t seed,
                                     sim::EventWindow window);
 
+// For a system that runs on this machine (sim/system/runs_on_host.h): makes two
+// more runs, and shows the first system call in which they differ. Returns ""
+// for other systems.
+std::string CallDivergenceReport(const sim::Scenario& scenario,
+                                 std::uint64_t seed);
+
 }  // namespace wringer::cli
 
 #endif  // WR_SIM_CLI_DIVERGENCE_REPORT_H_

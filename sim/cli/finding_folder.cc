@@ -9,12 +9,14 @@
 #include "reports/render/story.h"
 #include "sim/campaign/capsule.h"
 #include "sim/campaign/results_dir.h"
+#include "sim/cli/divergence_report.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/run_report_of.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/system/runs_on_host.h"
 
 namespace wringer::cli {
 namespace {
@@ -97,6 +99,9 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
       absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule))});
   sim::RunOptions options;
   options.seed = result.seed;
+  if (const sim::RunsOnHost* host = sim::HostSystemOf(scenario)) {
+    host->KeepNodesIn((place / "nodes").string(), &options);
+  }
   options.run_observers = reporter.run_observers();
   options.trace_sink = [&](const sim::TraceLine& line) {
     // The preload matters only if the run ended in it.
@@ -117,6 +122,15 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   return saved;
 }
 
+std::string ReplayText(const sim::Scenario& scenario, std::uint64_t seed,
+                       bool same, const reports::Style& style) {
+  if (same) return "Verified replayed once: same digest, same verdict.\n";
+  return style.Paint(reports::Color::kBad,
+                     "NOT DETERMINISTIC: a second run was different; see "
+                     "`verify`.\n") +
+         CallDivergenceReport(scenario, seed);
+}
+
 absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,
                      const sim::RunResult& result, const sim::Verdict& verdict,
                      const reports::Style& style, std::string* replay,
@@ -131,11 +145,9 @@ absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,
                       SaveFindingIn(place, scenario, result, verdict));
   *replay = absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule));
   *said = absl::StrCat(
-      "\nSaved    ", place, "/     (report.html, capsule, history, trace)\n",
-      saved.verified ? "Verified replayed once: same digest, same verdict.\n"
-                     : style.Paint(reports::Color::kBad,
-                                   "NOT DETERMINISTIC: a second run was "
-                                   "different; see `verify`.\n"));
+      "\nSaved    ", place, "/     (report.html, capsule, history, trace",
+      sim::HostSystemOf(scenario) != nullptr ? ", logs, disks)\n" : ")\n",
+      ReplayText(scenario, result.seed, saved.verified, style));
   return absl::OkStatus();
 }
 

@@ -43,6 +43,11 @@ absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,
                      const reports::Style& style, std::string* replay,
                      std::string* said);
 
+// Says whether a second run was the `same`. If not, it may make more runs to
+// find the first difference.
+std::string ReplayText(const sim::Scenario& scenario, std::uint64_t seed,
+                       bool same, const reports::Style& style);
+
 }  // namespace wringer::cli
 
 #endif  // WR_SIM_CLI_FINDING_FOLDER_H_

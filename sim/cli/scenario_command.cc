@@ -19,6 +19,7 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/run/run.h"
+#include "sim/scenario/file/reference.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 
@@ -54,6 +55,20 @@ int CheckFiles(const CommonOptions& common, const ScenarioOptions& options) {
     bad |= !result.ok();
   }
   return bad ? kUsage : kHeld;
+}
+
+// An argument names the system whose own keys are wanted.
+int Reference(const ScenarioOptions& options) {
+  if (options.paths.empty()) Out(sim::ScenarioReference());
+  for (const std::string& name : options.paths) {
+    const sim::System* const system = sim::FindSystem(name);
+    if (system == nullptr) {
+      return Complain(absl::StrCat("there is no system \"", name, "\""),
+                      "known: " + Listed(sim::SystemNames()));
+    }
+    Out(sim::ReferenceOf(*system));
+  }
+  return kHeld;
 }
 
 int Dump(const CommonOptions& common, const ScenarioOptions& options) {
@@ -257,10 +272,7 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
     Out(sim::ScenarioJsonSchema());
     return kHeld;
   }
-  if (options.verb == "reference") {
-    Out(sim::ScenarioReference());
-    return kHeld;
-  }
+  if (options.verb == "reference") return Reference(options);
   const std::vector<Slice> verbs = {"check", "dump",   "list",
                                     "fmt",   "schema", "reference"};
   return Complain(

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "sim/campaign/sweep/files.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
@@ -169,7 +170,10 @@ class MatrixMaker {
 // Returns kInvalidArgument if a value of an axis is invalid: no design can run
 // with it, and a scenario with only this setting is invalid, too.
 absl::Status CheckValues(const std::vector<Axis>& axes,
-                         const DesignMatrix& matrix) {
+                         const DesignMatrix& matrix,
+                         const sim::Scenario& base) {
+  // The scenarios of other systems have keys that are required.
+  if (!sim::TraitsOf(base).transparent) return absl::OkStatus();
   for (std::size_t i = 0; i < axes.size(); ++i) {
     for (const std::string& value : axes[i].values) {
       const bool runs = absl::c_any_of(
@@ -242,7 +246,7 @@ absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
                                          const sim::Scenario& base) {
   WR_ASSIGN_OR_RETURN(const std::vector<Axis> axes, AxesOf(options, base));
   DesignMatrix matrix = MatrixMaker(options, axes).Make();
-  WR_RETURN_IF_ERROR(CheckValues(axes, matrix));
+  WR_RETURN_IF_ERROR(CheckValues(axes, matrix, base));
   if (matrix.cells.empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat("none of these designs can run: ", matrix.left_out[0]));

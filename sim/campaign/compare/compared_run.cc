@@ -156,7 +156,10 @@ std::string DefectOf(const sim::JudgedRun& run) {
         rule == sim::Rule::kCarriesLoad ||
         (rule == sim::Rule::kFencing && !run.scenario.workload.fencing) ||
         broken.id == "safety/late-convergence";
-    if (!broken.excused && !no_bug) return TextOf(run, broken);
+    // We do not know what another system guarantees, so we only measure it.
+    const bool measured =
+        IsOfCheck(broken.result) && !sim::TraitsOf(run.scenario).transparent;
+    if (!broken.excused && !no_bug && !measured) return TextOf(run, broken);
   }
   if (run.result.end == sim::RunEnd::kEventLimit) {
     return "the run passed its limit of events";

@@ -49,10 +49,11 @@ std::string CommonValue(const std::vector<DesignCell>& cells, Slice path) {
 std::string MixText(const std::vector<DesignCell>& cells) {
   std::vector<std::string> parts;
   for (const char* kind : {"get", "put", "delete", "cas", "scan", "merge",
-                           "transfer", "multi", "pair", "lock"}) {
+                           "transfer", "multi", "pair", "lock", "append"}) {
     const std::string weight =
         CommonValue(cells, absl::StrCat("workload.mix.", kind));
-    if (weight != "0") parts.push_back(absl::StrCat(kind, " ", weight));
+    if (weight.empty() || weight == "0") continue;
+    parts.push_back(absl::StrCat(kind, " ", weight));
   }
   return absl::StrJoin(parts, ", ");
 }
@@ -126,13 +127,16 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
     return cell.scenario.faults == cells[0].scenario.faults;
   });
   const std::string clients = value("workload.clients");
-  const std::string nodes = value("cluster.nodes");
+  std::string nodes = value("cluster.nodes");
+  if (nodes.empty()) nodes = absl::StrCat(cells[0].scenario.cluster.nodes);
+  const std::string sizes = value("workload.values");
   std::vector<std::string> lines = {
-      absl::StrCat(
-          "Workload: ", clients, clients == "1" ? " client" : " clients",
-          ", pace ", value("workload.pace"), ", ", MixText(cells), " on ",
-          value("workload.keys.count"), " keys, values of ",
-          value("workload.values"), ", ", value("run.length"), " a run."),
+      absl::StrCat("Workload: ", clients,
+                   clients == "1" ? " client" : " clients", ", pace ",
+                   value("workload.pace"), ", ", MixText(cells), " on ",
+                   value("workload.keys.count"), " keys, ",
+                   sizes.empty() ? "" : absl::StrCat("values of ", sizes, ", "),
+                   value("run.length"), " a run."),
       absl::StrCat("Hardware, simulated: ", nodes,
                    nodes == "1" ? " node" : " nodes", ", disk ",
                    value("disk.device"), ", network ", value("network.profile"),

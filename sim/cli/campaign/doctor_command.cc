@@ -9,6 +9,7 @@
 #include "reports/history/json_writer.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/terminal.h"
+#include "sim/guest/guests.h"
 #include "sim/kv/doctor/doctor_checks.h"
 
 namespace wringer::cli {
@@ -43,6 +44,17 @@ std::string Sign(Health health, const reports::Style& style) {
       break;
   }
   return style.Paint(Color::kBad, style.Sign("\u2717", "x"));
+}
+
+// Only scenarios with `system = "programs"` need this, so it cannot fail the
+// examination.
+Diagnosis CheckGuests() {
+  const absl::Status allowed = sim::guest::CheckMachine();
+  return {.health = allowed.ok() ? Health::kGood : Health::kUnknown,
+          .name = "programs as nodes",
+          .text = allowed.ok()
+                      ? "ptrace, seccomp and user namespaces are allowed"
+                      : std::string(allowed.message())};
 }
 
 class Examination {
@@ -119,6 +131,7 @@ int Doctor(const CommonOptions& common, const DoctorOptions& options) {
   examination.Add(CheckCanary());
   examination.Begin("workers that crash, hang or use too much memory");
   examination.Add(CheckWorkers());
+  examination.Add(CheckGuests());
   if (options.deep) {
     Err("wringer: --deep builds four trees (build/release, build/matrix/*) and "
         "runs the gallery in each;\n"

@@ -12,6 +12,7 @@
 #include "sim/campaign/seed_corpus.h"
 #include "sim/cli/campaign/corpus_files.h"
 #include "sim/cli/campaign/sweep_report.h"
+#include "sim/cli/divergence_report.h"
 #include "sim/cli/finding_folder.h"
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
@@ -95,7 +96,13 @@ absl::StatusOr<std::string> KeepCapsule(const sim::Scenario& scenario,
   options.seed = kind.seed;
   WR_ASSIGN_OR_RETURN(const sim::RunResult result, sim::Run(scenario, options));
   const sim::Verdict verdict = Judge(scenario, result);
-  if (result.digest != kind.digest || verdict.passed()) return std::string();
+  if (result.digest != kind.digest) {
+    Err(absl::StrCat("warning: seed ", SeedText(kind.seed), " of ",
+                     kind.scenario, " gave another run when it was repeated\n",
+                     CallDivergenceReport(scenario, kind.seed)));
+    return std::string();
+  }
+  if (verdict.passed()) return std::string();
   WR_ASSIGN_OR_RETURN(const SavedFinding saved,
                       SaveFindingIn(folder, scenario, result, verdict));
   return saved.capsule;

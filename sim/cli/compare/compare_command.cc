@@ -35,6 +35,7 @@
 #include "sim/kv/design/risk.h"
 #include "sim/kv/design/spare.h"
 #include "sim/kv/scenario/kv_spec.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
@@ -196,6 +197,11 @@ class Compare {
         LoadOrComplain(common_, options_.scenario, options_.settings);
     if (!base) return kUsage;
     if (!CanWriteTo(options_.html, "--html")) return kUsage;
+    known_design_ = sim::TraitsOf(*base).transparent;
+    if (!options_.rates.empty() && !known_design_) {
+      return Complain("--a-year needs to know how a system copies its data",
+                      "it works only for Wringer's own database");
+    }
     if (!options_.rates.empty()) {
       const std::string wrong = reports::ParseRates(options_.rates, &rates_);
       if (!wrong.empty()) return Complain(absl::StrCat("--a-year: ", wrong));
@@ -230,7 +236,9 @@ class Compare {
     for (const DesignCell& cell : matrix_.cells) {
       designs.push_back(cell.scenario);
     }
-    const std::vector<sim::Risk> risks = sim::RisksOf(designs);
+    const std::vector<sim::Risk> risks =
+        known_design_ ? sim::RisksOf(designs)
+                      : std::vector<sim::Risk>(designs.size());
     constexpr std::uint32_t kByOperator =
         1u << static_cast<int>(sim::FaultClass::kConfig);
     for (const DesignCell& cell : matrix_.cells) {
@@ -600,6 +608,7 @@ class Compare {
   const CommonOptions& common_;
   const CompareOptions& options_;
   DesignMatrix matrix_;
+  bool known_design_ = false;  // the scenario is one of our database
   std::uint64_t seeds_ = 0;
   Comparison c_;
   reports::FailureRates rates_;     // --a-year

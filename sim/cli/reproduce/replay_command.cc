@@ -23,6 +23,7 @@
 #include "sim/explain/failure.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/run/run.h"
+#include "sim/system/runs_on_host.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::cli {
@@ -82,12 +83,23 @@ void WarnOfBuild(const sim::CapsuleSpec& capsule) {
                    BuildLine(), "\n"));
 }
 
+// Returns true if the capsule's run has used other files or another machine.
+bool WarnOfHost(const sim::Scenario& capsule) {
+  const sim::RunsOnHost* const host = sim::HostSystemOf(capsule);
+  if (host == nullptr) return false;
+  const std::vector<std::string> changes = host->HostChanges(capsule);
+  for (const std::string& change : changes) {
+    Err(absl::StrCat("warning: ", change, "\n"));
+  }
+  return !changes.empty();
+}
+
 // Returns kHeld if the run is the same as the capsule's run. Otherwise prints
 // where the two begin to differ, and returns an error code unless `force` is
 // set. `say` is Out or Err, because stdout may be reserved for a JSON document.
 int CompareWithCapsule(const sim::Scenario& scenario,
                        const sim::RunResult& result, bool force,
-                       void (*say)(Slice text)) {
+                       bool other_host, void (*say)(Slice text)) {
   const auto trail = sim::TrailOf(*scenario.capsule);
   if (!trail.ok()) {
     return Complain(trail.status().message(),
@@ -119,6 +131,8 @@ int CompareWithCapsule(const sim::Scenario& scenario,
   if (own) {
     say(absl::StrCat("  Two runs of this build differ as well:\n",
                      DivergenceReport(scenario, result.seed, *own)));
+  } else if (other_host) {
+    say("  Two runs here agree, so the warnings above name the cause.\n");
   } else {
     say(
         absl::StrCat("  Two runs of this build agree, so the capsule is from "
@@ -188,6 +202,7 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   if (!IsWhole(*scenario, options)) return kUsage;
   OutRunHead(common, options.scenario, *scenario, seed);
   if (checked) WarnOfBuild(*scenario->capsule);
+  const bool other_host = checked && WarnOfHost(*scenario);
   const std::int64_t began = sim::HostNanos();
   const auto result = RunWithProgress(common, *scenario, *run,
                                       /*in_debugger=*/stop.has_value());
@@ -197,7 +212,7 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const std::int64_t real_ns = sim::HostNanos() - began;
   if (checked) {
     const int code = CompareWithCapsule(*scenario, *result, options.force,
-                                        common.json ? Err : Out);
+                                        other_host, common.json ? Err : Out);
     if (code != kHeld) return code;
   }
   const sim::Verdict verdict = Judge(*scenario, *result);

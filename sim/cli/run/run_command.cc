@@ -12,6 +12,7 @@
 #include "sim/explain/failure.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/run/run.h"
+#include "sim/system/runs_on_host.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::cli {
@@ -34,12 +35,19 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const std::int64_t real_ns = sim::HostNanos() - began;
   std::string replay = run->replay_line;
   std::string saved;
-  if (options.keep && !verdict.passed() && FailureOf(verdict).happened() &&
-      !options.until && result->end != sim::RunEnd::kWallLimit) {
+  const bool failed = !verdict.passed() && FailureOf(verdict).happened() &&
+                      !options.until && result->end != sim::RunEnd::kWallLimit;
+  if (failed && options.keep) {
     const absl::Status kept = KeepRun(common, scenario, *result, verdict,
                                       StyleFor(common, 1), &replay, &saved);
     // If the run cannot be saved, still report its failure.
     if (!kept.ok()) Err(absl::StrCat("warning: ", kept.message(), "\n"));
+  } else if (failed && sim::HostSystemOf(scenario) != nullptr) {
+    sim::RunOptions plain;
+    plain.seed = seed;
+    const auto again = sim::Run(scenario, plain);
+    const bool same = again.ok() && again->digest == result->digest;
+    saved = "\n" + ReplayText(scenario, seed, same, StyleFor(common, 1));
   }
   const PrintedRun printed{
       scenario, *result, verdict,        subject,

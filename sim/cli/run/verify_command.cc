@@ -12,7 +12,7 @@
 #include "sim/cli/terminal.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/run/run.h"
-#include "sim/system/system.h"
+#include "sim/system/runs_on_host.h"
 #include "sim/world/core/divergence.h"
 
 namespace wringer::cli {
@@ -32,13 +32,16 @@ struct Comparison {
   // False if the time limit stopped a run, so that the runs were not compared.
   bool compared = true;
   std::optional<sim::EventWindow> window;
+  std::optional<sim::CallComparison> calls;  // if the nodes are programs
 
+  bool calls_differ() const { return calls && !calls->difference.empty(); }
   // Equal runs prove little if a limit stopped them early.
   bool cut_short() const {
     return !compared || runs[0].end == sim::RunEnd::kEventLimit;
   }
   int code() const {
-    return window ? kNotDeterministic : cut_short() ? kInconclusive : kHeld;
+    if (window || calls_differ()) return kNotDeterministic;
+    return cut_short() ? kInconclusive : kHeld;
   }
 };
 
@@ -47,6 +50,8 @@ absl::StatusOr<Comparison> RunTwice(const CommonOptions& common,
                                     std::uint64_t seed) {
   sim::RunOptions options;
   options.seed = seed;
+  const sim::RunsOnHost* const host = sim::HostSystemOf(scenario);
+  if (host != nullptr) host->RecordCalls(&options);
   Comparison both;
   for (sim::RunResult& run : both.runs) {
     auto result = RunWithProgress(common, scenario, options);
@@ -57,6 +62,9 @@ absl::StatusOr<Comparison> RunTwice(const CommonOptions& common,
   }
   both.window =
       sim::FirstDifference(TrailOf(both.runs[0]), TrailOf(both.runs[1]));
+  if (host != nullptr) {
+    both.calls = host->CompareCalls(both.runs[0], both.runs[1]);
+  }
   return both;
 }
 
@@ -75,7 +83,13 @@ std::string VerifyJson(const std::string& path, std::uint64_t seed,
   json.End().Field("events", both.compared ? both.runs[0].events : 0);
   json.Key("differ_between_events").Array();
   if (both.window) json.Uint(both.window->after).Uint(both.window->last);
-  json.End().End();
+  json.End();
+  if (both.calls) {
+    json.Field("system_calls", both.calls->calls);
+    json.Key("digest_of_calls").Hex(both.calls->digest);
+    json.Field("first_differing_call", both.calls->difference);
+  }
+  json.End();
   return out + "\n";
 }
 
@@ -87,15 +101,23 @@ std::string VerifyText(const sim::Scenario& scenario, std::uint64_t seed,
                         DurationText(scenario.run.limits.wall),
                         " of real time (run.limits.wall)\n");
   }
+  if (both.calls_differ()) {
+    return "FAIL   not deterministic\n" + both.calls->difference;
+  }
   if (!both.window && both.cut_short()) {
     return absl::StrCat(
         "INCONCLUSIVE   the runs are equal, but both were stopped after ",
         CountText(first.events), " events (run.limits.events)\n");
   }
   if (!both.window) {
-    return absl::StrCat("PASS   two runs of ", CountText(first.events),
-                        " events, same digest ", DigestText(first.digest),
-                        "\n");
+    return absl::StrCat(
+        "PASS   two runs of ", CountText(first.events), " events, same digest ",
+        DigestText(first.digest),
+        both.calls ? absl::StrCat("; all ", CountText(both.calls->calls),
+                                  " system calls are equal, digest ",
+                                  DigestText(both.calls->digest))
+                   : "",
+        "\n");
   }
   return absl::StrCat("FAIL   not deterministic: digests ",
                       DigestText(first.digest), " and ",

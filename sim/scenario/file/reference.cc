@@ -1,5 +1,7 @@
 // The reference page of the format, in Markdown: one table of keys for every
 // table of the file.
+#include "sim/scenario/file/reference.h"
+
 #include <string>
 
 #include "absl/strings/match.h"
@@ -97,6 +99,17 @@ void Describe(const Table& table, const std::string& path, bool row,
 std::string ScenarioReference() {
   std::string out;
   Describe(DefaultSystem().table(), "", false, &out);
+  return out;
+}
+
+std::string ReferenceOf(const System& system) {
+  Table own = system.table();
+  std::erase_if(own.fields, [](const Field& field) {
+    const Field* const usual = DefaultSystem().table().Find(field.key);
+    return usual != nullptr && usual->table == field.table;
+  });
+  std::string out;
+  Describe(own, "", false, &out);
   return out;
 }
 

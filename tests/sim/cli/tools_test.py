@@ -31,7 +31,7 @@ class Doctor(InScratch):
         self.assertEqual(sick, [])
         self.assertEqual(done.returncode, 0, done.stderr)
         good = {c["name"] for c in doc["checks"] if c["health"] == "good"}
-        for name in ("repeat", "digests", "canary", "workers", "bite crash",
+        for name in ("repeat", "digests", "canary", "workers", "programs as nodes", "bite crash",
                      "bite partition", "bite bit-rot", "bite membership"):
             self.assertIn(name, good)
         self.assertEqual(
