@@ -8,7 +8,7 @@ wringer_library(
 
 wringer_library(
   sim_guest_client
-  SOURCES client/etcd_client.cc client/redis_client.cc
+  SOURCES client/etcd_client.cc client/postgres_client.cc client/redis_client.cc
   HEADERS client/outcome.h
   DEPS reports_history sim_guest_net
   PRIVATE_DEPS absl::strings)

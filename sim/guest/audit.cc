@@ -2,8 +2,11 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "engine/base/hash.h"
 #include "engine/base/random.h"
 #include "sim/crashcheck/tracer/host_io.h"
@@ -62,6 +65,19 @@ std::vector<std::string> ChangedHostFiles(const std::vector<HostFile>& files) {
     if (Hash64(ReadText(file.path)) != file.hash) changed.push_back(file.path);
   }
   return changed;
+}
+
+std::string MachineText() {
+  const std::string release = ReadText("/proc/sys/kernel/osrelease");
+  const std::string cpus = ReadText("/proc/cpuinfo");
+  Slice model = "an unknown CPU";
+  for (const Slice line : absl::StrSplit(cpus, '\n')) {
+    if (!absl::StartsWith(line, "model name")) continue;
+    model = line.substr(line.find(':') + 1);
+    break;
+  }
+  return absl::StrCat("Linux ", absl::StripAsciiWhitespace(release), ", ",
+                      absl::StripAsciiWhitespace(model));
 }
 
 std::vector<HostFile> Audit::HostFiles() const {

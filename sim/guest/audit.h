@@ -50,6 +50,9 @@ struct HostFile {
 // at all.
 std::vector<std::string> ChangedHostFiles(const std::vector<HostFile>& files);
 
+// "Linux 6.1.0-13-amd64, AMD EPYC 7R13 Processor". Guests can see both.
+std::string MachineText();
+
 class Audit {
  public:
   // Covers time, node, thread and number of each trapped call, the bytes sent

@@ -32,6 +32,8 @@ namespace wringer::sim::guest {
 
 // The working folder of all guests. It is the root of their node's disk.
 inline constexpr char kDataFolder[] = "/data";
+// Has GuestOptions::files.
+inline constexpr char kFilesFolder[] = "/files";
 
 struct GuestNode {
   // The node's clock and CPU. Guests boots and fences it; nobody else may.
@@ -85,6 +87,9 @@ struct GuestOptions {
   // Guests see /usr, /etc, /opt and the like, and these folders of the host at
   // their own paths. They cannot change any of them.
   std::vector<std::string> host_folders{};
+  // The texts of files that all guests find in kFilesFolder, read-only, by
+  // name.
+  StringMap<std::string> files{};
   // Traps every system call, and keeps a record of it. The run stays the same.
   bool audit = false;
   // A thread that uses this much real CPU time without a system call is killed,
@@ -155,6 +160,8 @@ class Guests {
   virtual void Pause(NodeId node) = 0;
   virtual void Resume(NodeId node) = 0;
   virtual bool Paused(NodeId node) const = 0;
+  // True if a guest accepts TCP connections on this port of the node.
+  virtual bool IsListening(NodeId node, std::uint16_t port) const = 0;
   // Resets the node's TCP connections with others, and returns their number.
   virtual std::size_t ResetConnections(NodeId node) = 0;
 

@@ -2,9 +2,22 @@ add_compile_options(${WR_RARE_FLAGS})
 
 wringer_library(
   sim_programs
-  SOURCES programs_run.cc programs_system.cc register_client.cc
-  HEADERS programs_spec.h
+  SOURCES
+    clients/built_in_stores.cc
+    clients/client_program.cc
+    clients/list_transaction.cc
+    clients/workload_client.cc
+    connection_log.cc
+    host_record.cc
+    node_output.cc
+    operator_commands.cc
+    programs_run.cc
+    programs_system.cc
+    spec/programs_checks.cc
+    spec/programs_schema.cc
+    spec/programs_spec.cc
+  HEADERS clients/store.h
   DEPS sim_black_box sim_guest sim_guest_client sim_scenario_format
-  PRIVATE_DEPS absl::strings)
+  PRIVATE_DEPS sim_program_check absl::flat_hash_map absl::strings)
 target_link_options(sim_programs INTERFACE
                     LINKER:--undefined=wringer_programs_system)

@@ -90,12 +90,13 @@ absl::StatusOr<reports::Json> EtcdClient::Post(Slice path, Slice body) {
   return UnknownEffect(reply.status().message());
 }
 
-absl::StatusOr<std::optional<std::string>> EtcdClient::Get(Slice key) {
+absl::StatusOr<std::optional<std::string>> EtcdClient::Get(Slice key,
+                                                           bool serializable) {
   WR_ASSIGN_OR_RETURN(
       const reports::Json reply,
       Post("/v3/kv/range",
            absl::StrCat("{", BytesField("key", key), ",\"serializable\":",
-                        options_.serializable_reads ? "true}" : "false}")));
+                        serializable ? "true}" : "false}")));
   const std::vector<reports::Json> found = Member(reply, "kvs").items;
   std::optional<std::string> value;
   if (!found.empty() &&

@@ -23,8 +23,6 @@ struct EtcdClientOptions {
   // After a failure, the next one is tried. REQUIRES: not empty.
   std::vector<Endpoint> servers{};
   Nanos timeout = kSecond;  // of one call
-  // The server answers reads from its own copy, which may be stale.
-  bool serializable_reads = false;
 };
 
 class EtcdClient {
@@ -34,13 +32,16 @@ class EtcdClient {
         options_(std::move(options)),
         stream_(stack) {}
 
-  // Nothing if the key does not exist.
-  absl::StatusOr<std::optional<std::string>> Get(Slice key);
+  // Nothing if the key does not exist. With `serializable`, the server answers
+  // from its own copy, which may be stale.
+  absl::StatusOr<std::optional<std::string>> Get(Slice key,
+                                                 bool serializable = false);
   absl::Status Put(Slice key, Slice value);
   // Returns false if the key does not have the value `expected`.
   absl::StatusOr<bool> CompareAndSet(Slice key, Slice expected, Slice value);
   // Whether the server that answers believes that it is the leader.
   absl::StatusOr<bool> IsLeader();
+  Endpoint server() const { return stream_.remote(); }
 
  private:
   absl::StatusOr<reports::Json> Post(Slice path, Slice body);

@@ -5,6 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 
 namespace wringer::sim::guest {
@@ -20,6 +21,17 @@ constexpr Slice kRefusals[] = {
 
 absl::Status NotResp() {
   return absl::DataLossError("the reply is not in the Redis protocol");
+}
+
+// Servers name each other by address, or by host name: "n2:6379".
+std::optional<Endpoint> ParseServer(Slice text) {
+  if (!absl::ConsumePrefix(&text, "n")) return ParseEndpoint(text);
+  return ParseEndpoint(absl::StrCat("10.0.0.", text));
+}
+
+bool IsRefusal(Slice code) {
+  return code == "MOVED" || code == "ASK" ||
+         absl::c_linear_search(kRefusals, code);
 }
 
 }  // namespace
@@ -86,7 +98,7 @@ absl::Status RedisClient::Connect(Nanos deadline) {
   const std::optional<Endpoint> primary =
       named.items.size() != 2
           ? std::nullopt
-          : ParseEndpoint(named.items[0].text + ":" + named.items[1].text);
+          : ParseServer(named.items[0].text + ":" + named.items[1].text);
   if (!primary) return absl::NotFoundError("the Sentinel names no primary");
   WR_RETURN_IF_ERROR(LogIn(*primary, deadline));
   WR_ASSIGN_OR_RETURN(const RedisReply role, Exchange({"ROLE"}, deadline));
@@ -99,7 +111,7 @@ absl::Status RedisClient::Connect(Nanos deadline) {
 // `error` is "MOVED 3999 10.0.0.2:6379", or the same with ASK.
 absl::Status RedisClient::Redirect(Slice error, Nanos deadline) {
   const std::optional<Endpoint> to =
-      ParseEndpoint(error.substr(error.rfind(' ') + 1));
+      ParseServer(error.substr(error.rfind(' ') + 1));
   if (!to) return absl::NotFoundError(error);
   WR_RETURN_IF_ERROR(LogIn(*to, deadline));
   if (error.front() == 'M') return absl::OkStatus();
@@ -122,7 +134,7 @@ absl::StatusOr<RedisReply> RedisClient::Call(
     if (code == "MOVED" || code == "ASK") {
       ready = redirections < kMostRedirections ? Redirect(error, deadline)
                                                : NoEffect(error);
-    } else if (absl::c_linear_search(kRefusals, code)) {
+    } else if (IsRefusal(code)) {
       ready = NoEffect(error);
     } else {
       return UnknownEffect(error);
@@ -130,6 +142,22 @@ absl::StatusOr<RedisReply> RedisClient::Call(
   }
   stream_.Close();
   return NoEffect(ready.message());
+}
+
+absl::StatusOr<RedisReply> RedisClient::Continue(
+    const std::vector<std::string>& command) {
+  if (!stream_.idle()) {
+    stream_.Close();
+    return NoEffect("the connection has ended");
+  }
+  absl::StatusOr<RedisReply> reply =
+      Exchange(command, runtime_.Monotonic() + options_.timeout);
+  if (reply.ok() && reply->type != RedisReply::Type::kError) return reply;
+  stream_.Close();
+  if (!reply.ok()) return UnknownEffect(reply.status().message());
+  const Slice error = reply->text;
+  return IsRefusal(error.substr(0, error.find(' '))) ? NoEffect(error)
+                                                     : UnknownEffect(error);
 }
 
 }  // namespace wringer::sim::guest

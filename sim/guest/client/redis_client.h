@@ -42,6 +42,10 @@ class RedisClient {
   // fails, or the server says that it is a replica. An error reply is an error
   // as in outcome.h. May yield.
   absl::StatusOr<RedisReply> Call(const std::vector<std::string>& command);
+  // Like Call, but only on the connection of the last command, as WAIT and the
+  // commands after WATCH need it. An error ends the connection.
+  absl::StatusOr<RedisReply> Continue(const std::vector<std::string>& command);
+  Endpoint server() const { return stream_.remote(); }
 
  private:
   absl::Status Connect(Nanos deadline);

@@ -42,6 +42,7 @@ absl::Status TcpStream::Await(absl::FunctionRef<bool()> ready, Nanos deadline) {
 
 absl::Status TcpStream::Connect(Endpoint to, Nanos deadline) {
   Close();
+  remote_ = to;
   connection_ = stack_->Connect(to);
   const absl::Status status =
       Await([&] { return connection_->state() == TcpConnection::State::kOpen; },

@@ -41,6 +41,8 @@ class TcpStream {
   // Does not yield.
   void Close();
   bool connected() const { return connection_ != nullptr; }
+  // The argument of the last Connect.
+  Endpoint remote() const { return remote_; }
 
   // True if the connection is open in both directions, and nothing is unread.
   bool idle() const;
@@ -58,6 +60,7 @@ class TcpStream {
 
   NetworkStack* const stack_;
   std::shared_ptr<TcpConnection> connection_;
+  Endpoint remote_;
   std::string buffer_;
 };
 

@@ -75,7 +75,8 @@ absl::StatusOr<std::string> CheckHostFolder(const std::string& folder) {
     return absl::StartsWith(path + "/", absl::StrCat(own, "/"));
   };
   if (path.empty() || path == "/tmp" || path == "/var" || path == "/run" ||
-      is_in(kDataFolder) || is_in("/proc") || is_in("/sys") || is_in("/dev")) {
+      is_in(kDataFolder) || is_in(kFilesFolder) || is_in("/proc") ||
+      is_in("/sys") || is_in("/dev")) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the host folder '", folder,
         "' would hide a folder of the guests. Move its files to another one"));
@@ -115,6 +116,9 @@ class Supervisor final : public Guests {
   void Resume(NodeId node) override { KernelOf(node).set_paused(false); }
   bool Paused(NodeId node) const override {
     return Up(node) && KernelOf(node).paused();
+  }
+  bool IsListening(NodeId node, std::uint16_t port) const override {
+    return Up(node) && Of(node).network->IsListening({kAnyAddress, port});
   }
   std::size_t ResetConnections(NodeId node) override {
     const auto& network = Of(node).network;
@@ -190,6 +194,13 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
   run_.on_exit = [this](const CommandExit& exit) { OnExit(exit); };
   plan_.working_folder = kDataFolder;
   plan_.root = PlanRoot(options_.host_folders, hosts, kDataFolder);
+  // The last step makes the tree read-only.
+  std::vector<RootStep> files = {{RootStep::Kind::kFolder, kFilesFolder}};
+  for (const auto& [name, text] : options_.files) {
+    files.push_back(
+        {RootStep::Kind::kFile, absl::StrCat(kFilesFolder, "/", name), text});
+  }
+  plan_.root.insert(plan_.root.end() - 1, files.begin(), files.end());
   plan_.filter = run_.calls.MakeFilter(options_.audit);
 }
 

@@ -70,6 +70,18 @@ foreach(
                                 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endforeach()
 
+# Sanitizers change the system calls of a guest, and make each start slow.
+if(NOT WR_SANITIZE)
+  add_test(
+    NAME sim_wringerd_guest_test
+    COMMAND
+      python3 ${CMAKE_CURRENT_SOURCE_DIR}/wringerd_guest_test.py
+      $<TARGET_FILE:wringer> ${CMAKE_SOURCE_DIR})
+  set_tests_properties(
+    sim_wringerd_guest_test PROPERTIES LABELS sim
+                                       ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+endif()
+
 wringer_test(
   sim_cli_parts_test
   SOURCES

@@ -1,47 +1,187 @@
-"""Unmodified programs as nodes: the scenarios of sim/programs/gallery, and their controls.
+"""Unmodified programs as nodes. scripts/programs-gallery runs the large servers.
 
     programs_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import glob
+import json
 import os
+import pathlib
+import subprocess
 import sys
 import unittest
 
 import house
 
-SENTINEL = "sim/programs/gallery/redis-sentinel.toml"
+FIRST = "sim/programs/first.toml"
 POWER = "sim/programs/gallery/redis-power-loss.toml"
+TRANSACTIONS = "tests/sim/programs/transactions.toml"
+SHELL = """format = 1
+system = "programs"
+name = "shell"
+seed = 1
+run = { length = "2s", settle = "1s" }
+[[guests]]
+nodes = ["n1"]
+"""
+IDLE = SHELL + 'run = "sleep 1000"\n'
 
 
-class Programs(house.InScratch):
+class WithPrograms(house.InScratch):
     def call(self, code, *words):
         done = house.wringer(*words, "--out", self.results)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done.stdout + done.stderr
+        return " ".join((done.stdout + done.stderr).split())
 
-    def test_sentinel_loses_writes_unless_they_wait_for_the_replicas(self):
-        said = self.call(0, "run", SENTINEL, "--no-keep", "--html", self.path("page.html"))
-        self.assertIn("shows safety/lost-ack", said)
-        self.assertGreater(os.path.getsize(self.path("page.html")), 0)
-        said = self.call(0, "run", SENTINEL, "--no-expect", "--set", "client.wait_for_replicas=2")
-        self.assertIn("✓ no acknowledged write lost", said)
+    def run_text(self, code, text, *words):
+        return self.call(code, "run", self.write("scenario.toml", text), *words)
 
-    def test_a_power_loss_takes_what_redis_has_not_synced(self):
-        self.assertIn("safety/lost-ack", self.call(1, "run", POWER, "--no-expect"))
-        capsule = glob.glob(self.folder + "/**/capsule.toml", recursive=True)[0]
-        self.assertIn("safety/lost-ack", self.call(1, "replay", capsule))
-        self.call(0, "verify", capsule)
+    def found(self, name):
+        return next(pathlib.Path(self.results).glob("*/findings/*/" + name))
+
+
+class Gallery(WithPrograms):
+    def test_the_stories_of_redis_fail_and_their_controls_pass(self):
+        done = subprocess.run([os.path.join(house.SOURCE, "scripts/programs-gallery"), "redis"], check=False,
+                              env=house.environment({"WRINGER": house.WRINGER}), capture_output=True, text=True)
+        self.assertEqual((done.returncode, done.stdout.count("ok  ")), (0, 4), done.stdout + done.stderr)
+
+    def test_all_files_are_valid(self):
+        self.call(0, "scenario", "check", *glob.glob(house.SOURCE + "/sim/programs/**/*.toml", recursive=True))
+
+    def test_the_reference_is_that_of_the_schema(self):
+        page = pathlib.Path(house.SOURCE, "sim/programs/reference.md").read_text(encoding="utf-8")
+        self.assertEqual(page.split("-->\n")[1], house.wringer("scenario", "reference", "programs").stdout)
+
+
+class Failures(WithPrograms):
+    def test_a_failure_keeps_capsule_logs_and_disks(self):
+        self.assertIn("replayed once: same digest", self.call(1, "run", POWER, "--no-expect"))
+        self.assertIn("Ready to accept connections", self.found("nodes/n1.log").read_text())
+        self.assertTrue(self.found("nodes/n1/appendonlydir").is_dir())
+        page = self.found("report.html").read_text(encoding="utf-8")
+        for text in "Ready to accept connections", "accepts a connection from c1 to n1:6379", ">n1 loses power\n":
+            self.assertIn(text, page[page.index('<section id="log">'):])
+        capsule = self.found("capsule.toml")
+        self.assertIn("/usr/bin/redis-check-rdb", capsule.read_text().split("[host]")[1])
+        self.assertNotIn("warning", self.call(1, "replay", capsule))
+        self.assertIn("system calls are equal", self.call(0, "verify", capsule))
         self.assertIn("power-loss on n1", self.call(0, "explain", capsule))
-        self.call(0, "sweep", POWER, "--seeds", "1..2")
-        self.call(0, "run", POWER, "--no-expect", "--set", 'guests.0.environment=["SYNC=always"]')
+
+    def test_replay_names_a_file_that_has_changed(self):
+        script = self.write("script.sh", "echo WRINGER always false it works; sleep 1000")
+        self.run_text(1, SHELL + f'run = "sh {script}"\nfolders = ["{self.folder}"]\n')
+        self.write("script.sh", "echo other; sleep 1000")
+        self.assertIn(f"{script} is not the file", self.call(3, "replay", self.found("capsule.toml")))
+
+    def test_runs_that_differ_show_their_first_differing_call(self):
+        os.mkfifo(self.path("pipe"))
+        pipe = os.open(self.path("pipe"), os.O_RDWR)
+        self.addCleanup(os.close, pipe)
+        os.write(pipe, b"abcdefgh")  # each run takes one letter
+        text = SHELL + f'folders = ["{self.folder}"]\nrun = "echo WRINGER always false x: $(head -c1 {self.folder}/pipe); sleep 9"\n'
+        self.assertRegex(self.call(3, "verify", self.write("s.toml", text)), r'first .* read\(.*"a".* second .* read\(.*"b"')
+        self.assertRegex(self.run_text(1, text, "--no-keep"), "NOT DETERMINISTIC.* differ in system call")
 
     def test_a_program_that_exits_fails_the_run(self):
-        said = self.call(1, "run", POWER, "--no-expect", "--no-keep", "--set", "guests.0.run=no-such-program")
-        self.assertIn("exited with code 127", said)
+        self.assertIn("exited with code 7", self.run_text(1, SHELL + 'run = "sleep 1; exit 7"\n', "--no-keep"))
+
+    def test_compare_runs_variants_under_equal_faults(self):
+        said = self.call(0, "compare", POWER, "--axis", "variant=everysec,always", "--seeds", "1", "--json")
+        self.assertEqual(json.loads(said)["front"], [1])
+
+
+class Clients(WithPrograms):
+    def test_the_first_file_passes_and_fails_without_fsync(self):
+        self.call(0, "sweep", FIRST, "--seeds", "1..2")
+        self.assertIn("safety/lost-ack", self.call(1, "run", FIRST, "--seed", "1", "--set", "variant=lazy", "--no-keep"))
+
+    def test_transactions_get_their_checks(self):
+        self.assertIn("✓ no money appears", self.call(0, "run", TRANSACTIONS))
+        said = self.call(1, "run", TRANSACTIONS, "--set", "variant=open", "--no-keep")
+        self.assertIn("✗ isolation level", said)
+        self.assertIn("✗ no money appears", said)
+        self.assertIn("✗ lists only grow", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
+
+    def test_redis_cluster_redirects(self):
+        said = self.call(0, "run", "tests/sim/programs/redis-cluster.toml", "--history", self.path("h.jsonl"))
+        self.assertRegex(said, "reset [1-9] connections on n1")
+        history = pathlib.Path(self.path("h.jsonl")).read_text(encoding="utf-8")
+        self.assertNotIn("MOVED", history)
+
+    def test_a_client_that_hangs_or_exits_is_started_again(self):
+        text = IDLE + """[client]
+protocol = "command"
+run = '''for i in 1 2 3; do read op; echo '{"type": "ok", "value": null}'; done; [ {number} = 1 ] || sleep 99'''
+[workload]
+clients = 2
+mix = { get = 1, put = 0 }
+timeout = "200ms"
+pace = "closed 50ms"
+"""
+        # It only reads, so there is no verdict.
+        self.assertRegex(self.run_text(4, text), r"operations: \d\d ok, 0 failed, [1-9] outcome unknown")
+
+    def test_a_wrong_answer_is_shown(self):
+        said = self.run_text(2, IDLE + '[client]\nprotocol = "command"\nrun = "read op; echo {}; sleep 9"\n')
+        self.assertIn('answered {"op":"prepare"} with {}', said)
+
+    def test_garbage_from_a_server_is_an_error(self):
+        text = SHELL + """run = '''exec python3 -c '
+import random, socket
+listener = socket.create_server(("", 1))
+words = [b"R", b"D", b"E", b"Z", b"\\0\\0\\0\\4", b"\\0\\0\\0\\7", b"*", b"$", b"-", b"2", b"\\r\\n", b"\\377", b"-MOVED "]
+while link := listener.accept()[0]:
+    link.recv(999), link.send(b"".join(random.choices(words, k=9)) + b"!"), link.close()' '''
+[client]
+port = 1
+"""
+        for protocol in "etcd", "postgres":
+            self.assertIn("first write has not succeeded", self.run_text(2, text + f'protocol = "{protocol}"'))
+
+
+class Scenarios(WithPrograms):
+    def test_assertions_of_programs(self):
+        said = self.run_text(1, SHELL + 'run = """echo "[info] WRINGER always true a"; echo WRINGER sometimes false b\n'
+                             'sleep 1; echo WRINGER always false c: the reason; sleep 9"""\n', "--no-keep")
+        for text in "✓ a checked once", "b not in this run", "✗ c n1 at 1 s: the reason":
+            self.assertIn(text, said)
+
+    def test_rows_start_when_earlier_ones_are_ready(self):
+        self.run_text(0, SHELL + 'run = "sleep 3; echo up; sleep 99"\nready = { says = "up" }\n[[guests]]\nnodes = ["n2"]\n'
+                      'run = "echo WRINGER always $(($(date +%s) > 1704067201)) {node} waited; sleep 99"\n')
+
+    def test_a_start_that_fails_shows_the_last_lines(self):
+        self.assertRegex(self.call(2, "run", POWER, "--set", "guests.0.run=no-such-program"), "code 127.*not found")
+        self.assertRegex(self.run_text(2, SHELL + 'run = "echo busy; sleep 99"\nready = { port = 80 }\n'), "`ready`.* busy")
+
+    def test_a_command_that_a_fault_kills_runs_again(self):
+        text = IDLE + """[[commands]]
+name = "slow"
+at = "500ms"
+node = "n1"
+run = "echo >> starts; sleep 1"
+[[commands]]
+name = "check"
+at = "end"
+node = "n1"
+run = "[ $(wc -l < starts) = 2 ]"
+"""
+        said = self.run_text(0, text + '[faults]\ntimeline = [{ id = "f", at = "1s", do = "crash", node = "n1", for = "200ms" }]\n')
+        self.assertIn("in attempt 2", said)
+        self.assertIn('✗ "check" succeeds', self.run_text(1, text, "--no-keep"))
+
+    def test_files_keep_their_identity_through_a_power_loss(self):
+        self.run_text(0, SHELL + """setup = "touch z a; stat -c '%i %W' z a > first"
+run = '''sleep 1; echo >> a; stat -c '%i %W' z a | cmp - first; echo WRINGER always $((! $?)) same
+grep -q sh /proc/$$/comm; echo WRINGER always $((! $?)) found; sleep 9'''
+[faults]
+timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10ms" }]
+""")
 
     def test_mistakes_have_a_remedy(self):
         for setting, words in (('guests.0.nodes=["n2"]', "have a gap"), ("client.protocol=http", "protocol that Wringer speaks"),
-                               ("workload.mix.cas=1", "no compare-and-set"), ("replication.model=raft", "unknown key")):
+                               ("workload.mix.append=1", "no transactions"), ("replication.model=raft", "unknown key"),
+                               ("client.user=ann", "has no `user`"), ("faults.timeline.0.node=leader", "leader_says")):
             self.assertIn(words, self.call(2, "run", POWER, "--set", setting))
 
 

@@ -1,0 +1,20 @@
+// The protocols that the simulator speaks itself: Redis, etcd and PostgreSQL.
+#ifndef WR_SIM_PROGRAMS_CLIENTS_BUILT_IN_STORES_H_
+#define WR_SIM_PROGRAMS_CLIENTS_BUILT_IN_STORES_H_
+
+#include <memory>
+
+#include "sim/guest/net/network_stack.h"
+#include "sim/programs/clients/store.h"
+#include "sim/scenario/scenario.h"
+
+namespace wringer::sim {
+
+// Both arguments must outlive the result. REQUIRES: client.protocol of the
+// scenario is one of the three.
+std::unique_ptr<Store> NewBuiltInStore(const Scenario& scenario,
+                                       guest::NetworkStack* stack);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_PROGRAMS_CLIENTS_BUILT_IN_STORES_H_

@@ -1,0 +1,172 @@
+#include "sim/programs/clients/client_program.h"
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "reports/history/json_writer.h"
+#include "sim/guest/net/alarm.h"
+#include "sim/scenario/names.h"
+
+namespace wringer::sim {
+namespace {
+
+// So that a program that exits at once does not use up the real time.
+constexpr Nanos kRestartPause = 100 * kMillisecond;
+
+// "" if the member is missing, or is no string.
+std::string TextIn(const reports::Json& object, Slice name) {
+  const reports::Json* const member = object.Find(name);
+  return member != nullptr && member->type == reports::Json::Type::kString
+             ? member->text
+             : "";
+}
+
+}  // namespace
+
+bool ClientProgram::IsCurrent(const guest::Command& command) const {
+  return guests_.Up(command.node) &&
+         guests_.MainCommand(command.node) == command.id;
+}
+
+bool ClientProgram::TakeAnswer(const guest::OutputLine& line) {
+  if (line.is_stderr || !absl::StartsWith(line.text, "{")) return false;
+  if (!IsCurrent(line.command) || !broken_.empty()) return true;
+  if (!waiter_ || answer_) {
+    Mistake("printed an answer without a request: " + line.text).IgnoreError();
+    return true;
+  }
+  answer_ = line.text;
+  runtime_.Unpark(*waiter_);
+  return true;
+}
+
+void ClientProgram::OnExit(const guest::CommandExit& exit) {
+  if (!IsCurrent(exit.command)) return;
+  broken_ = absl::StrCat("the client exited with code ", exit.code);
+  if (waiter_) runtime_.Unpark(*waiter_);
+}
+
+absl::Status ClientProgram::Mistake(Slice what) {
+  mistake_.Update(absl::InvalidArgumentError(absl::StrCat(
+      "the client ", NodeName(runtime_.id()), " ", what,
+      "\n  Each request needs one line such as {\"type\": \"ok\", \"value\": "
+      "\"v7\"}; \"type\" is \"ok\", \"fail\" or \"unknown\"")));
+  return guest::UnknownEffect("a wrong answer");
+}
+
+// Processes cannot be started on a fiber.
+void ClientProgram::Restart() {
+  later_.Call(0,
+              [guests = &guests_, mistake = &mistake_, node = runtime_.id()] {
+                if (!guests->Up(node)) return;
+                guests->Kill(node);
+                mistake->Update(guests->Start(node));
+              });
+  broken_.clear();
+  runtime_.Sleep(kRestartPause);
+}
+
+absl::StatusOr<std::string> ClientProgram::Exchange(
+    const std::string& request) {
+  if (!broken_.empty() && in_transaction_) return guest::NoEffect(broken_);
+  if (!broken_.empty()) Restart();
+  if (!guests_.Up(runtime_.id())) return guest::NoEffect("the client is down");
+  const Nanos deadline = runtime_.Monotonic() + scenario_.workload.timeout;
+  waiter_ = runtime_.self();
+  guest::Alarm alarm(&runtime_, [this] { runtime_.Unpark(*waiter_); });
+  alarm.Set(deadline);
+  guests_.WriteLine(guests_.MainCommand(runtime_.id()), request);
+  while (!answer_ && broken_.empty() && runtime_.Monotonic() < deadline) {
+    runtime_.Park();
+  }
+  waiter_.reset();
+  if (answer_) return *std::exchange(answer_, std::nullopt);
+  if (broken_.empty()) {
+    broken_ =
+        "the client printed no answer in time (does it flush its output?)";
+  }
+  return guest::UnknownEffect(broken_);
+}
+
+absl::StatusOr<reports::Json> ClientProgram::Ask(Fields request) {
+  std::string line;
+  reports::JsonWriter json(&line);
+  json.Object();
+  for (const auto& [name, value] : request) json.Field(name, value);
+  json.End();
+  server_ = kNoNode;
+  const absl::StatusOr<std::string> text = Exchange(line);
+  const bool was_in_transaction = std::exchange(in_transaction_, false);
+  if (!text.ok()) return text.status();
+  absl::StatusOr<reports::Json> answer = reports::ParseJson(*text);
+  const std::string type = answer.ok() ? TextIn(*answer, "type") : "";
+  if (type != "ok" && type != "fail" && type != "unknown") {
+    return Mistake(absl::StrCat("answered ", line, " with ", *text));
+  }
+  const NodeId node = ParseNodeName(TextIn(*answer, "node"));
+  if (IsReplica(node) && node.value() <= scenario_.cluster.nodes)
+    server_ = node;
+  const std::string error = TextIn(*answer, "error");
+  if (type == "fail") return guest::NoEffect(error.empty() ? "failed" : error);
+  if (type == "unknown") return guest::UnknownEffect(error);
+  in_transaction_ = was_in_transaction;
+  return answer;
+}
+
+absl::StatusOr<std::string> ClientProgram::AskForValue(Fields request) {
+  using Type = reports::Json::Type;
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const reports::Json* const value = answer.Find("value");
+  if (value == nullptr ||
+      (value->type != Type::kString && value->type != Type::kNull)) {
+    return Mistake(absl::StrCat("answered \"", request.begin()->second,
+                                "\" without a \"value\" that is a string or "
+                                "null"));
+  }
+  return value->text;
+}
+
+absl::Status ClientProgram::Prepare() {
+  return Ask({{"op", "prepare"}}).status();
+}
+
+absl::StatusOr<std::string> ClientProgram::Get(Slice key, bool local) {
+  return AskForValue(
+      {{"op", "get"}, {"key", key}, {"level", local ? "local" : "strong"}});
+}
+
+absl::Status ClientProgram::Put(Slice key, Slice value) {
+  return Ask({{"op", "put"}, {"key", key}, {"value", value}}).status();
+}
+
+absl::StatusOr<bool> ClientProgram::CompareAndSet(Slice key, Slice expected,
+                                                  Slice value) {
+  WR_RETURN_IF_ERROR(Ask({{"op", "cas"},
+                          {"key", key},
+                          {"expected", expected},
+                          {"value", value}})
+                         .status());
+  return true;
+}
+
+absl::Status ClientProgram::Begin() {
+  const absl::Status begun =
+      Ask({{"op", "begin"},
+           {"isolation",
+            settings::NameOf(scenario_.workload.levels.isolation)}})
+          .status();
+  in_transaction_ = begun.ok();
+  return begun;
+}
+
+absl::StatusOr<std::string> ClientProgram::Append(Slice key, Slice text) {
+  return AskForValue({{"op", "append"}, {"key", key}, {"value", text}});
+}
+
+absl::Status ClientProgram::Commit() {
+  const absl::Status committed = Ask({{"op", "commit"}}).status();
+  in_transaction_ = false;
+  return committed;
+}
+
+}  // namespace wringer::sim

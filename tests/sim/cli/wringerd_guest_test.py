@@ -1,0 +1,31 @@
+"""Our own daemon and `wringer deploy` as guests, under simulated faults.
+
+    wringerd_guest_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import pathlib
+import sys
+import unittest
+
+import house
+
+
+class WringerdAsGuest(house.InScratch):
+    def passes(self, name, *words):
+        build = pathlib.Path(house.WRINGER).resolve().parents[2]
+        done = house.wringer("run", f"tests/sim/programs/{name}.toml", "--set", f"variant={build}",
+                             "--out", self.results, *words)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def test_three_machines_keep_their_promises(self):
+        for seed in "1", "2":
+            self.assertIn("✓ no acknowledged write lost", self.passes("wringerd-cluster", "--swarm", "--seed", seed))
+
+    def test_backup_restore_and_rescue_survive_power_losses(self):
+        said = self.passes("wringerd-operator", "--seed", "1")
+        self.assertIn("✓ a restore brings back the backup", said)
+        self.assertIn("✓ a rescue keeps what the last node had", said)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv))
