@@ -21,7 +21,7 @@
 #include <functional>
 #include <optional>
 
-#include "sim/scenario/scenario.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 

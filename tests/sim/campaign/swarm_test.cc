@@ -1,5 +1,6 @@
 #include "sim/kv/swarm/swarm.h"
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -75,15 +76,14 @@ TEST(Swarm, ADrawnScenarioWithOtherGroupsPassesTheChecks) {
 
 // Expects that a base whose `part` is `value` changes only that part, and the
 // load, which must fit it.
-template <typename Part>
-void ExpectNoOtherChange(Part Scenario::* part, const Part& value) {
+void ExpectNoOtherChange(const auto& part, const auto& value) {
   Scenario base;
-  base.*part = value;
+  std::invoke(part, base) = value;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
     const Scenario all = Drawn(seed);
     Scenario rest = DrawSwarm(base, seed);
     ASSERT_NE(rest, all) << seed;
-    rest.*part = all.*part;
+    std::invoke(part, rest) = std::invoke(part, all);
     rest.workload.pace = all.workload.pace;
     rest.workload.timeout = all.workload.timeout;
     ASSERT_EQ(rest, all) << seed;
@@ -95,7 +95,8 @@ TEST(Swarm, APartThatTheBaseSetsChangesNoOtherDraw) {
   set.network.quality.loss = 1;
   ExpectNoOtherChange(&Scenario::network, set.network);
   Kv(set).storage.scrub = 77 * kSecond;
-  ExpectNoOtherChange(&Scenario::storage, Kv(set).storage);
+  ExpectNoOtherChange([](auto& s) -> auto& { return Kv(s).storage; },
+                      Kv(set).storage);
   set.disk.torn_garbage = 1;
   ExpectNoOtherChange(&Scenario::disk, set.disk);
 }
@@ -146,7 +147,7 @@ TEST(Swarm, AStatedWalStays) {
   Scenario base;
   Kv(base).wal = WalOptions{};
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    EXPECT_EQ(DrawSwarm(base, seed).wal, Kv(base).wal) << seed;
+    EXPECT_EQ(Kv(DrawSwarm(base, seed)).wal, Kv(base).wal) << seed;
   }
 }
 
@@ -166,7 +167,7 @@ TEST(Swarm, DirectIoOfTheBaseStaysOnAHardDisk) {
   Scenario base;
   Kv(base).storage.lsm.direct_io = true;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    EXPECT_TRUE(DrawSwarm(base, seed).storage.lsm.direct_io) << seed;
+    EXPECT_TRUE(Kv(DrawSwarm(base, seed)).storage.lsm.direct_io) << seed;
   }
 }
 
@@ -432,7 +433,7 @@ TEST(Swarm, AnOpenLoadFitsAHardDisk) {
 TEST(Swarm, EveryModelIsDrawn) {
   std::set<ReplicationModel> models;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    models.insert(Drawn(seed).replication.model);
+    models.insert(Kv(Drawn(seed)).replication.model);
   }
   EXPECT_EQ(models.size(), 4u);
 }

@@ -91,7 +91,7 @@ wringer_test(
     sweep_outcome_test.cc
     wall_limit_test.cc
   DEPS
-    sim_kv sim_cli
+    sim_kv sim_cli_tools
     sim_cli_compare
     sim_cli_deploy
     sim_campaign

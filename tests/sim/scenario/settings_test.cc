@@ -2,6 +2,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/scenario/testing.h"
 
 namespace wringer::sim {
@@ -25,9 +26,9 @@ Scenario Got(const std::vector<std::string>& settings) {
 }
 
 TEST(Settings, TextNeedsNoQuotesAndMayHaveThem) {
-  EXPECT_EQ(Got({"replication.model=raft"}).replication.model,
+  EXPECT_EQ(Kv(Got({"replication.model=raft"})).replication.model,
             ReplicationModel::kRaft);
-  EXPECT_EQ(Got({"replication.model=\"raft\""}).replication.model,
+  EXPECT_EQ(Kv(Got({"replication.model=\"raft\""})).replication.model,
             ReplicationModel::kRaft);
   EXPECT_EQ(Got({"name=a b = c"}).name, "a b = c");
 }

@@ -90,7 +90,7 @@ TEST(HealthyCoreTest, AMinorityOfTheConfigServiceMayFailAsWell) {
 
 TEST(HealthyCoreTest, NoNodeFailsForGoodIfTheDesignNeedsAllNodes) {
   Scenario blocks = WithSmallCore(ReplicationModel::kPrimaryBackup, 3);
-  blocks.replication.primary_backup.degrade = DegradeRule::kBlock;
+  Kv(blocks).replication.primary_backup.degrade = DegradeRule::kBlock;
   EXPECT_TRUE(RunSeed(blocks, 1).lost.empty());
   Scenario all = WithSmallCore(ReplicationModel::kRaft, 3);
   all.workload.levels.write.kind = WriteLevelSpec::Kind::kAll;
