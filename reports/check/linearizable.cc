@@ -137,6 +137,9 @@ class LinearizableChecker {
   }
 
   std::string Untested() const {
+    if (!any_written_ && !index_.history().transactions().empty()) {
+      return "no key was written outside of transactions";
+    }
     if (any_written_ && !any_value_) return "no key ever had a value";
     if (result_.left_out == 0 || !any_written_) {
       return std::string(UntestedOrder(any_written_, any_read_));

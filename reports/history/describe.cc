@@ -96,7 +96,7 @@ std::string OutcomeText(const History& history, const Operation& op) {
   std::string text = op.WriteAcknowledged() ? "acknowledged" : "answered";
   if (op.node == 0) return text;
   absl::StrAppend(&text, " by ", history.name(op.node));
-  if (const NodeEvent* role = RoleAt(history, op.node, op.return_ns)) {
+  if (const NodeEvent* role = RoleOfAnswer(history, op)) {
     absl::StrAppend(&text, " (", NodeEventName(role->kind));
     if (role->term != 0) absl::StrAppend(&text, ", term ", role->term);
     text.push_back(')');
@@ -123,6 +123,16 @@ const NodeEvent* RoleAt(const History& history, NameId node, std::int64_t ns) {
     if (event.kind == NodeEventKind::kDown) role = nullptr;
   }
   return role;
+}
+
+const NodeEvent* RoleOfAnswer(const History& history, const Operation& op) {
+  std::optional<std::uint32_t> group;
+  for (const GroupRole& role : history.group_roles()) {
+    if (role.node != op.node) continue;
+    if (group && *group != role.group) return nullptr;
+    group = role.group;
+  }
+  return RoleAt(history, op.node, op.return_ns);
 }
 
 }  // namespace wringer::reports

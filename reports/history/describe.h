@@ -30,6 +30,9 @@ std::string ClientText(const Operation& op);
 // Returns the last role event of `node` at or before `ns`. Returns null if
 // there is none, or if the node went down between that event and `ns`.
 const NodeEvent* RoleAt(const History& history, NameId node, std::int64_t ns);
+// The role of the node that answered `op`. Null if it has replicas in several
+// groups, because the history does not say which one answered.
+const NodeEvent* RoleOfAnswer(const History& history, const Operation& op);
 
 }  // namespace wringer::reports
 

@@ -36,6 +36,12 @@ std::string Download(const RunReport& r) {
       "<code>wringer run scenario.toml</code> repeats this run.</p>\n");
 }
 
+// True if the run passes although it breaks a rule. The headline then says that
+// the scenario expects this, or that the design allows it.
+bool ShowsViolation(const RunReport& r) {
+  return r.verdict == ReportVerdict::kPass && !r.stories.empty();
+}
+
 std::string Header(const RunReport& r) {
   const bool fail = r.verdict == ReportVerdict::kFail;
   const bool pass = r.verdict == ReportVerdict::kPass;
@@ -46,12 +52,17 @@ std::string Header(const RunReport& r) {
     absl::StrAppend(&out, Element("span", "", id), " ");
   }
   absl::StrAppend(&out, "</p>\n<div class=\"verdict\">",
-                  fail   ? "<span class=\"flag fail\">\u2717 FAIL</span>"
+                  fail ? "<span class=\"flag fail\">\u2717 FAIL</span>"
+                  : ShowsViolation(r)
+                      ? "<span class=\"flag fail\">VIOLATION</span>"
                   : pass ? "<span class=\"flag\">\u2713 PASS</span>"
                          : "<span class=\"flag\">? NO VERDICT</span>",
                   Element("h1", "", r.head), "\n<p>", HtmlEscaped(r.what));
   if (!r.why.empty()) {
     absl::StrAppend(&out, " <b>Why:</b> ", HtmlEscaped(r.why));
+  }
+  if (!r.causes.needed.empty()) {
+    absl::StrAppend(&out, "</p><p>", Element("b", "", r.causes.needed));
   }
   absl::StrAppend(&out,
                   "</p></div>\n<div class=\"repro\"><span>Reproduce</span>"
@@ -104,15 +115,28 @@ std::string StoryElement(const ReportStory& story, bool open) {
     absl::StrAppend(&out, "<p class=\"note\"><b>Rule broken:</b> ",
                     HtmlEscaped(story.rule), "</p>");
   }
+  if (!story.other_faults.empty()) {
+    absl::StrAppend(&out,
+                    "<p class=\"note\"><b>Other faults at that time:</b> ",
+                    HtmlEscaped(story.other_faults), ".</p>");
+  }
   return absl::StrCat(out, "</details>\n");
 }
 
-std::string Remedies(const RunReport& r) {
+std::string Experiments(const ReportCauses& causes) {
+  if (causes.method.empty()) return "";
+  return absl::StrCat(
+      "<section class=\"remedies\"><h2>How the causes were found</h2>\n",
+      Element("p", "note", causes.method), "</section>\n");
+}
+
+std::string Remedies(const ReportCauses& causes) {
+  if (causes.remedies.empty()) return "";
   std::string out =
       "<section class=\"remedies\"><h2>What would have helped</h2>\n"
-      "<p class=\"note\">The same seed and faults, run again. Nothing was lost "
-      "and no answer was wrong with:</p>\n<ul>\n";
-  for (const ReportRemedy& one : r.remedies) {
+      "<p class=\"note\">The same faults, run again. Each of these changes "
+      "prevented the violation:</p>\n<ul>\n";
+  for (const ReportRemedy& one : causes.remedies) {
     absl::StrAppend(&out, "<li>", HtmlEscaped(one.text),
                     Element("span", "d", one.detail),
                     Element("code", "", one.settings), "</li>\n");
@@ -280,7 +304,7 @@ std::string Stage(const RunReport& r) {
   for (std::size_t i = 0; i < r.stories.size(); ++i) {
     absl::StrAppend(&out, StoryElement(r.stories[i], i == 0));
   }
-  if (!r.remedies.empty()) absl::StrAppend(&out, Remedies(r));
+  absl::StrAppend(&out, Experiments(r.causes), Remedies(r.causes));
   if (!r.evidence.empty()) absl::StrAppend(&out, Evidence(r));
   return absl::StrCat(out, "</div>\n</section>\n");
 }
@@ -350,12 +374,17 @@ std::string FaultRow(const ReportFault& fault, std::size_t place) {
                       "</span>");
     }
   }
+  static constexpr const char* kNeeds[] = {
+      "", " <b>Needed.</b>", " <b>Suspected.</b>",
+      " <span class=\"t\">Not needed.</span>"};
   return absl::StrCat(
       "<tr><td><button type=\"button\" class=\"link\" data-fault=\"", place,
       "\">", HtmlEscaped(fault.title), "</button></td><td class=\"t\">",
       HtmlEscaped(fault.id), "</td><td class=\"when\">", when, "</td><td>",
       fault.effective() || !fault.fired() ? "" : "<b>nothing:</b> ",
-      HtmlEscaped(fault.outcome), "</td></tr>\n");
+      HtmlEscaped(fault.outcome),
+      fault.need == ReportFault::kNotTested ? "" : ".", kNeeds[fault.need],
+      "</td></tr>\n");
 }
 
 std::string Faults(const RunReport& r) {
@@ -433,7 +462,8 @@ std::string DataElement(Slice json) {
 }
 
 std::string PageTitle(const RunReport& report) {
-  const char* const sign = report.verdict == ReportVerdict::kFail   ? "FAIL "
+  const char* const sign = report.verdict == ReportVerdict::kFail ? "FAIL "
+                           : ShowsViolation(report)               ? "VIOLATION "
                            : report.verdict == ReportVerdict::kPass ? "PASS "
                                                                     : "? ";
   return Element("title", "", absl::StrCat(sign, report.head));

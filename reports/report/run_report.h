@@ -87,7 +87,8 @@ struct ReportRole {
   std::int32_t node = 0;  // place in RunReport::nodes
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
-  // leader, follower, candidate, learner, peer, paused, down or starting
+  // leader, follower, candidate, learner, peer, paused, halted, down or
+  // starting
   std::string role;
   std::uint64_t term = 0;  // 0: not shown; only leaders and candidates have one
   // The groups that the node leads, such as "2, 3". Only set in a cluster with
@@ -136,6 +137,13 @@ struct ReportFault {
     kMasked,     // it had nothing to change, for the reason in `masked`
     kIdle,       // it changed nothing, for no known reason
   };
+  // What experiments have shown about the fault and the run's violation.
+  enum Need : std::uint8_t {
+    kNotTested,
+    kNeeded,
+    kSuspected,  // the budget of runs ended before it was tested
+    kNotNeeded,
+  };
   std::string id;      // as the scenario names it
   std::string kind;    // "power-loss"
   std::string target;  // "n3 | the rest"
@@ -150,6 +158,7 @@ struct ReportFault {
   std::string past{};   // "n2 lost power": to name it as a cause
   std::vector<std::int32_t> nodes{};
   std::string outcome{};  // the effect in words, or why there was none
+  Need need = kNotTested;
 
   bool fired() const { return result != kPlanned; }
   bool effective() const { return result == kEffective; }
@@ -197,6 +206,8 @@ struct ReportStory {
   std::vector<ReportStep> steps;
   std::vector<ReportCopy> copies;
   TxnPicture picture{};  // of an anomaly of transactions
+  // Faults of that time that are not known to be causes; may be empty.
+  std::string other_faults{};
 };
 
 struct ReportCheck {
@@ -229,6 +240,13 @@ struct ReportRemedy {
   std::string text;
   std::string detail;    // the cost of these settings
   std::string settings;  // "--set wal.sync=group"
+};
+
+// What more runs, with fewer faults and other settings, have shown.
+struct ReportCauses {
+  std::string needed{};  // "Needed fault: n2 loses power at 1.000 s."
+  std::string method{};  // which runs show that; may be empty
+  std::vector<ReportRemedy> remedies{};
 };
 
 struct ReportSetting {
@@ -343,7 +361,7 @@ struct RunReport {
 
   // ---- what led to the verdict ----
   std::vector<ReportStory> stories;  // the most important one first
-  std::vector<ReportRemedy> remedies;
+  ReportCauses causes;
   std::vector<ReportEvidence> evidence;
   std::string limits;  // what the run does not show
   std::vector<ReportCheck> checks;

@@ -9,21 +9,26 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 #include "reports/report/from_history.h"
 
 namespace wringer::reports {
 namespace {
 
-// Limits that keep a story short. Operations are never left out.
 constexpr std::size_t kLeadersTold = 3;
-constexpr std::size_t kFaultsTold = 5;
 
 constexpr char kRuleBroken[] = "Rule broken: ";
 
 std::string Seen(const Operation& op) {
   return op.found || op.observed_tag == kInitialTag
              ? VersionText(op.observed_tag)
-             : "nothing";
+             : absl::StrCat("the tombstone ", VersionText(op.observed_tag));
+}
+
+// Checkers write their sentences for lists, and may begin with "client 3".
+std::string Capitalized(std::string sentence) {
+  if (absl::StartsWith(sentence, "client ")) sentence[0] = 'C';
+  return sentence;
 }
 
 std::string Who(const Operation& op, std::uint32_t clients) {
@@ -69,7 +74,7 @@ std::string Answer(const History& history, const Operation& op) {
       op.node == 0 ? "It was" : std::string(history.name(op.node));
   absl::StrAppend(&text, op.WriteAcknowledged() ? " acknowledged" : " answered",
                   op.node != 0 && op.WriteAcknowledged() ? " it" : "");
-  if (const NodeEvent* role = RoleAt(history, op.node, op.return_ns)) {
+  if (const NodeEvent* role = RoleOfAnswer(history, op)) {
     absl::StrAppend(&text, " as ", NodeEventName(role->kind));
     if (role->term != 0) absl::StrAppend(&text, " of term ", role->term);
   }
@@ -83,7 +88,7 @@ std::string WrongWord(const std::string& kind) {
   if (kind == "lost-update") return "one update lost";
   if (kind == "wrong-refusal") return "wrongly refused";
   if (kind == "dirty-read") return "older than what was seen";
-  return "old value";
+  return "fits no order";
 }
 
 class Describer {
@@ -109,13 +114,10 @@ class Describer {
     Operations();
     Calls();
     if (finding_.proof_op == kNoOp) TheEnd();
-    if (finding_.ops.empty()) {
-      for (const std::uint32_t i : finding_.faults) {
-        from_ = std::min(from_, history_.faults()[i].start_ns);
-      }
+    for (ReportStep& step :
+         LeaderSteps(report_, std::max(subject_ns_, from_), to_)) {
+      story_.steps.push_back(std::move(step));
     }
-    Leaders();
-    Faults();
     absl::c_stable_sort(story_.steps,
                         [](const ReportStep& a, const ReportStep& b) {
                           return a.at_ns < b.at_ns;
@@ -125,11 +127,22 @@ class Describer {
   }
 
  private:
+  // A step stands at the time of its answer. But a write stands at its call if
+  // a read of the story sees it before that answer.
+  std::int64_t MomentOf(const Operation& op) const {
+    const auto sees_early = [&](OpIndex i) {
+      const Operation& read = history_.op(i);
+      return read.Observes() && read.observed_tag == op.op_id &&
+             read.return_ns <= EndNs(op);
+    };
+    return absl::c_any_of(finding_.ops, sees_early) ? op.call_ns : EndNs(op);
+  }
+
   void Operations() {
     for (const OpIndex i : finding_.ops) {
       const Operation& op = history_.op(i);
       ReportStep step;
-      step.at_ns = EndNs(op);
+      step.at_ns = MomentOf(op);
       step.text = Sentence(history_, op, report_.clients);
       step.detail = Answer(history_, op);
       step.operation = PlaceOfOperation(report_, op.op_id);
@@ -138,8 +151,9 @@ class Describer {
         step.weight = ReportStep::kWrong;
         if (!op.Observes()) {
           story_.wrong_word = "took its place";
-        } else if (story_.wrong_word == "old value") {
-          absl::StrAppend(&step.text, ", the old value");
+        } else if (ReadsOlderVersion(history_, finding_)) {
+          story_.wrong_word = "old value";
+          absl::StrAppend(&step.text, op.found ? ", the old value" : "");
         }
       }
       step.text.push_back('.');
@@ -150,7 +164,7 @@ class Describer {
     if (finding_.victim_op != kNoOp) {
       const Operation& victim = history_.op(finding_.victim_op);
       story_.subject = PlaceOfOperation(report_, victim.op_id);
-      subject_ns_ = EndNs(victim);
+      subject_ns_ = MomentOf(victim);
     }
   }
 
@@ -164,7 +178,7 @@ class Describer {
           report_.operations[static_cast<std::size_t>(place)];
       at_ns = std::max(at_ns, std::min(call.end_ns, finding_.at_ns));
       story_.steps.push_back({.at_ns = at_ns,
-                              .text = finding_.explanation[i],
+                              .text = Capitalized(finding_.explanation[i]),
                               .operation = place,
                               .weight = ReportStep::kWrong});
       story_.wrong_word = finding_.kind;
@@ -185,73 +199,16 @@ class Describer {
     // A finding about transactions or replicas has no operations to show. So
     // its sentences are the steps.
     for (auto i = told; finding_.ops.empty() && i + 2 < said.size(); ++i) {
-      story_.steps.push_back({.at_ns = step.at_ns, .text = said[i]});
+      story_.steps.push_back(
+          {.at_ns = step.at_ns, .text = Capitalized(said[i])});
     }
-    step.text = said.size() >= 2 ? said[said.size() - 2]
-                                 : "The replicas show it at the end.";
+    // After its first sentence, a divergence only names the writers.
+    step.text = finding_.kind == "divergence" ? said[0]
+                : said.size() >= 2 ? Capitalized(said[said.size() - 2])
+                                   : "The replicas show it at the end.";
     to_ = std::max(to_, step.at_ns);
     from_ = std::min(from_, step.at_ns);
     story_.steps.push_back(std::move(step));
-  }
-
-  // Adds the last kLeadersTold changes of the leader between the write that the
-  // story is about and the moment at which the error was seen.
-  void Leaders() {
-    std::vector<std::int32_t> places;
-    for (std::size_t i = 0; i < report_.roles.size(); ++i) {
-      const ReportRole& role = report_.roles[i];
-      if (role.role != "leader" || role.from_ns > to_) continue;
-      if (role.from_ns <= std::max(subject_ns_, from_)) continue;
-      places.push_back(static_cast<std::int32_t>(i));
-    }
-    absl::c_sort(places, [this](auto a, auto b) {
-      return Role(a).from_ns < Role(b).from_ns;
-    });
-    const std::size_t skipped =
-        places.size() > kLeadersTold ? places.size() - kLeadersTold : 0;
-    for (std::size_t i = skipped; i < places.size(); ++i) {
-      const ReportRole& role = Role(places[i]);
-      ReportStep step;
-      step.at_ns = role.from_ns;
-      step.text = absl::StrCat(
-          Node(role.node), role.groups.empty() ? " becomes leader" : " leads ",
-          role.groups.empty() ? "" : "group ", role.groups);
-      if (role.term != 0) absl::StrAppend(&step.text, ", term ", role.term);
-      step.text.push_back('.');
-      if (i == skipped && skipped > 0) {
-        step.detail = absl::StrCat("After ", skipped, " other changes.");
-      }
-      step.role = places[i];
-      story_.steps.push_back(std::move(step));
-    }
-  }
-
-  // Adds the latest faults that had an effect between the write and the error.
-  void Faults() {
-    std::vector<std::int32_t> places;
-    for (std::size_t i = 0; i < report_.faults.size(); ++i) {
-      const ReportFault& fault = report_.faults[i];
-      if (!fault.effective()) continue;
-      if (fault.from_ns > to_ || fault.to_ns < from_) continue;
-      places.push_back(static_cast<std::int32_t>(i));
-    }
-    absl::c_stable_sort(places, [this](auto a, auto b) {
-      return Fault(a).from_ns > Fault(b).from_ns;
-    });
-    if (places.size() > kFaultsTold) places.resize(kFaultsTold);
-    for (const std::int32_t place : places) {
-      const ReportFault& fault = Fault(place);
-      ReportStep step;
-      step.at_ns = fault.from_ns;
-      step.text = absl::StrCat(fault.title, ".");
-      step.detail = absl::StrCat("Fault \u201c", fault.id, "\u201d");
-      if (fault.to_ns > fault.from_ns) {
-        absl::StrAppend(&step.detail, ", until ", MomentText(fault.to_ns));
-      }
-      absl::StrAppend(&step.detail, ". Effect: ", fault.outcome, ".");
-      step.fault = place;
-      story_.steps.push_back(std::move(step));
-    }
   }
 
   // Sets the interval of the story, so that it covers all steps and the calls
@@ -265,16 +222,6 @@ class Describer {
     for (const OpIndex i : finding_.ops) {
       story_.from_ns = std::min(story_.from_ns, history_.op(i).call_ns);
     }
-  }
-
-  const ReportRole& Role(std::int32_t place) const {
-    return report_.roles[static_cast<std::size_t>(place)];
-  }
-  const ReportFault& Fault(std::int32_t place) const {
-    return report_.faults[static_cast<std::size_t>(place)];
-  }
-  const std::string& Node(std::int32_t place) const {
-    return report_.nodes[static_cast<std::size_t>(place)];
   }
 
   const History& history_;
@@ -322,36 +269,98 @@ ReportStory StoryOf(const History& history, const Finding& finding,
   return Describer(history, finding, report).Tell();
 }
 
+std::vector<ReportStep> LeaderSteps(const RunReport& report,
+                                    std::int64_t from_ns, std::int64_t to_ns) {
+  std::vector<ReportStep> steps;
+  for (std::size_t i = 0; i < report.roles.size(); ++i) {
+    const ReportRole& role = report.roles[i];
+    if (role.role != "leader" || role.from_ns <= from_ns ||
+        role.from_ns > to_ns) {
+      continue;
+    }
+    const bool resumes = i > 0 && report.roles[i - 1].node == role.node &&
+                         report.roles[i - 1].role == "paused";
+    if (resumes) continue;
+    std::string text = absl::StrCat(
+        report.nodes[static_cast<std::size_t>(role.node)],
+        role.groups.empty() ? " becomes leader" : " leads group ", role.groups);
+    if (role.term != 0) absl::StrAppend(&text, ", term ", role.term);
+    steps.push_back({.at_ns = role.from_ns,
+                     .text = text + ".",
+                     .role = static_cast<std::int32_t>(i)});
+  }
+  StableSortBy(steps, &ReportStep::at_ns);
+  if (steps.size() > kLeadersTold) {
+    const std::size_t skipped = steps.size() - kLeadersTold;
+    steps.erase(steps.begin(), steps.end() - kLeadersTold);
+    steps[0].detail = absl::StrCat("After ", skipped, " other ",
+                                   skipped == 1 ? "change." : "changes.");
+  }
+  return steps;
+}
+
+bool ReadsOlderVersion(const History& history, const Finding& finding) {
+  if (finding.proof_op == kNoOp || finding.victim_op == kNoOp) return false;
+  const Operation& read = history.op(finding.proof_op);
+  const Operation& write = history.op(finding.victim_op);
+  if (!read.Observes() || !read.tag_known || !write.WriteAcknowledged() ||
+      write.return_seq >= read.call_seq) {
+    return false;
+  }
+  return read.observed_tag == kInitialTag ||
+         absl::c_any_of(history.ops(), [&](const Operation& op) {
+           return op.op_id == read.observed_tag &&
+                  op.return_seq < write.call_seq;
+         });
+}
+
+std::string ReasonOf(const Finding& finding) {
+  const std::vector<std::string>& said = finding.explanation;
+  if (finding.reason != 0) return said[finding.reason];
+  // The explanation of a cycle ends with its conclusion, and then the rule.
+  return finding.picture.rows.empty() || said.size() < 4
+             ? ""
+             : said[said.size() - 2];
+}
+
 std::string WhatWasSeen(const History& history, const Finding& finding,
                         std::uint32_t clients) {
   const std::vector<std::string>& said = finding.explanation;
-  if (said.size() > 1 && absl::StartsWith(said[1], "T2: ")) {
-    return absl::StrCat(said[0], " ", said[1]);
-  }
-  if (finding.victim_op == kNoOp || said.size() < 2) {
-    return said.empty() ? "" : said[0];
+  if (!ReadsOlderVersion(history, finding)) {
+    // The sentences of the checker, without its reason and its rule.
+    constexpr std::size_t kSentencesMost = 4;
+    const bool brief =
+        !finding.picture.rows.empty() || finding.kind == "divergence";
+    std::string text;
+    for (std::size_t i = 0;
+         i + 1 < said.size() && i < (brief ? 2 : kSentencesMost); ++i) {
+      if (i > 0 && i == finding.reason) break;
+      absl::StrAppend(&text, i == 0 ? "" : " ", Capitalized(said[i]));
+    }
+    return text;
   }
   const Operation& write = history.op(finding.victim_op);
+  const Operation& read = history.op(finding.proof_op);
   const std::string key = KeyText(history, write.key);
   std::string text = absl::StrCat(
       Who(write, clients),
       write.kind == OpKind::kDelete
           ? absl::StrCat(" deleted ", key)
           : absl::StrCat(" wrote ", key, " = ", VersionText(write.op_id)));
-  if (write.WriteAcknowledged() && write.node != 0) {
+  if (write.node != 0) {
     absl::StrAppend(&text, ", and ", history.name(write.node), " confirmed it");
   }
-  text.push_back('.');
-  if (finding.proof_op == kNoOp) return absl::StrCat(text, " ", said[1]);
-  const Operation& read = history.op(finding.proof_op);
-  if (!read.Observes()) return absl::StrCat(text, " ", said[1]);
   std::string reader = Who(read, clients);
   reader[0] = absl::ascii_tolower(static_cast<unsigned char>(reader[0]));
   return absl::StrCat(
-      text, " Later ", reader, " read ",
-      read.observed_tag == kInitialTag || !read.found
-          ? absl::StrCat(key, " and found nothing")
-          : absl::StrCat("the older value ", VersionText(read.observed_tag)),
+      text, ". Later ", reader, " read ",
+      read.found ? absl::StrCat("the older value ", Seen(read))
+      : read.observed_tag != kInitialTag
+          ? absl::StrCat(key, " and found ", Seen(read), " of an older delete")
+          : absl::StrCat(key, " and found nothing",
+                         write.kind == OpKind::kDelete
+                             ? ", not even the tombstone"
+                             : ""),
       ".");
 }
 
@@ -364,7 +373,8 @@ std::string CauseOf(const ReportStory& story, const RunReport& report,
   std::int64_t wrong_ns = story.to_ns;
   for (const ReportStep& step : story.steps) {
     if (step.weight == ReportStep::kWrong) wrong_ns = step.at_ns;
-    if (step.role != kNoPlace) {
+    // A wrong step inside a node also has a role, but is no change of leader.
+    if (step.role != kNoPlace && step.weight == ReportStep::kPlain) {
       speaker = report.roles[static_cast<std::size_t>(step.role)].node;
       led_from = step.at_ns;
     }

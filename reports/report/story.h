@@ -6,17 +6,29 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "reports/check/check_result.h"
 #include "reports/report/run_report.h"
 
 namespace wringer::reports {
 
-// REQUIRES: `report` holds the roles, the faults, and the operations of
-// `history`. ReportStory::copies stays empty, because a history does not record
-// the contents of disks.
+// REQUIRES: `report` holds the roles and the operations of `history`. The story
+// has no faults and no copies, because a history does not say which faults were
+// needed, or what the disks held.
 ReportStory StoryOf(const History& history, const Finding& finding,
                     const RunReport& report);
+
+// The last changes of a leader after `from_ns` and until `to_ns`, by time.
+std::vector<ReportStep> LeaderSteps(const RunReport& report,
+                                    std::int64_t from_ns, std::int64_t to_ns);
+
+// True if the history proves this order: the write whose version the finding's
+// read returned, then the write that the read missed, then the read.
+bool ReadsOlderVersion(const History& history, const Finding& finding);
+
+// The sentence of the finding that gives its reason; may be empty.
+std::string ReasonOf(const Finding& finding);
 
 // Describes what the client saw, in one or two sentences: "Client 1 wrote k2 =
 // v197, and n1 confirmed it. Later client 2 read the older value v182." Client

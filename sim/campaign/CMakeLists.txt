@@ -1,9 +1,11 @@
 add_compile_options(${WR_RARE_FLAGS})
 
 if(WASI)
-  # The judge names the kind of a failure. Campaigns need processes.
-  wringer_library(sim_campaign SOURCES fingerprint.cc DEPS
-                  engine_base absl::str_format)
+  # Only what the report of one run needs. Campaigns need processes.
+  wringer_library(
+    sim_campaign
+    SOURCES fingerprint.cc materialise.cc shrink/ddmin.cc shrink/settings_list.cc
+    DEPS engine_base sim_run sim_scenario absl::str_format)
   return()
 endif()
 

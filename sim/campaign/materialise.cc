@@ -89,12 +89,16 @@ Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed) {
   return listed;
 }
 
-Scenario Materialise(const Scenario& scenario, const RunResult& result) {
-  Scenario listed = WithPlannedFaults(scenario, result.seed);
+Scenario WithActualFaults(const Scenario& scenario, const RunResult& result) {
+  const Scenario listed = WithPlannedFaults(scenario, result.seed);
   Scenario named = listed;
   named.faults.timeline = FaultsOf(scenario, result);
   // With names in place of roles, a node may be on both sides of a partition.
-  if (ParseScenario(DumpScenario(named), "named").ok()) listed = named;
+  return ParseScenario(DumpScenario(named), "named").ok() ? named : listed;
+}
+
+Scenario Materialise(const Scenario& scenario, const RunResult& result) {
+  Scenario listed = WithActualFaults(scenario, result);
   WorkloadSpec& workload = listed.workload;
   if (!workload.script.empty()) return listed;
   workload.script = SystemOf(scenario).ScriptOf(scenario, result);

@@ -20,6 +20,9 @@ namespace wringer::sim {
 // seed result.seed.
 Scenario Materialise(const Scenario& scenario, const RunResult& result);
 
+// Like Materialise, but operations are still drawn.
+Scenario WithActualFaults(const Scenario& scenario, const RunResult& result);
+
 // Like Materialise, but lists only the faults planned for `seed`, with their
 // planned targets. Operations are still drawn. The digest does not change.
 Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed);

@@ -17,6 +17,7 @@ wringer_library(
     examples.cc
     reproduce/explain_command.cc
     reproduce/explanation.cc
+    investigate.cc
     load.cc
     reproduce/node_lines.cc
     reproduce/replay_command.cc

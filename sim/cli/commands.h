@@ -46,7 +46,8 @@ struct RunOptionsCli {
   bool ledger = false;
   // --no-expect: judge by what the design promises, not by [expect].
   bool expect = true;
-  bool keep = true;  // save findings below `out`
+  bool keep = true;                         // save findings below `out`
+  std::optional<std::uint64_t> cause_runs;  // the budget of experiments
 
   // Only `replay` uses these:
   bool force = false;  // go on although the run differs from the capsule

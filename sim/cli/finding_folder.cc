@@ -1,8 +1,10 @@
 #include "sim/cli/finding_folder.h"
 
 #include <filesystem>
+#include <set>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/jsonl.h"
 #include "reports/render/html.h"
@@ -13,16 +15,19 @@
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
+#include "sim/explain/report/cause_words.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/run_report_of.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/system/runs_on_host.h"
+#include "sim/verdict/judge.h"
 
 namespace wringer::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
+constexpr char kCapsule[] = "capsule.toml";
 constexpr Nanos kTraceBefore = 500 * kMillisecond;
 constexpr Nanos kTraceAfter = 20 * kMillisecond;
 constexpr std::size_t kTraceBytesMost = 4 << 20;
@@ -67,6 +72,10 @@ std::string ReadmeText(const sim::Scenario& capsule,
                            {.color = false, .ascii = true, .width = 80}),
         "\n");
   }
+  absl::StrAppend(&out,
+                  CausesText(saved.causes, saved.why,
+                             {.color = false, .ascii = true, .width = 80}),
+                  "\n");
   for (const char* command : {"replay", "explain", "shrink"}) {
     absl::StrAppend(&out, ProgramName(), " ", command, " ",
                     ShellQuoted(saved.capsule), "\n");
@@ -74,20 +83,60 @@ std::string ReadmeText(const sim::Scenario& capsule,
   return out;
 }
 
+// The folders below `results`/findings that have a capsule.
+std::set<fs::path> FindingsIn(const fs::path& results) {
+  std::set<fs::path> folders;
+  std::error_code error;
+  for (fs::directory_iterator it(results / "findings", error), end;
+       !error && it != end; it.increment(error)) {
+    std::error_code ignored;
+    if (fs::exists(it->path() / kCapsule, ignored)) folders.insert(it->path());
+  }
+  return folders;
+}
+
 }  // namespace
 
+std::optional<std::string> CapsuleNamed(const CommonOptions& common,
+                                        const std::string& name) {
+  std::error_code error;
+  if (name.empty()) return name;
+  const fs::path path(name);
+  if (fs::exists(path / kCapsule, error)) return (path / kCapsule).string();
+  if (fs::exists(path, error)) {
+    const std::set<fs::path> folders = FindingsIn(path);
+    if (folders.empty()) return name;
+    if (folders.size() == 1) return (*folders.begin() / kCapsule).string();
+    std::vector<std::string> names;
+    for (const fs::path& one : folders)
+      names.push_back(one.filename().string());
+    Complain(absl::StrCat(name, " has ", folders.size(), " findings"),
+             absl::StrCat("name one of them: ", absl::StrJoin(names, ", ")));
+    return std::nullopt;
+  }
+  for (const std::string& results : sim::ListResults(common.out)) {
+    for (const fs::path& folder : FindingsIn(results)) {
+      const std::string own = folder.filename().string();
+      if (own == name || own.ends_with("-" + name)) {
+        return (folder / kCapsule).string();
+      }
+    }
+  }
+  return name;
+}
+
 absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
-                                           const sim::Scenario& scenario,
-                                           const sim::RunResult& result,
-                                           const sim::Verdict& verdict) {
-  const sim::Failure failure =
-      FailureOf(sim::JudgedRun{scenario, result, verdict});
+                                           const sim::JudgedRun& run,
+                                           const sim::Causes& causes) {
+  const sim::Scenario& scenario = run.scenario;
+  const sim::RunResult& result = run.result;
+  const sim::Verdict& verdict = run.verdict;
+  const sim::Failure failure = FailureOf(run);
   const fs::path place(folder);
   SavedFinding saved;
-  saved.capsule = (place / "capsule.toml").string();
+  saved.capsule = (place / kCapsule).string();
   const sim::Scenario capsule = sim::MakeCapsule(
-      scenario, result, sim::CapsuleVerdictOf({scenario, result, verdict}),
-      BuildLine());
+      scenario, result, sim::CapsuleVerdictOf(run), BuildLine());
   WR_RETURN_IF_ERROR(WriteFile(saved.capsule, sim::DumpScenario(capsule)));
   WR_RETURN_IF_ERROR(WriteFile((place / "history.jsonl").string(),
                                reports::WriteJsonl(result.history)));
@@ -95,8 +144,13 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   const Nanos at = seen < 0 ? result.load_ended : seen;
   TraceText trace(at - kTraceBefore, at + kTraceAfter);
   Reporter reporter(PrintedRun{
-      scenario, result, verdict, capsule.name,
-      absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule))});
+      .scenario = scenario,
+      .result = result,
+      .verdict = verdict,
+      .path = capsule.name,
+      .replay =
+          absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule)),
+      .causes = &causes});
   sim::RunOptions options;
   options.seed = result.seed;
   if (const sim::RunsOnHost* host = sim::HostSystemOf(scenario)) {
@@ -115,6 +169,8 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   WR_RETURN_IF_ERROR(WriteFile((place / "trace.txt").string(), trace.Take()));
   const reports::RunReport report =
       reporter.Finish(again.digest == result.digest);
+  saved.causes = report.causes;
+  saved.why = report.why;
   WR_RETURN_IF_ERROR(
       WriteFile((place / "report.html").string(), reports::RunPage(report)));
   WR_RETURN_IF_ERROR(WriteFile((place / "README.txt").string(),
@@ -131,23 +187,23 @@ std::string ReplayText(const sim::Scenario& scenario, std::uint64_t seed,
          CallDivergenceReport(scenario, seed);
 }
 
-absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,
-                     const sim::RunResult& result, const sim::Verdict& verdict,
-                     const reports::Style& style, std::string* replay,
-                     std::string* said) {
+absl::Status KeepRun(const CommonOptions& common, const sim::JudgedRun& run,
+                     const sim::Causes& causes, const reports::Style& style,
+                     std::string* replay, std::string* said) {
   WR_ASSIGN_OR_RETURN(
       const std::string folder,
       sim::MakeDatedFolder(common.out, absl::StrCat("run-", Build().commit)));
   const std::string place = absl::StrCat(
-      folder, "/findings/", FindingName(verdict, FailureOf(verdict)));
+      folder, "/findings/", FindingName(run.verdict, FailureOf(run.verdict)));
   WR_RETURN_IF_ERROR(MakeFolder(place));
   WR_ASSIGN_OR_RETURN(const SavedFinding saved,
-                      SaveFindingIn(place, scenario, result, verdict));
+                      SaveFindingIn(place, run, causes));
   *replay = absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule));
   *said = absl::StrCat(
-      "\nSaved    ", place, "/     (report.html, capsule, history, trace",
-      sim::HostSystemOf(scenario) != nullptr ? ", logs, disks)\n" : ")\n",
-      ReplayText(scenario, result.seed, saved.verified, style));
+      CausesText(saved.causes, saved.why, style), "\nSaved    ", place,
+      "/     (report.html, capsule, history, trace",
+      sim::HostSystemOf(run.scenario) != nullptr ? ", logs, disks)\n" : ")\n",
+      ReplayText(run.scenario, run.result.seed, saved.verified, style));
   return absl::OkStatus();
 }
 

@@ -10,14 +10,14 @@
 #ifndef WR_SIM_CLI_FINDING_FOLDER_H_
 #define WR_SIM_CLI_FINDING_FOLDER_H_
 
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "reports/render/style.h"
+#include "reports/report/run_report.h"
 #include "sim/cli/commands.h"
-#include "sim/run/run.h"
-#include "sim/scenario/scenario.h"
-#include "sim/verdict/judge.h"
+#include "sim/explain/causes.h"
 
 namespace wringer::cli {
 
@@ -25,23 +25,33 @@ struct SavedFinding {
   std::string capsule;
   // Whether running the capsule gave the same digest and verdict.
   bool verified = false;
+  // As the page says them.
+  reports::ReportCauses causes;
+  std::string why;
 };
 
 // Saves a failing run in an existing folder. Runs its capsule once to record
 // the trace and to verify that the capsule repeats the run.
 // REQUIRES: the verdict has a failure.
 absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
-                                           const sim::Scenario& scenario,
-                                           const sim::RunResult& result,
-                                           const sim::Verdict& verdict);
+                                           const sim::JudgedRun& run,
+                                           const sim::Causes& causes);
 
 // Saves a failing run in a dated subfolder of the results folder (OUT).
 // Sets `*replay` to the command that replays the saved run, and `*said` to
-// lines that name the folder. REQUIRES: the verdict has a failure.
-absl::Status KeepRun(const CommonOptions& common, const sim::Scenario& scenario,
-                     const sim::RunResult& result, const sim::Verdict& verdict,
-                     const reports::Style& style, std::string* replay,
-                     std::string* said);
+// lines that name the causes and the folder. REQUIRES: the verdict has a
+// failure.
+absl::Status KeepRun(const CommonOptions& common, const sim::JudgedRun& run,
+                     const sim::Causes& causes, const reports::Style& style,
+                     std::string* replay, std::string* said);
+
+// Returns the capsule that `name` stands for: the folder of a finding, a
+// results folder with one finding (such as results/latest), or the name or
+// fingerprint of a finding below OUT, the newest first. Returns any other name
+// unchanged. If a results folder has several findings, lists them and returns
+// nullopt.
+std::optional<std::string> CapsuleNamed(const CommonOptions& common,
+                                        const std::string& name);
 
 // Says whether a second run was the `same`. If not, it may make more runs to
 // find the first difference.

@@ -14,6 +14,7 @@
 #include "sim/cli/command_line.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/errors.h"
+#include "sim/cli/finding_folder.h"
 #include "sim/cli/help_texts.h"
 #include "sim/cli/terminal.h"
 
@@ -40,6 +41,22 @@ std::string ReadWindow(const std::string& text, RunOptionsCli* options) {
   return absl::StrCat("\"", text, "\" ends before it begins");
 }
 
+// Lets a command take a finding by any name that the program prints for it.
+template <typename Options, typename Function>
+auto OfFinding(Function run) {
+  return [run](const CommonOptions& common, Options options) -> int {
+    const auto capsule = CapsuleNamed(common, options.scenario);
+    if (!capsule) return kUsage;
+    options.scenario = *capsule;
+    return run(common, options);
+  };
+}
+
+void AddCauseRuns(CLI::App* app, RunOptionsCli* options) {
+  AddCount(app, "--cause-runs", &options->cause_runs,
+           "Runs that may be spent to find the causes of a failure (30)");
+}
+
 // The options of `run` and `replay` about the trace and the output.
 void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
   AddRepeated(app, "--log", &options->log,
@@ -55,6 +72,7 @@ void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
                   "Write an HTML page about the run here");
   app->add_option("--perfetto", options->files.perfetto,
                   "Write a trace for ui.perfetto.dev here");
+  AddCauseRuns(app, options);
   app->add_flag("--ledger", options->ledger, "List every fault");
   AddOff(app, "--no-expect", &options->expect,
          "Ignore [expect]: judge by what the design promises");
@@ -89,8 +107,9 @@ void AddReplay(CommandLine* line, const Extras& extras) {
   };
   const auto options = std::make_shared<RunOptionsCli>();
   CLI::App* app = line->Add("replay", "Repeat a run from a capsule or a seed",
-                            run, options);
-  app->add_option("scenario", options->scenario, "A capsule or a scenario")
+                            OfFinding<RunOptionsCli>(run), options);
+  app->add_option("scenario", options->scenario,
+                  "A finding, a capsule or a scenario")
       ->required();
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);
@@ -107,16 +126,17 @@ void AddReplay(CommandLine* line, const Extras& extras) {
 void AddExplain(CommandLine* line) {
   const auto options = std::make_shared<RunOptionsCli>();
   CLI::App* app = line->Add("explain", "Explain a failure step by step",
-                            ExplainScenario, options);
-  AddChosenRun(app, options.get(), "A capsule or a scenario");
+                            OfFinding<RunOptionsCli>(ExplainScenario), options);
+  AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
+  AddCauseRuns(app, options.get());
   line->AddCommon(app);
 }
 
 void AddVerify(CommandLine* line) {
   const auto options = std::make_shared<VerifyOptions>();
   CLI::App* app = line->Add("verify", "Run twice and compare every event",
-                            VerifyScenario, options);
-  AddChosenRun(app, options.get(), "A capsule or a scenario");
+                            OfFinding<VerifyOptions>(VerifyScenario), options);
+  AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
   line->AddCommon(app);
 }
 
@@ -124,8 +144,8 @@ void AddShrink(CommandLine* line) {
   const auto options = std::make_shared<ShrinkOptionsCli>();
   CLI::App* app = line->Add(
       "shrink", "The smallest scenario that still fails in the same way",
-      ShrinkScenario, options);
-  AddChosenRun(app, options.get(), "A capsule or a scenario");
+      OfFinding<ShrinkOptionsCli>(ShrinkScenario), options);
+  AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
   AddDuration(app, "--for", &options->real_ns,
               "Real time for shrinking (5min); probing takes up to 30s more");
   AddCount(app, "-j", &options->workers, "Workers (one per core)");

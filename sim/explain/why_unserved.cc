@@ -16,6 +16,8 @@
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
+#include "sim/explain/why_blocked.h"
+#include "sim/scenario/names.h"
 #include "sim/system/system.h"
 
 namespace wringer::sim {
@@ -634,6 +636,21 @@ std::string MissingText(const Scenario& scenario, bool reads,
   return absl::StrCat(splits.major, splits.major.empty() ? "" : "; ", failover);
 }
 
+// Returns an empty text unless a connected majority failed to replace a leader.
+std::string NoElectionText(const RunResult& result, std::vector<NodeId> members,
+                           const Away& away, const Leaders& leaders,
+                           const Splits& splits, const Interval& time) {
+  const auto took_over = [&](const reports::ReportLeader& next) {
+    return next.node != leaders.first;
+  };
+  if (away.nodes != std::vector{leaders.first} || !splits.any.empty() ||
+      absl::c_any_of(leaders.next, took_over)) {
+    return "";
+  }
+  std::erase(members, ParseNodeName(leaders.first));
+  return WitnessText(result, members, time);
+}
+
 // What was observed at the nodes and the clients. A `vague` symptom is reported
 // only if no cause is known.
 struct Symptom {
@@ -750,6 +767,9 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
     return {Reason::Kind::kSessions,
             SystemOf(scenario).ExplainError(scenario, error)};
   }
+  if (std::string locks = AbandonedLocksText(result, time); !locks.empty()) {
+    return {Reason::Kind::kRefused, std::move(locks), /*names_fault=*/true};
+  }
   const Leaders leaders = LeadersIn(result, stream.group, time);
   const bool led = leaders.mostly_led && leaders.next.empty();
   const Away away = AwayOf(result, members, led, wait, time);
@@ -767,8 +787,10 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
         away.nodes.size() > 1
             ? ""
             : LateClientsText(scenario.workload.timeout, leaders, time);
-    return Told({missing, late, config}, suspects,
-                {Reason::Kind::kNodesAway, "", /*vague=*/true}, wait);
+    return Told(
+        {missing, NoElectionText(result, members, away, leaders, splits, time),
+         late, config},
+        suspects, {Reason::Kind::kNodesAway, "", /*vague=*/true}, wait);
   }
   const NodeCurves curves = CurvesOf(result, stream.group);
   const std::optional<Symptom> strong = StrongSymptom(

@@ -5,6 +5,7 @@
 #include "sim/kv/for_campaigns.h"
 #include "sim/kv/for_reports.h"
 #include "sim/kv/record/cluster_scene.h"
+#include "sim/kv/record/cluster_story.h"
 #include "sim/kv/record/entry_path.h"
 #include "sim/kv/record/page_recorder.h"
 #include "sim/kv/run/run_cluster.h"
@@ -28,6 +29,10 @@ class ClusterRecorders final : public Recorders {
   std::unique_ptr<CausalPath> NewPath(
       const PathQuestion& question) const override {
     return std::make_unique<EntryPath>(question);
+  }
+  std::unique_ptr<StoryRecorder> NewStory(
+      const Scenario& scenario, const StoryQuestion& question) const override {
+    return std::make_unique<ClusterStory>(scenario, question);
   }
   std::unique_ptr<CopyRecorder> NewCopies(
       const std::vector<CopyRecorder::Entry>& entries,

@@ -21,6 +21,7 @@
 #include "absl/strings/str_replace.h"
 #include "reports/render/html.h"
 #include "reports/render/run_text.h"
+#include "sim/explain/causes.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/report/run_report_of.h"
@@ -80,7 +81,14 @@ std::string FaultOf(const std::vector<std::string>& settings) {
   return "";
 }
 
-std::string PageOf(const Request& request, const PrintedRun& run) {
+std::string PageOf(const Request& request, PrintedRun run) {
+  sim::Causes causes;
+  if (const auto incident = IncidentOf(run.judged())) {
+    // The user waits for the page after each change, so the budget is small.
+    causes = FindCauses(run.judged(), *incident,
+                        {.events = 2'000'000, .other_seeds = 0});
+  }
+  run.causes = &causes;
   reports::RunReport report = RunReportOf(run, FaultOf(request.settings));
   if (!request.expect) {
     absl::StrReplaceAll({{", as the scenario expects", ""}}, &report.head);

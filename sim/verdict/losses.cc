@@ -264,8 +264,8 @@ void ExplainByLogs(const RunResult& result,
       finding.kind = "stale-read";
       reason = absl::StrCat(
           reports::VersionText(result.history.op(finding.victim_op).op_id),
-          " was not lost: the replicas have it in their logs. The reader was "
-          "served an old version.");
+          " was not lost: at the end the replicas have it, or what replaced "
+          "it. The reader was served an old version.");
     }
   }
 }

@@ -14,6 +14,7 @@
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/divergence_report.h"
 #include "sim/cli/finding_folder.h"
+#include "sim/cli/investigate.h"
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
@@ -103,8 +104,9 @@ absl::StatusOr<std::string> KeepCapsule(const sim::Scenario& scenario,
     return std::string();
   }
   if (verdict.passed()) return std::string();
+  const sim::JudgedRun run{scenario, result, verdict};
   WR_ASSIGN_OR_RETURN(const SavedFinding saved,
-                      SaveFindingIn(folder, scenario, result, verdict));
+                      SaveFindingIn(folder, run, Investigate(run)));
   return saved.capsule;
 }
 

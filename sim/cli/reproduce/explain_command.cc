@@ -11,9 +11,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/status_macros.h"
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
 #include "sim/cli/commands.h"
+#include "sim/cli/investigate.h"
 #include "sim/cli/reproduce/explanation.h"
 #include "sim/cli/reproduce/node_lines.h"
 #include "sim/cli/run/one_run.h"
@@ -21,9 +23,12 @@
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/remarks.h"
+#include "sim/explain/report/cause_words.h"
 #include "sim/explain/report/print_run.h"
+#include "sim/explain/report/stories.h"
 #include "sim/explain/run_and_judge.h"
 #include "sim/explain/slow_spells.h"
+#include "sim/explain/story_question.h"
 #include "sim/run/record/recorders.h"
 #include "sim/run/run.h"
 #include "sim/scenario/names.h"
@@ -155,10 +160,12 @@ class NodesStory {
   std::vector<ExplainedStep> events_;
 };
 
-void AddFaults(const sim::RunResult& result, Nanos until, Explanation* out) {
+void AddFaults(const sim::RunResult& result, const sim::Causes& causes,
+               Nanos until, Explanation* out) {
   for (const sim::LedgerEntry& entry : result.ledger.entries()) {
-    if (!entry.fired || entry.fired_at > until) continue;
-    if (entry.verdict() != sim::FaultVerdict::kEffective) {
+    const sim::CausingFault* const cause = causes.Find(entry.fault.id);
+    if (!cause && (!entry.fired || entry.fired_at > until)) continue;
+    if (!cause && entry.verdict() != sim::FaultVerdict::kEffective) {
       ++out->idle_faults;
       continue;
     }
@@ -167,7 +174,10 @@ void AddFaults(const sim::RunResult& result, Nanos until, Explanation* out) {
          .id = entry.fault.id,
          .kind = std::string(settings::NameOf(entry.fault.kind)),
          .target = entry.target,
-         .effect = entry.effect.text});
+         .effect = entry.effect.text,
+         .need = !cause          ? ""
+                 : cause->proven ? "needed"
+                                 : "suspected"});
   }
   absl::c_stable_sort(out->faults,
                       [](const auto& a, const auto& b) { return a.at < b.at; });
@@ -240,7 +250,7 @@ struct Question {
 // Repeats the run and records the details that matter for the finding.
 absl::Status RunAgain(const sim::Scenario& scenario,
                       const sim::RunResult& result, const Question& question,
-                      Explanation* out) {
+                      sim::StoryRecorder* story, Explanation* out) {
   sim::PathQuestion asked = question.path;
   asked.until = question.until;
   asked.last_event = result.events;
@@ -252,6 +262,7 @@ absl::Status RunAgain(const sim::Scenario& scenario,
   options.seed = result.seed;
   options.run_observers = path.observers();
   options.run_observers.push_back(&nodes);
+  options.run_observers.push_back(story);
   options.trace_filter.components = {
       env::Component::kNetwork, env::Component::kNode,
       env::Component::kReplication, env::Component::kMembership};
@@ -327,6 +338,51 @@ Question Describe(const sim::Scenario& scenario, const sim::RunResult& result,
   return question;
 }
 
+void AddAccount(const sim::NodeAccount& account, Explanation* out) {
+  for (const auto* steps : {&account.context, &account.steps}) {
+    for (const auto& [at, node, text, detail] : *steps) {
+      out->account.push_back(
+          {at, node == kNoNode ? "" : NodeName(node), text, detail});
+    }
+  }
+  absl::c_stable_sort(out->account,
+                      [](const auto& a, const auto& b) { return a.at < b.at; });
+}
+
+// Fails if a repetition of the run differs.
+absl::Status ExplainFailure(const sim::JudgedRun& run,
+                            const sim::Failure& failure,
+                            std::optional<std::uint64_t> cause_runs,
+                            const Style& style, Explanation* out) {
+  const Question question =
+      Describe(run.scenario, run.result, run.verdict, failure, style, out);
+  const auto incident = IncidentOf(run, failure.id);
+  sim::Causes causes;
+  auto story = std::make_unique<sim::StoryRecorder>();
+  if (incident) {
+    causes = Investigate(run, *incident, cause_runs);
+    out->causes = ReportCausesOf(run, *incident, causes);
+    out->cause_runs = causes.runs;
+    story =
+        sim::SystemOf(run.scenario)
+            .recorders()
+            .NewStory(run.scenario, StoryQuestionOf(run, *incident, causes));
+  }
+  AddFaults(run.result, causes, question.until, out);
+  for (const sim::Halt& halt : run.result.halts) {
+    out->halts.push_back(halt.text());
+  }
+  if (question.of_nodes) {
+    out->elections = ElectionsLost(run.result, question.until);
+  }
+  WR_RETURN_IF_ERROR(
+      RunAgain(run.scenario, run.result, question, &*story, out));
+  const sim::NodeAccount account = story->Account(run.result.history);
+  AddAccount(account, out);
+  if (incident) out->why = CauseSeen(run.result, *incident, account);
+  return absl::OkStatus();
+}
+
 int Print(const CommonOptions& common, const Explanation& explanation) {
   Out(common.json ? ExplanationJson(explanation)
                   : ExplanationText(explanation, StyleFor(common, 1)));
@@ -380,17 +436,8 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
         "`run --ledger` lists them.\n";
     return Print(common, explanation);
   }
-  const Question question = Describe(scenario, *result, verdict, failure,
-                                     StyleFor(common, 1), &explanation);
-  AddFaults(*result, question.until, &explanation);
-  for (const sim::Halt& halt : result->halts) {
-    explanation.halts.push_back(halt.text());
-  }
-  if (question.of_nodes) {
-    explanation.elections = ElectionsLost(*result, question.until);
-  }
-  const absl::Status again =
-      RunAgain(scenario, *result, question, &explanation);
+  const absl::Status again = ExplainFailure(judged, failure, options.cause_runs,
+                                            StyleFor(common, 1), &explanation);
   if (!again.ok()) {
     Complain(again.message());
     return kNotDeterministic;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "engine/base/counted.h"
 #include "reports/history/json_writer.h"
+#include "sim/explain/report/cause_words.h"
 #include "sim/world/core/event.h"
 
 namespace wringer::cli {
@@ -17,7 +18,7 @@ using reports::JsonWriter;
 using reports::PadRight;
 using reports::Style;
 
-// Only the last faults before a failure are shown; they are the likely cause.
+// Of the faults that are no cause, only the last ones are shown.
 constexpr std::size_t kFaultsShown = 12;
 
 // A heading followed by `body`. Returns "" if `body` is empty.
@@ -60,16 +61,30 @@ std::string FaultsText(const Explanation& e) {
   std::string out;
   const std::size_t count = e.faults.size();
   const std::size_t before = count > kFaultsShown ? count - kFaultsShown : 0;
-  if (before > 0) out = absl::StrCat("  (", before, " earlier ones)\n");
-  for (std::size_t i = before; i < count; ++i) {
+  std::size_t left_out = 0;
+  for (std::size_t i = 0; i < count; ++i) {
     const ExplainedFault& fault = e.faults[i];
-    absl::StrAppend(&out, TimeOf(fault.at),
+    if (i < before && fault.need != "needed") {
+      ++left_out;
+      continue;
+    }
+    absl::StrAppend(&out, TimeOf(fault.at), PadRight(fault.need, 10),
                     PadRight(absl::StrCat("[", fault.id, "]"), 14), " ",
                     fault.kind, " on ", fault.target, ": ", fault.effect, "\n");
   }
+  if (left_out > 0) absl::StrAppend(&out, "  (", left_out, " earlier ones)\n");
   if (e.idle_faults > 0) {
     absl::StrAppend(&out, "  (", Counted(e.idle_faults, "other"),
                     " had no effect)\n");
+  }
+  return out;
+}
+
+std::string AccountText(const std::vector<ExplainedStep>& steps) {
+  std::string out;
+  for (const ExplainedStep& step : steps) {
+    absl::StrAppend(&out, TimeOf(step.at), step.what,
+                    step.more.empty() ? "" : " ", step.more, "\n");
   }
   return out;
 }
@@ -165,7 +180,7 @@ void WriteFaults(const std::vector<ExplainedFault>& faults, JsonWriter* json) {
     json->Object().Field("at_ns", std::int64_t{fault.at});
     json->Field("id", fault.id).Field("kind", fault.kind);
     json->Field("target", fault.target);
-    json->Field("effect", fault.effect).End();
+    json->Field("effect", fault.effect).Field("need", fault.need).End();
   }
   json->End();
 }
@@ -206,6 +221,8 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
   return absl::StrCat(
       "\n", style.Paint(Color::kBad, e.violation), ": ", e.summary, "\n",
       e.story, Part(style, "What was seen", RulesText(e.rules)),
+      CausesText(e.causes, e.why, style),
+      Part(style, "What the nodes did", AccountText(e.account)),
       Part(style, "Faults until then, and what they did", FaultsText(e)),
       Part(style, "When clients waited, and why", SlowText(e)), snapshots,
       Part(style, "Candidates that were not elected",
@@ -233,6 +250,11 @@ std::string ExplanationJson(const Explanation& e) {
   json.Field("because", e.because);
   WriteSteps("rules", e.rules, "rule", "text", &json);
   WriteFaults(e.faults, &json);
+  json.Field("why", e.why).Field("cause_runs", e.cause_runs);
+  json.Key("prevented_by").Array();
+  for (const auto& remedy : e.causes.remedies) json.String(remedy.settings);
+  json.End();
+  WriteSteps("nodes_did", e.account, "what", "detail", &json);
   WriteElections(e.elections, &json);
   WriteSteps("events", e.events, "event", "detail", &json);
   json.Field("halts", e.halts);

@@ -10,6 +10,7 @@
 
 #include "engine/base/types.h"
 #include "reports/render/style.h"
+#include "reports/report/run_report.h"
 
 namespace wringer::cli {
 
@@ -27,6 +28,7 @@ struct ExplainedFault {
   std::string kind;
   std::string target;
   std::string effect;
+  std::string need;  // "needed", "suspected", or ""
 };
 
 // A node that has been a candidate since the last leader was elected.
@@ -54,6 +56,10 @@ struct Explanation {
   std::vector<ExplainedStep> rules;    // broken rules, found by the oracles
   std::vector<ExplainedFault> faults;  // faults that had an effect
   std::size_t idle_faults = 0;         // faults that fired without effect
+  reports::ReportCauses causes;
+  std::uint64_t cause_runs = 0;
+  std::string why;
+  std::vector<ExplainedStep> account;  // see sim::NodeAccount
   std::vector<LostElections> elections;
   std::vector<ExplainedStep> events;  // node events before the failure
   std::vector<std::string> halts;     // "n1: 2 of 3 tables are missing"

@@ -35,6 +35,7 @@
 #include "sim/campaign/worker_pool.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/finding_folder.h"
+#include "sim/cli/investigate.h"
 #include "sim/cli/load.h"
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/terminal.h"
@@ -392,8 +393,9 @@ int CrashcheckScenario(const CommonOptions& common,
   std::string replay;
   std::string saved;
   if (failed) {
-    const absl::Status kept = KeepRun(common, failed->scenario, failed->result,
-                                      failed->verdict, style, &replay, &saved);
+    const sim::JudgedRun run{failed->scenario, failed->result, failed->verdict};
+    const absl::Status kept =
+        KeepRun(common, run, Investigate(run), style, &replay, &saved);
     if (!kept.ok()) Err(absl::StrCat("warning: ", kept.message(), "\n"));
   }
   const int code = failed                        ? kFinding

@@ -9,6 +9,7 @@
 #include "reports/history/jsonl.h"
 #include "reports/render/html.h"
 #include "reports/render/perfetto.h"
+#include "sim/cli/investigate.h"
 #include "sim/cli/load.h"
 #include "sim/cli/run/trace_options.h"
 #include "sim/cli/run/wall_limit.h"
@@ -24,8 +25,17 @@ constexpr std::int64_t kLongRun = 1'000'000'000;
 
 // These two return `code`. If a write fails, they print an error and return
 // kToolFailed.
-int WriteRunFiles(const RunFiles& files, const PrintedRun& run, int code) {
+int WriteRunFiles(const RunOptionsCli& options, PrintedRun run, int code) {
+  const RunFiles& files = options.files;
   if (files.html.empty() && files.perfetto.empty()) return code;
+  sim::Causes causes;
+  // An experiment is a whole run, so a run that was stopped gets none.
+  const bool whole = run.result.end != sim::RunEnd::kStopped &&
+                     run.result.end != sim::RunEnd::kWallLimit;
+  if (run.causes == nullptr && !files.html.empty() && whole) {
+    causes = Investigate(run.judged(), options.cause_runs);
+    run.causes = &causes;
+  }
   const reports::RunReport report = RunReportOf(run);
   absl::Status written;
   if (!files.html.empty()) {
@@ -123,7 +133,7 @@ int ConcludeRun(const CommonOptions& common, const RunOptionsCli& options,
     Out(remark);
     Out(RunEnding(run, style));
   }
-  const int code = WriteRunFiles(options.files, run, ExitCodeOf(run.verdict));
+  const int code = WriteRunFiles(options, run, ExitCodeOf(run.verdict));
   return WriteHistory(options.history, run.result.history, code);
 }
 

@@ -6,6 +6,7 @@
 #include "sim/campaign/worker_pool.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/finding_folder.h"
+#include "sim/cli/investigate.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
@@ -35,11 +36,14 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const std::int64_t real_ns = sim::HostNanos() - began;
   std::string replay = run->replay_line;
   std::string saved;
+  std::optional<sim::Causes> causes;
   const bool failed = !verdict.passed() && FailureOf(verdict).happened() &&
                       !options.until && result->end != sim::RunEnd::kWallLimit;
   if (failed && options.keep) {
-    const absl::Status kept = KeepRun(common, scenario, *result, verdict,
-                                      StyleFor(common, 1), &replay, &saved);
+    const sim::JudgedRun judged{scenario, *result, verdict};
+    causes = Investigate(judged, options.cause_runs);
+    const absl::Status kept =
+        KeepRun(common, judged, *causes, StyleFor(common, 1), &replay, &saved);
     // If the run cannot be saved, still report its failure.
     if (!kept.ok()) Err(absl::StrCat("warning: ", kept.message(), "\n"));
   } else if (failed && sim::HostSystemOf(scenario) != nullptr) {
@@ -49,9 +53,15 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
     const bool same = again.ok() && again->digest == result->digest;
     saved = "\n" + ReplayText(scenario, seed, same, StyleFor(common, 1));
   }
-  const PrintedRun printed{
-      scenario, *result, verdict,        subject,
-      replay,   real_ns, options.ledger, common.verbose > 0};
+  const PrintedRun printed{scenario,
+                           *result,
+                           verdict,
+                           subject,
+                           replay,
+                           real_ns,
+                           options.ledger,
+                           common.verbose > 0,
+                           causes ? &*causes : nullptr};
   return ConcludeRun(common, options, printed, saved);
 }
 

@@ -32,12 +32,13 @@ add_custom_command(
 wringer_library(
   sim_report
   SOURCES
+    cause_words.cc
     node_logs.cc
     print_run.cc
     program.cc
-    remedies.cc
     run_report_of.cc
     settings.cc
+    stories.cc
     words.cc
   HEADERS
     exit_code.h

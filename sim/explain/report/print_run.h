@@ -16,6 +16,10 @@
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/judge.h"
 
+namespace wringer::sim {
+struct Causes;  // sim/explain/causes.h
+}
+
 namespace wringer::cli {
 
 struct PrintedRun {
@@ -27,6 +31,8 @@ struct PrintedRun {
   std::int64_t real_ns = 0;
   bool ledger = false;
   bool verbose = false;
+  // Of sim::IncidentOf; only pages need them. Null: no experiments were made.
+  const sim::Causes* causes = nullptr;
 
   sim::JudgedRun judged() const { return {scenario, result, verdict}; }
 };

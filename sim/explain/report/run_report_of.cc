@@ -14,17 +14,17 @@
 #include "absl/strings/str_split.h"
 #include "reports/history/describe.h"
 #include "reports/report/from_history.h"
-#include "reports/report/story.h"
+#include "sim/explain/report/cause_words.h"
 #include "sim/explain/report/node_logs.h"
 #include "sim/explain/report/program.h"
-#include "sim/explain/report/remedies.h"
 #include "sim/explain/report/settings.h"
+#include "sim/explain/report/stories.h"
 #include "sim/explain/report/words.h"
+#include "sim/explain/story_question.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
-#include "sim/verdict/signature.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {
@@ -39,9 +39,7 @@ using reports::ReportStep;
 using reports::ReportStory;
 using reports::RunReport;
 
-constexpr std::size_t kStoriesMost = 4;
 constexpr std::size_t kLogLinesMost = 12;  // in a story
-constexpr Nanos kBeforeOracle = 500 * kMillisecond;
 
 // Describes what the fault changed, or why it changed nothing. Omits the number
 // of fibers that a crash ended, because it does not help the reader.
@@ -139,99 +137,26 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
   }
 }
 
-// Returns the main finding, and findings of the same check on other keys.
-std::vector<const reports::Finding*> FindingsToTell(const PrintedRun& run) {
-  std::vector<const reports::Finding*> out;
-  const reports::Finding* main = MainFinding(run);
-  if (main == nullptr) return out;
-  out.push_back(main);
-  for (const CheckResult& check : run.verdict.checks) {
-    const auto of_main = [main](const reports::Finding& f) {
-      return &f == main;
-    };
-    if (absl::c_none_of(check.findings, of_main)) {
-      continue;
+// A halted node takes no part in its group, whatever its last role was. A node
+// with several replicas keeps its roles, because the others go on.
+void MarkHalts(const PrintedRun& run, RunReport* report) {
+  if (sim::TraitsOf(run.scenario).sharded) return;
+  std::vector<reports::ReportRole>& roles = report->roles;
+  for (const sim::Halt& halt : run.result.halts) {
+    const std::int32_t node = PlaceOfNode(*report, NodeName(halt.node));
+    auto role = absl::c_find_if(roles, [&](const reports::ReportRole& one) {
+      return one.node == node && one.from_ns <= halt.at && halt.at < one.to_ns;
+    });
+    if (role == roles.end() || role->role == "down") continue;
+    if (role->from_ns < halt.at) {
+      const reports::ReportRole rest{node, halt.at, role->to_ns, ""};
+      role->to_ns = halt.at;
+      role = roles.insert(role + 1, rest);
     }
-    for (const reports::Finding& finding : check.findings) {
-      const bool told = absl::c_any_of(out, [&](const reports::Finding* other) {
-        return other->key == finding.key;
-      });
-      if (!told && out.size() < kStoriesMost) out.push_back(&finding);
+    for (; role != roles.end() && role->node == node && role->role != "down";
+         ++role) {
+      *role = {node, role->from_ns, role->to_ns, "halted"};
     }
-  }
-  return out;
-}
-
-// Describes how a node broke a rule, as an oracle or the node itself saw it.
-ReportStory NodeStory(const sim::Finding& finding, Slice guarantee,
-                      const RunReport& report) {
-  ReportStory story;
-  story.title = "What happened";
-  story.kind = finding.rule;
-  story.rule = absl::StrCat(guarantee, ".");
-  story.from_ns = std::max<Nanos>(0, finding.at - kBeforeOracle);
-  story.to_ns = finding.at;
-  const std::string node =
-      finding.node == kNoNode ? "The system" : NodeName(finding.node);
-  const std::int32_t place = PlaceOfNode(report, node);
-  for (std::size_t i = 0; i < report.faults.size(); ++i) {
-    const reports::ReportFault& fault = report.faults[i];
-    if (!fault.effective() || fault.from_ns > finding.at) continue;
-    if (fault.to_ns < story.from_ns) continue;
-    story.steps.push_back(
-        {.at_ns = fault.from_ns,
-         .text = absl::StrCat(fault.title, "."),
-         .detail = absl::StrCat("Effect: ", fault.outcome, "."),
-         .fault = static_cast<std::int32_t>(i)});
-  }
-  absl::c_stable_sort(story.steps,
-                      [](const ReportStep& a, const ReportStep& b) {
-                        return a.at_ns < b.at_ns;
-                      });
-  ReportStep last{.at_ns = finding.at,
-                  .text = absl::StrCat(node, " ", finding.text, "."),
-                  .weight = ReportStep::kWrong};
-  for (std::size_t i = 0; i < report.roles.size(); ++i) {
-    const reports::ReportRole& role = report.roles[i];
-    if (role.node == place && role.from_ns <= finding.at &&
-        role.to_ns >= finding.at) {
-      last.role = static_cast<std::int32_t>(i);
-    }
-  }
-  if (!story.steps.empty()) {
-    story.from_ns = std::min(story.from_ns, story.steps.front().at_ns);
-  }
-  story.steps.push_back(std::move(last));
-  return story;
-}
-
-void FillStories(const PrintedRun& run, RunReport* report) {
-  const sim::RunResult& result = run.result;
-  const auto findings = FindingsToTell(run);
-  for (const reports::Finding* finding : findings) {
-    report->stories.push_back(
-        reports::StoryOf(result.history, *finding, *report));
-  }
-  if (!findings.empty()) {
-    report->what =
-        reports::WhatWasSeen(result.history, *findings[0], report->clients);
-  } else if (!result.findings.empty() && !run.verdict.passed()) {
-    const sim::Finding& first = result.findings[0];
-    report->stories.push_back(
-        NodeStory(first, GuaranteeOf(first.rule), *report));
-    report->what = "No client has noticed it in this run, but one can.";
-  }
-  if (const auto* invariant = BrokenInvariant(result, run.verdict)) {
-    const auto& [at, node, detail] = *invariant->failure;
-    sim::Finding finding;
-    finding.at = at;
-    finding.node = node;
-    finding.rule = invariant->name;
-    finding.text = absl::StrCat("broke \"", invariant->name, "\"",
-                                detail.empty() ? "" : ": ", detail);
-    report->stories.insert(report->stories.begin(),
-                           NodeStory(finding, invariant->name, *report));
-    report->what = report->stories[0].steps.back().text;
   }
 }
 
@@ -269,8 +194,9 @@ std::string LeftOut(const RunReport& report) {
 
 // Returns the log entries of the writes that the stories explain; none in a
 // model without a log.
-std::vector<sim::CopyRecorder::Entry> EntriesOf(const PrintedRun& run) {
-  const auto findings = FindingsToTell(run);  // one for each story
+std::vector<sim::CopyRecorder::Entry> EntriesOf(const PrintedRun& run,
+                                                const sim::Incident& incident) {
+  const auto findings = FindingsToTell(run.verdict, incident);
   if (findings.empty()) return {};
   const sim::RunResult& result = run.result;
   const sim::Streams streams(result);
@@ -374,7 +300,9 @@ std::string TerminalText(const PrintedRun& run) {
 }  // namespace
 
 Reporter::Reporter(const PrintedRun& run, Slice fault)
-    : run_(run), report_(BriefReportOf(run)) {
+    : run_(run),
+      incident_(IncidentOf(run.judged())),
+      report_(BriefReportOf(run)) {
   report_.load_to_ns = run_.result.load_ended;
   report_.clients = static_cast<std::uint32_t>(run_.scenario.workload.clients);
   report_.messages_sent = run_.result.metrics.network.messages;
@@ -382,37 +310,32 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   report_.pace = PaceOf(run_, report_.bucket_ns);
   DescribeFaults(run_.result.ledger, &report_);
   FillChecks(run_, &report_);
-  FillStories(run_, &report_);
+  MarkHalts(run_, &report_);
+  const sim::Recorders& recorders = sim::SystemOf(run_.scenario).recorders();
+  std::vector<sim::CopyRecorder::Entry> entries;
+  story_ = std::make_unique<sim::StoryRecorder>();
+  if (incident_) {
+    const sim::JudgedRun judged = run_.judged();
+    const sim::Causes causes =
+        run_.causes != nullptr ? *run_.causes
+                               : FindCauses(judged, *incident_, {.runs = 0});
+    FillStories(judged, *incident_, causes, &report_);
+    report_.causes = ReportCausesOf(judged, *incident_, causes);
+    entries = EntriesOf(run_, *incident_);
+    story_ = recorders.NewStory(run_.scenario,
+                                StoryQuestionOf(judged, *incident_, causes));
+  }
   std::vector<NodeId> nodes;
   for (const std::string& name : report_.nodes) {
     nodes.push_back(sim::ParseNodeName(name));
   }
-  const sim::Recorders& recorders = sim::SystemOf(run_.scenario).recorders();
-  copies_ = recorders.NewCopies(EntriesOf(run_), nodes);
+  copies_ = recorders.NewCopies(entries, nodes);
   std::tie(report_.scene_from_ns, report_.scene_to_ns) =
       SceneWindow(run_, report_, fault);
   const Nanos began = run_.result.load_began;
   scene_ =
       recorders.NewScene(run_.scenario, {.from = report_.scene_from_ns + began,
                                          .to = report_.scene_to_ns + began});
-}
-
-// Sets `report_.why` to the cause of the failure: what an oracle saw a node do,
-// and where copies of the write were. If neither is known, uses the
-// second-to-last sentence of the finding's explanation, which states the
-// evidence.
-void Reporter::Explain() {
-  if (report_.stories.empty()) return;
-  const std::string seen = CauseSeen(run_.result);
-  const std::string lack =
-      reports::CauseOf(report_.stories[0], report_, seen.empty());
-  report_.why =
-      absl::StrCat(seen, seen.empty() || lack.empty() ? "" : " ", lack);
-  const reports::Finding* finding = MainFinding(run_);
-  if (report_.why.empty() && finding != nullptr &&
-      finding->explanation.size() > 2) {
-    report_.why = finding->explanation[finding->explanation.size() - 2];
-  }
 }
 
 void Reporter::OnTrace(const sim::TraceLine& line) {
@@ -448,18 +371,18 @@ RunReport Reporter::Finish(bool repeated) {
     report_.works = copies_->TakeWorks();
     report_.scene = scene_->Take(run_.result.load_began);
   }
-  Explain();
+  if (incident_) {
+    CompleteStory(
+        run_.judged(), *incident_,
+        repeated ? story_->Account(run_.result.history) : sim::NodeAccount(),
+        &report_);
+  }
   report_.settings = SettingsOf(run_.scenario);
   report_.scenario_text = ScenarioToSend(run_);
   report_.head = Headline(run_);
   if (report_.what.empty()) report_.what = WhatWasDone(report_);
   report_.left_out = LeftOut(report_);
   const bool passed = report_.verdict == reports::ReportVerdict::kPass;
-  // Suggest remedies only for violations that the design allows. Any other
-  // violation is a bug, and another design would only hide it.
-  if (passed && !report_.stories.empty() && run_.scenario.mutants.empty()) {
-    report_.remedies = RemediesFor(run_);
-  }
   if (passed && report_.stories.empty()) {
     auto slow = SlowPartsOf(run_, report_);
     if (!slow.empty()) {

@@ -8,6 +8,7 @@
 
 #include "engine/base/slice.h"
 #include "reports/report/run_report.h"
+#include "sim/explain/incident.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/run/record/recorders.h"
 
@@ -32,7 +33,7 @@ class Reporter {
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
   std::vector<sim::RunObserver*> run_observers() {
-    return {&*copies_, &*scene_};
+    return {&*copies_, &*scene_, &*story_};
   }
   void OnTrace(const sim::TraceLine& line);
   // `repeated` is true if a second run had the same digest as the first. If it
@@ -41,14 +42,14 @@ class Reporter {
   reports::RunReport Finish(bool repeated);
 
  private:
-  void Explain();
-
   const PrintedRun run_;
+  const std::optional<sim::Incident> incident_;
   reports::RunReport report_;
   // What nodes logged during the first story.
   std::vector<reports::ReportStep> told_;
   std::unique_ptr<sim::CopyRecorder> copies_;
   std::unique_ptr<sim::SceneRecorder> scene_;
+  std::unique_ptr<sim::StoryRecorder> story_;
 };
 
 }  // namespace wringer::cli

@@ -12,12 +12,12 @@
 #include "absl/strings/substitute.h"
 #include "engine/base/counted.h"
 #include "reports/transactions/levels.h"
+#include "sim/explain/incident.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/slow_spells.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/scenario/names.h"
 #include "sim/system/system.h"
-#include "sim/verdict/signature.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {
@@ -85,6 +85,14 @@ std::string LostWrites(const PrintedRun& run) {
                       CountText(lost->coverage), " acknowledged writes");
 }
 
+// A weak isolation level allows its anomalies with any design.
+std::string IsolationName(const sim::Scenario& scenario) {
+  const txn::Isolation level = scenario.workload.levels.isolation;
+  return level == txn::Isolation::kSnapshot        ? "Snapshot isolation"
+         : level == txn::Isolation::kReadCommitted ? "Read committed"
+                                                   : DesignName(scenario);
+}
+
 std::string KindHead(const PrintedRun& run, Slice kind) {
   if (kind == "lost-ack") return LostWrites(run);
   for (const KindWords& words : kKinds) {
@@ -95,34 +103,27 @@ std::string KindHead(const PrintedRun& run, Slice kind) {
   for (std::size_t i = 0; i < reports::kAnomalyCount; ++i) {
     const auto anomaly = static_cast<reports::Anomaly>(i);
     if (kind != reports::AnomalyName(anomaly)) continue;
-    return absl::StrCat(DesignName(run.scenario), " allowed ",
+    return absl::StrCat(IsolationName(run.scenario), " allowed ",
                         reports::AnomalyText(anomaly));
   }
   return "";
 }
 
-// Names a failure that a client can notice if there is one, else a broken rule.
-std::string FailHead(const PrintedRun& run) {
-  const sim::Verdict& v = run.verdict;
-  const CheckResult* lost = FindCheck(v, "lost-acks");
-  if (lost != nullptr && lost->promised && v.expected.empty()) {
-    const std::string head = LostWrites(run);
-    if (!head.empty()) return head + ".";
-  }
-  for (const sim::Violation& violation : v.violations) {
-    if (violation.excused) continue;
-    const std::string head =
-        KindHead(run, absl::StripPrefix(violation.id, "safety/"));
-    if (!head.empty()) return head + ".";
-  }
-  const sim::Violation& first = *v.failing();
-  if (const auto* invariant = BrokenInvariant(run.result, v)) {
+// Names the incident, without a final period. REQUIRES: the verdict has a
+// violation that fails the run, or the one that the scenario expects.
+std::string ViolationHead(const PrintedRun& run) {
+  const auto incident = IncidentOf(run.judged());
+  const sim::Violation& violation =
+      incident ? *incident->violation : run.verdict.violations[0];
+  std::string head = KindHead(run, absl::StripPrefix(violation.id, "safety/"));
+  if (!head.empty()) return head;
+  if (incident && incident->invariant != nullptr) {
     return absl::StrCat(DesignName(run.scenario), " broke its invariant \"",
-                        invariant->name, "\".");
+                        incident->invariant->name, "\"");
   }
-  const Slice broken = Info(first.result.rule).broken;
-  if (!broken.empty()) return std::string(broken);
-  return Capital(absl::StrCat(SummaryOf(run.judged(), first), "."));
+  const Slice broken = Info(violation.result.rule).broken;
+  if (!broken.empty()) return std::string(absl::StripSuffix(broken, "."));
+  return Capital(SummaryOf(run.judged(), violation));
 }
 
 // What went wrong in a run that passes: lost writes, or a cluster that did not
@@ -137,9 +138,7 @@ std::string AllowedDamage(const PrintedRun& run) {
 std::string PassHead(const PrintedRun& run) {
   const sim::Verdict& v = run.verdict;
   if (v.expected_seen) {
-    std::string head = KindHead(run, absl::StripPrefix(v.expected, "safety/"));
-    if (head.empty()) head = absl::StrCat("This run shows ", v.expected);
-    return absl::StrCat(head, ", as the scenario expects.");
+    return absl::StrCat(ViolationHead(run), ", as the scenario expects.");
   }
   if (const std::string damage = AllowedDamage(run); !damage.empty()) {
     return absl::StrCat(damage, ", which is allowed in this run.");
@@ -197,28 +196,6 @@ FaultWords PartitionWords(const sim::LedgerEntry& entry) {
     return {absl::StrCat("messages cut, ", target), "messages were cut"};
   }
   return {absl::StrCat("network split: ", target), "the network was split"};
-}
-
-// Ranks findings; the lowest value is shown first. The violation that the
-// scenario expects is preferred. If it expects none, lost writes are preferred,
-// because they can cause stale reads. Findings that a client noticed during the
-// run rank better, because they are easier to explain.
-int EffortToFollow(const PrintedRun& run, const reports::Finding& finding) {
-  const std::string id = absl::StrCat("safety/", finding.kind);
-  int effort = finding.kind == "lost-ack" ? 0 : 4;
-  if (!run.verdict.expected.empty())
-    effort = id == run.verdict.expected ? 0 : 4;
-  if (finding.victim_op == reports::kNoOp) effort += 2;
-  if (finding.proof_op == reports::kNoOp) return effort + 2;
-  const reports::Operation& proof = run.result.history.op(finding.proof_op);
-  // A client cannot see that a delete was lost if the key has no value.
-  if (finding.victim_op != reports::kNoOp && !proof.found &&
-      run.result.history.op(finding.victim_op).kind ==
-          reports::OpKind::kDelete) {
-    return effort + 2;
-  }
-  const bool client = proof.client <= run.scenario.workload.clients;
-  return effort + (proof.Observes() && client ? 0 : 1);
 }
 
 ReportEvidence FaultEvidence(const reports::RunReport& report) {
@@ -332,26 +309,6 @@ ReportEvidence CheckEvidence(const PrintedRun& run) {
 
 }  // namespace
 
-const reports::Finding* MainFinding(const PrintedRun& run) {
-  const sim::Verdict& verdict = run.verdict;
-  const reports::Finding* best = nullptr;
-  int least = 0;
-  for (const CheckResult& check : verdict.checks) {
-    // If a run passes although it lost writes, its headline mentions the loss.
-    // So the findings of that check count too.
-    const bool in_headline =
-        check.id == "lost-acks" && verdict.passed() && !run.result.stuck_waived;
-    if (!check.promised && verdict.expected.empty() && !in_headline) continue;
-    for (const reports::Finding& finding : check.findings) {
-      const int effort = EffortToFollow(run, finding);
-      if (best != nullptr && effort >= least) continue;
-      best = &finding;
-      least = effort;
-    }
-  }
-  return best;
-}
-
 std::string Capital(std::string text) {
   const bool name = text.size() > 1 && text[1] >= '0' && text[1] <= '9';
   if (!name && !text.empty() && text[0] >= 'a' && text[0] <= 'z')
@@ -361,7 +318,7 @@ std::string Capital(std::string text) {
 
 std::string Headline(const PrintedRun& run) {
   const sim::Verdict& v = run.verdict;
-  if (v.failing() != nullptr) return FailHead(run);
+  if (v.failing() != nullptr) return ViolationHead(run) + ".";
   if (v.undecided()) {
     const reports::VerdictLine line = UndecidedLine(run.judged());
     return absl::StrCat("No verdict on \"", line.name, "\": ", line.text, ".");
@@ -373,15 +330,6 @@ std::string Headline(const PrintedRun& run) {
 
 std::string GuaranteeOf(const std::string& rule) {
   return std::string(RuleOf(rule).guarantee);
-}
-
-std::string CauseSeen(const sim::RunResult& result) {
-  for (const sim::Finding& finding : result.findings) {
-    const Slice cause = RuleOf(finding.rule).cause;
-    if (cause.empty()) continue;
-    return absl::StrCat(NodeName(finding.node), " ", cause, ".");
-  }
-  return "";
 }
 
 FaultWords WordsFor(const sim::LedgerEntry& entry) {

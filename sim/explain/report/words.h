@@ -1,5 +1,5 @@
-// The sentences of a report: its headline, the cause of a failure, the faults,
-// and the reasons to trust a run that passed.
+// The sentences of a report: its headline, the faults, and the reasons
+// to trust a run that passed.
 #ifndef WR_SIM_EXPLAIN_REPORT_WORDS_H_
 #define WR_SIM_EXPLAIN_REPORT_WORDS_H_
 
@@ -12,12 +12,6 @@
 
 namespace wringer::cli {
 
-// Returns the finding that the report explains first, or null if there is none.
-// Uses only checkers, not oracles. Ignores guarantees that the design does not
-// promise, except in two cases: the scenario expects a violation; or the run
-// passed and recovered, but lost writes.
-const reports::Finding* MainFinding(const PrintedRun& run);
-
 // Capitalizes the first letter, unless `text` starts with a node name: "n1".
 std::string Capital(std::string text);
 
@@ -27,10 +21,6 @@ std::string Headline(const PrintedRun& run);
 // What the rule of an oracle guarantees: "a new leader has every committed
 // entry".
 std::string GuaranteeOf(const std::string& rule);
-
-// Describes the cause of a failure as an oracle observed it: "n2 lost its disk
-// and voted nevertheless." Returns "" if no oracle observed a cause.
-std::string CauseSeen(const sim::RunResult& result);
 
 // A fault in the present and past tense: "n2 loses power", "n2 lost power".
 struct FaultWords {

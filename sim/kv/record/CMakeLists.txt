@@ -4,10 +4,14 @@ wringer_library(
   sim_kv_record
   SOURCES
     cluster_scene.cc
+    cluster_story.cc
     entry_path.cc
+    key_story.cc
     log_differences.cc
     message_reader.cc
     page_recorder.cc
+    step_list.cc
+    txn_story.cc
   DEPS
     engine_replication_primary_backup
     engine_replication_quorum

@@ -8,6 +8,7 @@ wringer_library(
   HEADERS
     copy_recorder.h
     recorders.h
+    story_recorder.h
   DEPS
     reports_report
     reports_scene

@@ -10,6 +10,7 @@
 #include "sim/run/record/causal_path.h"
 #include "sim/run/record/copy_recorder.h"
 #include "sim/run/record/scene_recorder.h"
+#include "sim/run/record/story_recorder.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
@@ -25,6 +26,10 @@ class Recorders {
   virtual std::unique_ptr<CausalPath> NewPath(
       const PathQuestion& question) const {
     return std::make_unique<CausalPath>(question);
+  }
+  virtual std::unique_ptr<StoryRecorder> NewStory(const Scenario&,
+                                                  const StoryQuestion&) const {
+    return std::make_unique<StoryRecorder>();
   }
   // Tracks the copies of these log entries on these nodes.
   virtual std::unique_ptr<CopyRecorder> NewCopies(

@@ -35,6 +35,8 @@ foreach(
   name
   cli
   cases
+  causes
+  stories
   histories
   one_failure
   options

@@ -1,0 +1,280 @@
+#include "sim/explain/causes.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "sim/campaign/materialise.h"
+#include "sim/campaign/shrink/ddmin.h"
+#include "sim/campaign/shrink/settings_list.h"
+#include "sim/verdict/judge.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr std::size_t kPreventionsMost = 3;  // of each of the two kinds
+
+// A variant is no capsule of the original run, and may reach other marks.
+Scenario AsVariant(Scenario scenario) {
+  scenario.capsule.reset();
+  scenario.expect.marks.clear();
+  return scenario;
+}
+
+class FaultSearch {
+ public:
+  FaultSearch(const JudgedRun& run, Experiments* experiments)
+      : ledger_(run.result.ledger),
+        whole_(AsVariant(WithActualFaults(run.scenario, run.result))),
+        experiments_(experiments) {
+    for (const LedgerEntry& entry : ledger_.entries()) {
+      if (entry.fired && entry.fault.kind != FaultKind::kHeal) {
+        suspects_.push_back(&entry);
+      }
+    }
+    absl::c_stable_sort(suspects_, [](const auto* a, const auto* b) {
+      return a->fired_at < b->fired_at;
+    });
+  }
+
+  void Search(Nanos seen_at, Causes* causes) {
+    causes->faults_fired = suspects_.size();
+    // Most faults that came later or had no effect can go in one step.
+    Faults likely = suspects_;
+    std::erase_if(likely, [seen_at](const LedgerEntry* entry) {
+      return entry->fired_at > seen_at ||
+             entry->verdict() != FaultVerdict::kEffective;
+    });
+    if (likely != suspects_ && Shows(likely).value_or(false)) {
+      suspects_ = likely;
+    }
+    const Faults needed =
+        Pick(MinimalSubset(suspects_.size(), [this](const auto& proposals) {
+          return FirstShowing(proposals);
+        }));
+    for (const LedgerEntry* entry : needed) {
+      Faults others = needed;
+      std::erase(others, entry);
+      const bool proven = harmless_.contains(IdsOf(others));
+      causes->faults.push_back({entry->fault.id, proven});
+      causes->budget_ended |= !proven;
+    }
+  }
+
+ private:
+  using Faults = std::vector<const LedgerEntry*>;
+
+  Faults Pick(const Subset& subset) const {
+    Faults faults;
+    for (const std::size_t i : subset) faults.push_back(suspects_[i]);
+    return faults;
+  }
+
+  std::optional<std::size_t> FirstShowing(const std::vector<Subset>& subsets) {
+    for (std::size_t i = 0; i < subsets.size(); ++i) {
+      const std::optional<bool> shows = Shows(Pick(subsets[i]));
+      if (!shows) break;
+      if (*shows) return i;
+    }
+    return std::nullopt;
+  }
+
+  std::optional<bool> Shows(const Faults& faults) {
+    const auto trial = experiments_->Try(WithOnly(faults));
+    if (trial && !trial->shows) harmless_.insert(IdsOf(faults));
+    return trial ? std::optional(trial->shows) : std::nullopt;
+  }
+
+  static std::set<std::string> IdsOf(const Faults& faults) {
+    std::set<std::string> ids;
+    for (const LedgerEntry* entry : faults) ids.insert(entry->fault.id);
+    return ids;
+  }
+
+  // Also keeps the heal faults that end one of `faults`, because without them
+  // a fault would last longer.
+  Scenario WithOnly(const Faults& faults) const {
+    const std::set<std::string> kept = IdsOf(faults);
+    const auto is_gone = [&](const std::string& id) {
+      return !kept.contains(id);
+    };
+    Scenario variant = whole_;
+    variant.faults.timeline.clear();
+    for (FaultSpec fault : whole_.faults.timeline) {
+      const LedgerEntry& entry = *ledger_.Find(fault.id);
+      if (fault.kind == FaultKind::kHeal) {
+        const bool ends_all = fault.faults.empty();
+        std::erase_if(fault.faults, is_gone);
+        if (ends_all ? kept.empty() : fault.faults.empty()) continue;
+        if (!entry.fired) continue;
+      } else if (is_gone(fault.id)) {
+        continue;
+      }
+      // A fault that only triggered another one is no cause.
+      if (WaitsForFault(fault.trigger) && is_gone(fault.trigger.fault)) {
+        fault.trigger = FaultTrigger();
+        fault.trigger.at = entry.fired_at;
+      }
+      variant.faults.timeline.push_back(std::move(fault));
+    }
+    return variant;
+  }
+
+  const Ledger& ledger_;
+  const Scenario whole_;
+  Experiments* const experiments_;
+  Faults suspects_;  // by time
+  // The sets of faults with which the run did not show the incident.
+  std::set<std::set<std::string>> harmless_;
+};
+
+// The value of a setting as --set takes it: a string needs no quotes.
+std::string Unquoted(const std::string& value) {
+  const bool quoted = value.size() > 2 && value.front() == '"';
+  return quoted ? value.substr(1, value.size() - 2) : value;
+}
+
+class SettingSearch {
+ public:
+  SettingSearch(const JudgedRun& run, Experiments* experiments, Causes* causes)
+      : whole_(AsVariant(WithPlannedFaults(run.scenario, run.result.seed))),
+        experiments_(experiments),
+        causes_(causes) {}
+
+  void Search(std::uint64_t other_seeds) {
+    const System& system = SystemOf(whole_);
+    if (!whole_.mutants.empty()) {
+      Scenario sound = whole_;
+      sound.mutants.clear();
+      causes_->needs_planted_bug = Try(sound, {}).passes;
+    }
+    std::vector<ChangedSetting> suspects = ChangedSettings(whole_);
+    // With less work, any system would pass.
+    std::erase_if(suspects, [&](const ChangedSetting& setting) {
+      return system.IsUnused(whole_, setting.path) ||
+             (setting.path.starts_with("workload.") &&
+              !setting.path.starts_with("workload.levels."));
+    });
+    // Another design would only hide a bug.
+    std::vector<Alternative> remedies;
+    if (!causes_->bug) remedies = system.Remedies(whole_);
+    if (suspects.empty() && remedies.empty()) return;
+    while (causes_->seeds <= other_seeds && !causes_->depends_on_seed) {
+      const bool shows = Try(WithSeed(causes_->seeds), {}).shows;
+      if (causes_->budget_ended) return;
+      causes_->seeds += shows;
+      causes_->depends_on_seed = !shows;
+    }
+    if (other_seeds > 0 && !causes_->depends_on_seed) Reset(suspects);
+    TryRemedies(remedies);
+  }
+
+ private:
+  Scenario WithSeed(std::uint64_t number) const {
+    Scenario variant = whole_;
+    *variant.seed += number;
+    return variant;
+  }
+
+  Trial Try(const Scenario& variant, const std::vector<std::string>& settings) {
+    const std::optional<Trial> trial = experiments_->Try(variant, settings);
+    causes_->budget_ended |= !trial;
+    return trial.value_or(Trial());
+  }
+
+  // The price of the change, if it prevents the incident with all seeds.
+  std::optional<Price> Prevents(const std::vector<std::string>& settings,
+                                bool all_checks) {
+    for (std::uint64_t i = 0; i < causes_->seeds; ++i) {
+      const Trial trial = Try(WithSeed(i), settings);
+      if (!trial.passes || (all_checks && !trial.all_checks_hold)) return {};
+    }
+    return Try(whole_, settings).price;
+  }
+
+  // Group testing: if the incident stays although a whole group of settings is
+  // reset, none of them is needed. Otherwise each half is tested.
+  void Reset(std::span<const ChangedSetting> group) {
+    if (group.empty() || causes_->budget_ended ||
+        causes_->preventions.size() == kPreventionsMost) {
+      return;
+    }
+    std::vector<std::string> settings;
+    for (const ChangedSetting& one : group) {
+      settings.push_back(absl::StrCat(one.path, "=", Unquoted(one.standard)));
+    }
+    if (group.size() > 1) {
+      if (group.size() > 2 && Try(whole_, settings).shows) return;
+      Reset(group.first(group.size() / 2));
+      Reset(group.subspan(group.size() / 2));
+    } else if (const auto price = Prevents(settings, /*all_checks=*/false)) {
+      const ChangedSetting& one = group[0];
+      causes_->preventions.push_back(
+          {{settings, absl::StrCat("Leave ", one.path, " at its default, ",
+                                   one.standard, ".")},
+           absl::StrCat(one.path, " = ", one.value),
+           *price});
+    }
+  }
+
+  void TryRemedies(const std::vector<Alternative>& remedies) {
+    std::vector<Prevention>& found = causes_->preventions;
+    std::size_t count = 0;
+    for (const Alternative& remedy : remedies) {
+      if (count == kPreventionsMost || causes_->budget_ended) break;
+      const auto price = Prevents(remedy.settings, /*all_checks=*/true);
+      if (!price) continue;
+      ++count;
+      const auto same = absl::c_find_if(found, [&](const Prevention& other) {
+        return other.change.settings == remedy.settings;
+      });
+      if (same == found.end()) {
+        found.push_back({.change = remedy, .price = *price});
+      } else {
+        same->change = remedy;
+      }
+    }
+  }
+
+  const Scenario whole_;
+  Experiments* const experiments_;
+  Causes* const causes_;
+};
+
+bool IsBug(const JudgedRun& run) {
+  if (!run.scenario.mutants.empty()) return true;
+  Scenario plain = run.scenario;
+  plain.expect = {};
+  return Judge(plain, run.result).failing() != nullptr;
+}
+
+}  // namespace
+
+bool Causes::minimal() const {
+  return absl::c_all_of(faults, [](const auto& fault) { return fault.proven; });
+}
+
+const CausingFault* Causes::Find(Slice id) const {
+  for (const CausingFault& fault : faults) {
+    if (fault.id == id) return &fault;
+  }
+  return nullptr;
+}
+
+Causes FindCauses(const JudgedRun& run, const Incident& incident,
+                  const ExperimentOptions& options) {
+  Causes causes;
+  Experiments experiments(run, incident, options);
+  FaultSearch(run, &experiments).Search(incident.at, &causes);
+  causes.bug = IsBug(run);
+  if (!causes.budget_ended) {
+    SettingSearch(run, &experiments, &causes).Search(options.other_seeds);
+  }
+  causes.runs = experiments.runs();
+  return causes;
+}
+
+}  // namespace wringer::sim

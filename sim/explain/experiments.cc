@@ -1,0 +1,103 @@
+#include "sim/explain/experiments.h"
+
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/hash.h"
+#include "sim/scenario/file/scenario_file.h"
+#include "sim/verdict/judge.h"
+#include "sim/verdict/streams.h"
+
+namespace wringer::sim {
+
+Price PriceOf(const RunResult& result) {
+  Price price;
+  std::vector<Nanos> writes;
+  for (const reports::Operation& op : result.history.ops()) {
+    if (op.WriteAcknowledged()) writes.push_back(op.return_ns - op.call_ns);
+  }
+  for (const reports::Transaction& txn : result.history.transactions()) {
+    if (txn.outcome != reports::Outcome::kOk || txn.ReadsOnly()) continue;
+    writes.push_back(txn.return_ns - txn.call_ns);
+  }
+  if (!writes.empty()) {
+    const auto middle =
+        writes.begin() + static_cast<std::ptrdiff_t>(writes.size() / 2);
+    std::nth_element(writes.begin(), middle, writes.end());
+    price.write = *middle;
+  }
+  const Streams streams(result);
+  for (const reports::ServedStream& stream : streams.all()) {
+    if (stream.reads) continue;
+    price.outage =
+        std::max(price.outage, stream.service.longest_wait().length());
+  }
+  return price;
+}
+
+// Unlike the shrinker, this ignores the node's role and earlier violations. A
+// report must not call a fault needed if the same rule breaks without it.
+bool Experiments::Shows(const RunResult& result, const Verdict& verdict) const {
+  if (incident_.invariant != nullptr) {
+    return absl::c_any_of(result.invariants, [this](const Invariant& one) {
+      return one.failure && one.name == incident_.invariant->name;
+    });
+  }
+  if (incident_.violation != nullptr) return verdict.Shows(incident_.id);
+  for (const reports::CheckResult& check : verdict.checks) {
+    for (const reports::Finding& finding : check.findings) {
+      if (absl::StrCat("safety/", finding.kind) == incident_.id) return true;
+    }
+  }
+  return false;
+}
+
+Trial Experiments::RunOne(const Scenario& scenario) const {
+  RunOptions options;
+  options.seed = *scenario.seed;
+  const auto result = Run(scenario, options);
+  if (!result.ok()) return {};
+  const Verdict verdict = Judge(scenario, *result);
+  // The limits of [expect] were chosen for the original design.
+  const auto fails = [](const Violation& violation) {
+    return !violation.excused &&
+           Info(violation.result.rule).kind != RuleKind::kExpectation;
+  };
+  const auto violated = [](const reports::CheckResult& check) {
+    return check.status == reports::CheckStatus::kViolated;
+  };
+  const bool shows = Shows(*result, verdict);
+  return {.shows = shows,
+          .passes = !shows && !verdict.inconclusive &&
+                    absl::c_none_of(verdict.violations, fails),
+          .all_checks_hold = absl::c_none_of(verdict.checks, violated),
+          .events = result->events,
+          .price = PriceOf(*result)};
+}
+
+std::optional<Trial> Experiments::Try(
+    const Scenario& variant, const std::vector<std::string>& settings) {
+  const std::string text = DumpScenario(variant);
+  const ParseResult parsed =
+      ParseScenario(text, "experiment", {.settings = settings});
+  if (!parsed.ok()) return Trial{};
+  const std::uint64_t hash = Hash64(DumpScenario(*parsed.scenario));
+  if (!settings.empty() && hash == Hash64(text)) return Trial{};
+  if (const auto known = known_.find(hash); known != known_.end()) {
+    return known->second;
+  }
+  if (runs_ >= options_.runs ||
+      events_ + run_.result.events > options_.events) {
+    return std::nullopt;
+  }
+  const auto run = [&] { return RunOne(*parsed.scenario); };
+  const Trial crashed{.events = run_.result.events};
+  const Trial trial =
+      options_.isolate ? options_.isolate(run).value_or(crashed) : run();
+  ++runs_;
+  events_ += trial.events;
+  return known_[hash] = trial;
+}
+
+}  // namespace wringer::sim

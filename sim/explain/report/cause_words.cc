@@ -1,0 +1,138 @@
+#include "sim/explain/report/cause_words.h"
+
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/counted.h"
+#include "reports/history/describe.h"
+#include "reports/report/figures.h"
+#include "sim/explain/report/program.h"
+#include "sim/explain/report/words.h"
+#include "sim/scenario/names.h"
+
+namespace wringer::cli {
+namespace {
+
+constexpr std::size_t kFaultsNamed = 6;
+
+// "Needed faults: n2 loses power at 1.000 s."
+std::string NeededFaultsText(const sim::Ledger& ledger,
+                             const sim::Causes& causes) {
+  if (causes.faults.empty()) return "No fault is needed.";
+  std::vector<std::string> names;
+  for (const sim::CausingFault& fault : causes.faults) {
+    if (names.size() == kFaultsNamed) {
+      names.push_back(
+          absl::StrCat("and ", causes.faults.size() - kFaultsNamed, " more"));
+      break;
+    }
+    const sim::LedgerEntry& entry = *ledger.Find(fault.id);
+    names.push_back(absl::StrCat(WordsFor(entry).title, " at ",
+                                 reports::MomentText(entry.fired_at)));
+  }
+  return absl::StrCat(causes.minimal() ? "Needed" : "Suspected",
+                      names.size() == 1 ? " fault: " : " faults: ",
+                      absl::StrJoin(names, "; "), ".");
+}
+
+std::string FaultEvidenceText(const sim::Causes& causes) {
+  const std::size_t needed = causes.faults.size();
+  if (causes.faults_fired == 0) return "";
+  if (needed == 0) return " It also appears without any fault.";
+  std::string text;
+  if (needed < causes.faults_fired) {
+    text = absl::StrCat(" It also appears with only ", needed, " of the ",
+                        causes.faults_fired, " faults that fired.");
+  }
+  if (!causes.minimal()) return text;
+  return absl::StrCat(
+      text, needed == 1 ? " Without the needed fault it does not appear."
+                        : " If any one of the needed faults is missing, "
+                          "it does not appear.");
+}
+
+std::string MethodText(const sim::Incident& incident,
+                       const sim::Causes& causes) {
+  if (causes.runs == 0 && !causes.budget_ended) return "";
+  std::string text =
+      absl::StrCat(Counted(causes.runs, "more run"), " looked for ",
+                   incident.id, ".", FaultEvidenceText(causes));
+  if (causes.depends_on_seed) {
+    absl::StrAppend(&text,
+                    " It depends on timing: another seed does not show it, so "
+                    "a changed setting may hide it by chance.");
+  } else if (causes.seeds > 1) {
+    absl::StrAppend(&text, " It appears with ",
+                    Counted(causes.seeds - 1, "other seed"), ", too.");
+  }
+  if (!causes.budget_ended) return text;
+  return absl::StrCat(text, " The budget ended before ",
+                      causes.minimal() ? "all settings were tried"
+                                       : "each suspected fault was tested",
+                      "; --cause-runs allows more runs.");
+}
+
+std::string PriceText(const sim::Price& then, const sim::Price& now) {
+  using reports::ShortDuration;
+  if (then.write == 0 || now.write == 0) return "";
+  return absl::StrCat("A write then takes ", ShortDuration(then.write),
+                      " instead of ", ShortDuration(now.write),
+                      ", and the longest time without writes is ",
+                      ShortDuration(then.outage), " instead of ",
+                      ShortDuration(now.outage), ".");
+}
+
+}  // namespace
+
+reports::ReportCauses ReportCausesOf(const sim::JudgedRun& run,
+                                     const sim::Incident& incident,
+                                     const sim::Causes& causes) {
+  reports::ReportCauses out{
+      .needed = NeededFaultsText(run.result.ledger, causes),
+      .method = MethodText(incident, causes)};
+  if (!run.result.lost.empty() && incident.at >= run.result.load_ended) {
+    if (causes.faults.empty()) out.needed = "No planned fault is needed.";
+    absl::StrAppend(&out.needed, " At the end of the load, ",
+                    sim::NodeNames(run.result.lost),
+                    " failed for good, as run.core says.");
+  }
+  if (causes.needs_planted_bug) {
+    out.remedies.push_back(
+        {"Remove the planted bug.", "", "--set 'mutants=[]'"});
+  }
+  std::vector<std::string> settings;
+  for (const sim::Prevention& one : causes.preventions) {
+    if (!one.needed_setting.empty()) settings.push_back(one.needed_setting);
+    out.remedies.push_back(
+        {one.change.text,
+         causes.bug ? "This only avoids the failure; it does not fix its cause."
+                    : PriceText(one.price, sim::PriceOf(run.result)),
+         SetFlags(one.change.settings).substr(1)});
+  }
+  if (!settings.empty()) {
+    absl::StrAppend(&out.needed, " Needed ",
+                    settings.size() == 1 ? "setting: " : "settings: ",
+                    absl::StrJoin(settings, "; "), ".");
+  }
+  return out;
+}
+
+std::string CausesText(const reports::ReportCauses& causes,
+                       const std::string& why, const reports::Style& style) {
+  if (causes.needed.empty()) return "";
+  std::string text =
+      absl::StrCat("\n", style.Paint(reports::Color::kBold, "Causes"), "\n");
+  for (const std::string& part : {why, causes.needed, causes.method}) {
+    if (part.empty()) continue;
+    for (const std::string& line : reports::Fold(part, style.Columns() - 2)) {
+      absl::StrAppend(&text, "  ", line, "\n");
+    }
+  }
+  for (const reports::ReportRemedy& remedy : causes.remedies) {
+    absl::StrAppend(&text, "  Prevented by ", remedy.settings, "\n");
+  }
+  return text;
+}
+
+}  // namespace wringer::cli

@@ -1,0 +1,25 @@
+// The results of the experiments (sim/explain/causes.h) in words, for pages and
+// for the terminal.
+#ifndef WR_SIM_EXPLAIN_REPORT_CAUSE_WORDS_H_
+#define WR_SIM_EXPLAIN_REPORT_CAUSE_WORDS_H_
+
+#include <string>
+
+#include "reports/render/style.h"
+#include "reports/report/run_report.h"
+#include "sim/explain/causes.h"
+
+namespace wringer::cli {
+
+reports::ReportCauses ReportCausesOf(const sim::JudgedRun& run,
+                                     const sim::Incident& incident,
+                                     const sim::Causes& causes);
+
+// A heading and its lines, after an empty line. `why` may be empty. The text is
+// empty for a run without an incident.
+std::string CausesText(const reports::ReportCauses& causes,
+                       const std::string& why, const reports::Style& style);
+
+}  // namespace wringer::cli
+
+#endif  // WR_SIM_EXPLAIN_REPORT_CAUSE_WORDS_H_

@@ -1,0 +1,267 @@
+#include "sim/explain/report/stories.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "reports/history/describe.h"
+#include "reports/report/from_history.h"
+#include "reports/report/story.h"
+#include "sim/explain/report/words.h"
+#include "sim/explain/story_question.h"
+#include "sim/explain/verdict_words.h"
+
+namespace wringer::cli {
+namespace {
+
+using reports::kNoPlace;
+using reports::ReportFault;
+using reports::ReportStep;
+using reports::ReportStory;
+using reports::RunReport;
+
+constexpr std::size_t kStoriesMost = 4;
+// If the budget has left more suspected faults, they are not worth numbering.
+constexpr std::size_t kSuspectsMost = 8;
+constexpr std::size_t kOtherFaultsNamed = 5;
+// The least time before a broken rule that the picture shows.
+constexpr Nanos kBeforeViolation = 200 * kMillisecond;
+
+// A step that the picture marks in the lane of the node.
+ReportStep StepOnNode(const RunReport& report, Nanos at, NodeId node,
+                      std::string text, std::string detail) {
+  ReportStep step{
+      .at_ns = at, .text = std::move(text), .detail = std::move(detail)};
+  if (node == kNoNode) return step;
+  const std::int32_t place = PlaceOfNode(report, NodeName(node));
+  for (std::size_t i = 0; i < report.roles.size(); ++i) {
+    const reports::ReportRole& role = report.roles[i];
+    if (role.node == place && role.from_ns <= at && role.to_ns >= at) {
+      step.role = static_cast<std::int32_t>(i);
+    }
+  }
+  return step;
+}
+
+// Puts `steps` before the other steps of the same moment, but after its faults.
+void Insert(const std::vector<ReportStep>& steps, ReportStory* story) {
+  story->steps.insert(story->steps.begin(), steps.begin(), steps.end());
+  absl::c_stable_sort(story->steps, [](const auto& a, const auto& b) {
+    return std::pair(a.at_ns, a.fault == kNoPlace) <
+           std::pair(b.at_ns, b.fault == kNoPlace);
+  });
+  for (const ReportStep& step : steps) {
+    story->from_ns = std::min(story->from_ns, step.at_ns);
+    story->to_ns = std::max(story->to_ns, step.at_ns);
+  }
+}
+
+bool NamesLogPosition(const std::string& text) {
+  const auto digit = [&text](std::size_t i) {
+    return absl::ascii_isdigit(static_cast<unsigned char>(text[i]));
+  };
+  for (std::size_t i = 1; i + 1 < text.size(); ++i) {
+    if (text[i] == '/' && digit(i - 1) && digit(i + 1)) return true;
+  }
+  return false;
+}
+
+ReportStep WrongStep(const sim::Finding& finding, const RunReport& report) {
+  ReportStep step =
+      StepOnNode(report, finding.at, finding.node,
+                 absl::StrCat(NodeName(finding.node), ": ", finding.text, "."),
+                 absl::StrCat("Rule broken: ", GuaranteeOf(finding.rule), ".",
+                              NamesLogPosition(finding.text)
+                                  ? " Log positions are written as term/index."
+                                  : ""));
+  step.weight = ReportStep::kWrong;
+  return step;
+}
+
+// The step of an incident that neither an oracle nor a client has seen.
+ReportStep OwnStep(const sim::JudgedRun& run, const sim::Incident& incident,
+                   const RunReport& report) {
+  NodeId node;
+  std::string text;
+  if (const sim::Invariant* invariant = incident.invariant) {
+    const std::string& detail = invariant->failure->detail;
+    node = invariant->failure->node;
+    text = absl::StrCat(node == kNoNode ? "The system" : NodeName(node),
+                        " broke \"", invariant->name, "\"",
+                        detail.empty() ? "" : ": ", detail);
+  } else {
+    text = Capital(SummaryOf(run, *incident.violation));
+  }
+  ReportStep step = StepOnNode(report, incident.at, node, text + ".", "");
+  step.weight = ReportStep::kWrong;
+  return step;
+}
+
+ReportStep FaultStep(const RunReport& report, std::size_t place) {
+  const ReportFault& fault = report.faults[place];
+  std::string detail =
+      absl::StrCat(fault.need == ReportFault::kNeeded ? "Needed" : "Suspected",
+                   " fault \u201c", fault.id, "\u201d");
+  if (fault.to_ns > fault.from_ns) {
+    absl::StrAppend(&detail, ", until ", reports::MomentText(fault.to_ns));
+  }
+  return {.at_ns = fault.from_ns,
+          .text = absl::StrCat(fault.title, "."),
+          .detail = absl::StrCat(detail, ". Effect: ", fault.outcome, "."),
+          .fault = static_cast<std::int32_t>(place)};
+}
+
+// The experiments are about the first story. The others get only the needed
+// faults of their own time.
+void AddFaults(const RunReport& report, bool first, ReportStory* story) {
+  const auto count = [&report](ReportFault::Need need) {
+    return std::size_t(
+        std::ranges::count(report.faults, need, &ReportFault::need));
+  };
+  const bool suspects = count(ReportFault::kSuspected) <= kSuspectsMost;
+  std::vector<ReportStep> steps;
+  std::vector<std::string> others;
+  for (std::size_t i = 0; i < report.faults.size(); ++i) {
+    const ReportFault& fault = report.faults[i];
+    const bool then =
+        fault.from_ns <= story->to_ns && fault.to_ns >= story->from_ns;
+    const bool cause = fault.need == ReportFault::kNeeded ||
+                       (fault.need == ReportFault::kSuspected && suspects);
+    if (cause && (first || then)) {
+      steps.push_back(FaultStep(report, i));
+    } else if (then && fault.effective()) {
+      others.push_back(absl::StrCat(fault.title, " (",
+                                    reports::MomentText(fault.from_ns), ")"));
+    }
+  }
+  Insert(steps, story);
+  if (others.size() > kOtherFaultsNamed + 1) {
+    const std::size_t more = others.size() - kOtherFaultsNamed;
+    others.resize(kOtherFaultsNamed);
+    others.push_back(absl::StrCat("and ", more, " more"));
+  }
+  story->other_faults = absl::StrJoin(others, "; ");
+}
+
+void MarkFaults(const sim::Causes& causes, RunReport* report) {
+  for (ReportFault& fault : report->faults) {
+    if (!fault.fired() || fault.kind == "heal") continue;
+    const sim::CausingFault* cause = causes.Find(fault.id);
+    fault.need = cause == nullptr ? ReportFault::kNotNeeded
+                 : cause->proven  ? ReportFault::kNeeded
+                                  : ReportFault::kSuspected;
+  }
+}
+
+// The story of an incident that no client has seen, without its faults.
+ReportStory StoryOfNodes(const sim::JudgedRun& run,
+                         const sim::Incident& incident,
+                         const RunReport& report) {
+  ReportStory story;
+  story.title = "What happened";
+  story.kind = incident.id.substr(incident.id.find('/') + 1);
+  story.to_ns = incident.at;
+  story.from_ns = std::max<Nanos>(
+      0, incident.waited_from.value_or(incident.at - kBeforeViolation));
+  if (incident.of_oracle != nullptr) return story;
+  story.rule = Capital(
+      absl::StrCat(incident.invariant != nullptr
+                       ? Slice(incident.invariant->name)
+                       : Info(incident.violation->result.rule).guarantee,
+                   "."));
+  story.steps.push_back(OwnStep(run, incident, report));
+  return story;
+}
+
+}  // namespace
+
+std::vector<const reports::Finding*> FindingsToTell(
+    const sim::Verdict& verdict, const sim::Incident& incident) {
+  if (incident.finding == nullptr) return {};
+  std::vector<const reports::Finding*> out = {incident.finding};
+  for (const reports::CheckResult& check : verdict.checks) {
+    const auto is_main = [&](const auto& one) { return &one == out[0]; };
+    if (absl::c_none_of(check.findings, is_main)) continue;
+    for (const reports::Finding& finding : check.findings) {
+      const bool told = absl::c_any_of(out, [&](const reports::Finding* other) {
+        return other->key == finding.key;
+      });
+      if (!told && out.size() < kStoriesMost) out.push_back(&finding);
+    }
+  }
+  return out;
+}
+
+void FillStories(const sim::JudgedRun& run, const sim::Incident& incident,
+                 const sim::Causes& causes, RunReport* report) {
+  const reports::History& history = run.result.history;
+  MarkFaults(causes, report);
+  for (const auto* finding : FindingsToTell(run.verdict, incident)) {
+    report->stories.push_back(reports::StoryOf(history, *finding, *report));
+  }
+  std::vector<ReportStep> wrong;
+  for (const sim::Finding* finding : WrongStepsOf(run.result, incident)) {
+    wrong.push_back(WrongStep(*finding, *report));
+  }
+  if (incident.finding == nullptr) {
+    report->stories.push_back(StoryOfNodes(run, incident, *report));
+  } else if (incident.invariant != nullptr) {
+    wrong.push_back(OwnStep(run, incident, *report));
+  }
+  ReportStory& first = report->stories[0];
+  Insert(wrong, &first);
+  for (ReportStory& story : report->stories) {
+    AddFaults(*report, &story == &first, &story);
+  }
+  if (incident.finding != nullptr) {
+    report->what =
+        reports::WhatWasSeen(history, *incident.finding, report->clients);
+    return;
+  }
+  Insert(reports::LeaderSteps(*report, first.from_ns, first.to_ns), &first);
+  report->what = incident.of_oracle != nullptr
+                     ? WrongStep(*incident.of_oracle, *report).text
+                     : OwnStep(run, incident, *report).text;
+}
+
+std::string CauseSeen(const sim::RunResult& result,
+                      const sim::Incident& incident,
+                      const sim::NodeAccount& account) {
+  if (!account.why.empty()) return account.why;
+  for (const sim::Finding* finding : WrongStepsOf(result, incident)) {
+    // The headline has said it, and what follows it is no cause.
+    if (finding == incident.of_oracle) break;
+    const Slice cause =
+        Info(FindRule(sim::RuleKind::kOracle, finding->rule).value()).cause;
+    if (cause.empty()) continue;
+    return absl::StrCat(NodeName(finding->node), " ", cause, ".");
+  }
+  return "";
+}
+
+void CompleteStory(const sim::JudgedRun& run, const sim::Incident& incident,
+                   const sim::NodeAccount& account, RunReport* report) {
+  ReportStory& story = report->stories[0];
+  const std::string seen = CauseSeen(run.result, incident, account);
+  const std::string lack = reports::CauseOf(story, *report, seen.empty());
+  report->why =
+      absl::StrCat(seen, seen.empty() || lack.empty() ? "" : " ", lack);
+  std::vector<ReportStep> steps;
+  const auto add = [&](const std::vector<sim::NodeStep>& more) {
+    for (const auto& [at, node, text, detail] : more) {
+      if (at >= 0) steps.push_back(StepOnNode(*report, at, node, text, detail));
+    }
+  };
+  // A story whose cause is known is clearer without events that are no cause.
+  if (lack.empty() && account.why.empty()) add(account.context);
+  if (lack.empty()) add(account.steps);
+  Insert(steps, &story);
+  if (report->why.empty() && incident.finding != nullptr) {
+    report->why = reports::ReasonOf(*incident.finding);
+  }
+}
+
+}  // namespace wringer::cli

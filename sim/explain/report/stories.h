@@ -1,0 +1,37 @@
+// Makes the stories of a page. The first is about the incident: the faults that
+// it needs, what the nodes did, the steps that broke a rule, and what clients
+// saw. Other faults are only mentioned as "at that time".
+#ifndef WR_SIM_EXPLAIN_REPORT_STORIES_H_
+#define WR_SIM_EXPLAIN_REPORT_STORIES_H_
+
+#include <vector>
+
+#include "reports/report/run_report.h"
+#include "sim/explain/causes.h"
+#include "sim/run/record/story_recorder.h"
+
+namespace wringer::cli {
+
+// The finding of the incident, and findings of the same check on other keys.
+// Story i is about finding i. Empty if no client saw the incident.
+std::vector<const reports::Finding*> FindingsToTell(
+    const sim::Verdict& verdict, const sim::Incident& incident);
+
+// Sets `stories` and `what`, and says for each fault whether it is needed.
+// REQUIRES: `report` holds the roles, the faults and the operations.
+void FillStories(const sim::JudgedRun& run, const sim::Incident& incident,
+                 const sim::Causes& causes, reports::RunReport* report);
+
+// Adds to the first story what a second run has recorded, and sets `why`.
+// REQUIRES: its `copies` are set, if they are known.
+void CompleteStory(const sim::JudgedRun& run, const sim::Incident& incident,
+                   const sim::NodeAccount& account, reports::RunReport* report);
+
+// The cause in words, as far as oracles and `account` show it; may be empty.
+std::string CauseSeen(const sim::RunResult& result,
+                      const sim::Incident& incident,
+                      const sim::NodeAccount& account);
+
+}  // namespace wringer::cli
+
+#endif  // WR_SIM_EXPLAIN_REPORT_STORIES_H_

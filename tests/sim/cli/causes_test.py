@@ -1,0 +1,132 @@
+"""Causes by experiment: a report names the faults that a failure needs, and what
+would have prevented it. These tests repeat the experiments by hand.
+
+Usage: causes_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import glob
+import json
+import os
+import re
+import shlex
+import sys
+import unittest
+
+import house
+from page_test import data_of, page_of
+
+CASES = "tests/testdata/cases/"
+
+# Only the power loss can take an unsynced write. It waits for another fault.
+FAULTS = {
+    "slow": 'at = "100ms", do = "slow-cpu", node = "n1", factor = 2, for = "50ms"',
+    "trigger": 'at = "300ms", do = "clock-step", node = "n1", by = "1ms"',
+    "power": 'when = { fault = "trigger", after = "100ms" }, do = "power-loss", node = "n1", '
+             'keep = "0%", for = "50ms"',
+    "pause": 'at = "440ms", do = "link", between = ["n1", "c1"], delay = "1ms", for = "50ms"',
+    "late": 'at = "900ms", do = "crash", node = "n1", for = "10ms"',
+}
+UNSYNCED = """format = 1
+name = "unsynced"
+seed = 1
+run.length = "1s"
+cluster.nodes = 1
+replication.model = "single"
+wal.sync = "none"
+disk.device = "sata-ssd"
+workload = { clients = 2, timeout = "50ms" }
+expect.lost_acks = 0
+faults.timeline = [
+""" + "".join(f'{{ id = "{name}", {rest} }},\n' for name, rest in FAULTS.items()) + "]\n"
+
+
+def explain(*words):
+    return json.loads(house.wringer("explain", *words, "--json").stdout)
+
+
+def faults(told, need):
+    return [fault["id"] for fault in told["faults"] if fault["need"] == need]
+
+
+def violations(*words):
+    done = house.wringer("run", *words, "--no-keep", "--json")
+    return [one["id"] for one in json.loads(done.stdout)["verdict"]["violations"]]
+
+
+class Causes(house.InScratch):
+    def setUp(self):
+        super().setUp()
+        self.unsynced = self.write("unsynced.toml", UNSYNCED)
+
+    def with_only(self, path, ids):
+        with open(os.path.join(house.SOURCE, path), encoding="utf-8") as file:
+            return self.write("fewer.toml", "".join(
+                line for line in file
+                if not (row := re.match(r'\s*\{ id = "([^"]+)"', line)) or row[1] in ids))
+
+    def test_only_the_needed_fault_is_a_step_of_the_story(self):
+        page = page_of(self.unsynced)[1]
+        data = data_of(page)
+        self.assertEqual([data["faults"][step["fault"]]["id"]
+                          for step in data["stories"][0]["steps"] if "fault" in step], ["power"])
+        self.assertIn("Needed fault: n1 loses power at 0.400 s.", page)
+        self.assertIn("only 1 of the 5 faults", page)
+        self.assertRegex(page, "Other faults at that time:</b> [^<]*network")
+
+    def test_needed_faults_are_enough_and_none_can_be_left_out(self):
+        path = "scenarios/mutants/raft_wiped_node_votes.toml"
+        told = explain(path)
+        needed = set(faults(told, "needed"))
+        self.assertGreater(len(needed), 1)
+        self.assertIn(told["violation"], violations(self.with_only(path, needed)))
+        for one in needed:
+            self.assertNotIn(told["violation"], violations(self.with_only(path, needed - {one})))
+
+    def test_the_last_faults_before_a_violation_are_not_blamed(self):
+        told = explain(CASES + "the-needed-fault-is-not-among-the-last.toml")
+        blamed = faults(told, "needed") + faults(told, "suspected")
+        self.assertLessEqual(told["cause_runs"], 30)
+        self.assertTrue(faults(told, "needed"))
+        self.assertLess(len(blamed), len(told["faults"]) / 2)
+
+    def test_a_bug_that_needs_no_fault_blames_none(self):
+        page = page_of(self.unsynced, "--set", "wal.sync=group", *house.MUTANT)[1]
+        self.assertIn("No fault is needed.", page)
+        self.assertIn("Remove the planted bug.", page)
+
+    def test_a_report_says_that_its_budget_ended(self):
+        told = explain(self.unsynced, "--cause-runs", "1")
+        self.assertEqual((told["cause_runs"], faults(told, "needed")), (1, []))
+        self.assertIn("power", faults(told, "suspected"))
+        page = page_of(self.unsynced, "--cause-runs", "1")[1]
+        self.assertIn("Suspected faults:", page)
+        self.assertIn("The budget ended", page)
+
+    def test_what_prevents_a_failure_does_so(self):
+        for path, setting in ((self.unsynced, "wal.sync"),
+                              (CASES + "deleted-rows-come-back.toml", "gc_grace")):
+            told = explain(path)
+            changes = " ".join(told["prevented_by"])
+            self.assertIn(setting, changes)
+            self.assertNotIn("disk.device", changes)
+            for change in told["prevented_by"]:
+                self.assertNotIn(told["violation"], violations(path, *shlex.split(change)))
+
+    def test_a_kept_finding_has_its_causes_and_answers_to_all_its_names(self):
+        done = house.wringer("run", self.unsynced, "--out", self.results)
+        self.assertIn("Needed fault: n1 loses power", done.stdout)
+        folder, = glob.glob(self.latest("findings/*"))
+        with open(folder + "/README.txt", encoding="utf-8") as file:
+            self.assertIn("Needed fault: n1 loses power", file.read())
+        name = os.path.basename(folder)
+        for given in self.latest(), folder, name, name[-6:]:
+            for command, code in ("replay", 1), ("verify", 0), ("explain", 0):
+                done = house.wringer(command, given, "--out", self.results)
+                self.assertEqual((done.returncode, done.stderr), (code, ""), given)
+        os.symlink(folder, self.latest("findings/another"))
+        done = house.wringer("explain", self.latest())
+        self.assertEqual(done.returncode, 2)
+        self.assertIn(f"another, {name}", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv))

@@ -1,0 +1,89 @@
+"""The page of every planted bug tells a story, and no sentence of it contradicts
+the history of the run (claims.py). Each kind of failure has its own steps.
+
+Usage: stories_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import collections
+import glob
+import os
+import sys
+import unittest
+
+import claims
+import house
+from page_test import data_of
+
+CASES = "tests/testdata/cases/"
+
+
+class Stories(house.InScratch):
+    def page(self, scenario, *options):
+        """The experiments are the subject of causes_test.py."""
+        house.wringer("run", scenario, "--no-keep", "--cause-runs", "0", "--html",
+                      self.path("p.html"), "--history", self.path("h.jsonl"), *options)
+        with open(self.path("p.html"), encoding="utf-8") as file:
+            self.html = file.read()
+        return data_of(self.html), claims.History(self.path("h.jsonl"))
+
+    def told(self, scenario):
+        page, history = self.page(scenario)
+        self.assertEqual(list(claims.false_claims(page, history, collections.Counter())), [])
+        steps = page["stories"][0]["steps"]
+        return "\n".join([page["why"]] + [f"{s['text']} {s['detail']}" for s in steps])
+
+    def test_no_sentence_contradicts_the_history(self):
+        counts = collections.Counter()
+        paths = sorted(glob.glob(os.path.join(house.SOURCE, "scenarios/mutants/*.toml")))
+        for path in paths + ["tests/testdata/histories/lock-lost-in-a-failover.toml"]:
+            with self.subTest(os.path.basename(path)):
+                page, history = self.page(path)
+                self.assertEqual(list(claims.false_claims(page, history, counts)), [])
+                self.assertIn("wrong", [s["weight"] for s in page["stories"][0]["steps"]])
+                self.assertNotIn("\u2713 PASS", self.html)
+                self.assertNotIn("This run shows", page["head"])
+        # A claim that matches nothing has not followed a change of the words.
+        self.assertEqual([f.__name__ for _, f in claims.CLAIMS if not counts[f.__name__]], [])
+
+    def test_a_false_sentence_is_noticed(self):
+        page, history = self.page("scenarios/mutants/raft_wiped_node_votes.toml")
+        steps = page["stories"][0]["steps"]
+        for old, new in (("= v", "= v1"), ("as leader", "as follower"), (", term ", ", term 9"),
+                         ("gets v", "gets v1"), ("Client ", "Client 9")):
+            page["stories"][0]["steps"] = [
+                {**step, "text": step["text"].replace(old, new).replace(", the old value", ""),
+                 "detail": step["detail"].replace(old, new)} for step in steps]
+            self.assertTrue(list(claims.false_claims(page, history, collections.Counter())), new)
+
+    def test_transactions_show_votes_and_decisions(self):
+        told = self.told("scenarios/mutants/txn_forgets_early.toml")
+        self.assertRegex(told, r"^Group \d committed transaction v\d+ of client \d, and group \d aborted it")
+        self.assertRegex(told, r"(?s)votes yes on.*commits transaction.*is asked for its vote.*aborts")
+
+    def test_snapshots(self):
+        self.assertRegex(self.told("scenarios/mutants/snapshot_without_sessions.toml"),
+                         r"replaces its data by a snapshot as of entry \d+")
+
+    def test_tombstones(self):
+        told = self.told(CASES + "deleted-rows-come-back.toml")
+        self.assertRegex(told, r"^n[12] purged the tombstone .*\(gc_grace = 2 s\), while n3 still held")
+        self.assertRegex(told, r"(?s)stores the tombstone.*purges the tombstone")
+
+    def test_clocks(self):
+        self.assertRegex(self.told("scenarios/mutants/quorum_raw_wall_clock.toml"),
+                         r"^v\d+ was written after v\d+, but its timestamp, from the clock of n\d, is .* earlier")
+
+    def test_locks(self):
+        self.assertRegex(self.told("scenarios/mutants/txn_keeps_locks.toml"), "still not decided")
+
+    def test_a_halted_node_is_not_drawn_as_a_follower(self):
+        page, _ = self.page(CASES + "the-needed-fault-is-not-among-the-last.toml")
+        self.assertIn("halted", [role[3] for role in page["roles"]])
+
+    def test_the_isolation_level_allows_write_skew(self):
+        page, _ = self.page("scenarios/gallery/write-skew.toml")
+        self.assertRegex(page["head"], "^Snapshot isolation allowed")
+        self.assertNotIn("nothing was written", self.html)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv))
