@@ -148,6 +148,10 @@ void NodeReporter::Follow(const shard::GroupMembers& row) {
   if (row.wanted.empty() || !replica->leads()) return;
   auto change = NextChange(*replica->status(), row.wanted, options_.joint);
   if (!change) return;
+  const replication::Status& status = *replica->status();
+  for (const NodeId node : Without(change->learners, status.learners)) {
+    if (!replica->MayJoin(node)) return;
+  }
   // The leader may refuse, for example because the last change is not committed
   // yet. The manager's next answer then causes a retry.
   replica->ChangeMembers(*std::move(change));

@@ -60,6 +60,9 @@ class Replica {
   // next two work only with Raft; with other models their result means nothing.
   Slice ChangeMembers(replication::ChangeMembers change);
   Slice TransferLeadership(NodeId to);
+  // False until `node` is known to run a program that can execute this group's
+  // log (Upgrader::MayJoin). REQUIRES: the model has a log.
+  bool MayJoin(NodeId node) { return parts_.upgrader->MayJoin(node); }
   // Makes `primary` the primary, at the request of an operator
   // (config_member.h). Works only on a member of the config group.
   bool Appoint(NodeId primary, std::vector<NodeId> in_sync);

@@ -51,6 +51,15 @@ void Upgrader::Send(NodeId to, bool question) {
   outbox_->Send(to, wire::FrameKind::kFormat, body);
 }
 
+bool Upgrader::MayJoin(NodeId node) {
+  if (options_.newest_format == options_.born_format ||
+      upgraded_.contains(node)) {
+    return true;
+  }
+  Send(node, /*question=*/true);
+  return false;
+}
+
 bool Upgrader::OnMessage(NodeId from, Slice body) {
   if (options_.newest_format == kFirstFormat) return false;
   Reader in(body);
@@ -61,6 +70,7 @@ bool Upgrader::OnMessage(NodeId from, Slice body) {
     Send(from, /*question=*/false);
   } else {
     known_[from] = Format(std::min<std::uint64_t>(format, kNewestFormat));
+    if (format >= options_.newest_format) upgraded_.insert(from);
     Judge();
   }
   return true;

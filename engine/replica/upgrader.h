@@ -8,12 +8,16 @@
 //
 //   message: is_question u8 (0: an answer) · newest format varint
 //
+// A node with an older program than the leader's must not join the group: it
+// would halt at an entry of a newer format. MayJoin asks such nodes first.
+//
 // Costs nothing while the group has the newest format.
 #ifndef WR_ENGINE_REPLICA_UPGRADER_H_
 #define WR_ENGINE_REPLICA_UPGRADER_H_
 
 #include <functional>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -46,6 +50,10 @@ class Upgrader final : private env::TimerTarget {
       Arm(0);
     }
   }
+  // True if `node` has answered that it supports all formats that this replica
+  // does, or if the group cannot have left its initial format. Otherwise asks
+  // the replica on `node`, so that a later call may return true.
+  bool MayJoin(NodeId node);
   // Returns false if the message is malformed. With newest_format ==
   // kFirstFormat it rejects all messages, like an old program.
   bool OnMessage(NodeId from, Slice body);
@@ -71,6 +79,8 @@ class Upgrader final : private env::TimerTarget {
   bool armed_ = false;
   // Answers to the last question.
   std::map<NodeId, Format> known_;
+  // The nodes that have ever answered with this replica's newest format.
+  std::set<NodeId> upgraded_;
 };
 
 }  // namespace wringer::replica

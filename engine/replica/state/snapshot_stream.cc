@@ -42,6 +42,8 @@ absl::Status SnapshotWriter::Append(storage::Iterator* records,
     const bool session =
         absl::StartsWith(records->key(), session::kRecordPrefix);
     if (session && WR_MUTANT(kSnapshotWithoutSessions)) continue;
+    // A witness executes no commands, so it could never complete an index.
+    if (without_data_ && IsIndexKey(records->key())) continue;
     writer.Bytes(records->key());
     if (without_data_ && records->key() == kCursorKey) {
       writer.Bytes(CursorWithoutData(records->value()));

@@ -29,8 +29,8 @@ namespace wringer::replica {
 // Produces the stream from an iterator over a read view.
 class SnapshotWriter {
  public:
-  // `without_data`: leaves out all keys after kConfigKey (keyspace.h), such as
-  // sessions and user data. This is for a witness.
+  // `without_data`: leaves out indexes, and all keys after kConfigKey
+  // (keyspace.h), such as sessions and user data. This is for a witness.
   explicit SnapshotWriter(bool without_data = false)
       : without_data_(without_data) {}
 

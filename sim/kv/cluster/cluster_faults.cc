@@ -397,6 +397,15 @@ OrderResult Cluster::ChangeGroup(MembershipAction action,
       return {true, absl::StrCat("the directory asks for ", members.Text()),
               happened};
     }
+    for (const NodeId id : nodes) {
+      // A node with an older program would halt at an entry of a newer format.
+      const SimNode* const node = FindProcess(id);
+      const auto* const own = node == nullptr ? nullptr : node->Find(group);
+      if (action != MembershipAction::kRemove && own != nullptr &&
+          own->options().newest_format < replica.format()) {
+        return Refused(absl::StrCat(NodeName(id), " must be upgraded first"));
+      }
+    }
     refused = replica.ChangeMembers(
         {.ticket = {}, .voters = members.voters, .learners = members.learners});
     done = absl::StrCat("began the change to ", members.Text());
