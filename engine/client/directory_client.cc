@@ -39,18 +39,18 @@ void DirectoryClient::Refresh(Nanos called, Done done) {
 }
 
 void DirectoryClient::BeginRead() {
-  const Nanos called = waiting_.front().first;
+  called_ = waiting_.front().first;
   for (auto& [since, done] : std::exchange(waiting_, {})) {
     readers_.push_back(std::move(done));
   }
   read_.emplace(known_, &born_);
-  SendRead(called);
+  SendRead();
 }
 
-void DirectoryClient::SendRead(Nanos called) {
+void DirectoryClient::SendRead() {
   Operation operation = ReadOperation(OpId(), read_->request(),
                                       {wire::ReadLevelKind::kStrong, 0});
-  operation.called = called;
+  operation.called = called_;
   client_.Submit(std::move(operation));
 }
 
@@ -62,7 +62,14 @@ void DirectoryClient::OnCompleted(Completion& completion) {
 void DirectoryClient::OnRead(const Completion& completion) {
   bool more = false;
   const absl::Status status = TakeAnswer(completion, &more);
-  if (status.ok() && more) return SendRead(completion.called);
+  if (status.ok() && more) return SendRead();
+  if (completion.fate != Fate::kOk && std::exchange(called_, 0) != 0) {
+    // The caller's time is up, but the read goes on. Otherwise a client whose
+    // deadline is too short for all requests would never learn of a move.
+    SendRead();
+    for (Done& done : std::exchange(readers_, {})) done(status);
+    return;
+  }
   if (status.ok()) {
     if (read_->result().table().epoch() >= table().epoch()) {
       forgotten_.reset();

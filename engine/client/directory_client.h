@@ -63,8 +63,9 @@ class DirectoryClient final : private CompletionSink {
   void DropForgottenTable() { forgotten_.reset(); }
 
   // Reads the newest directory. `called` is the monotonic time at which the
-  // caller began to wait; 0 means now. `done` gets kUnavailable if no answer
-  // comes within the client's deadline.
+  // caller began to wait; `done` gets kUnavailable if the read has not ended
+  // within the client's deadline from then on. The read then still goes on.
+  // With `called` 0, each request of the read has the whole deadline.
   void Refresh(Nanos called, Done done);
   // Changes are made one after the other. A failed write is repeated until the
   // client's deadline has passed since this call. `done` gets the status that
@@ -83,7 +84,7 @@ class DirectoryClient final : private CompletionSink {
 
   void OnCompleted(Completion& completion) override;
   void BeginRead();
-  void SendRead(Nanos called);
+  void SendRead();
   void OnRead(const Completion& completion);
   absl::Status TakeAnswer(const Completion& completion, bool* more);
   void OnWritten(const Completion& completion);
@@ -101,6 +102,7 @@ class DirectoryClient final : private CompletionSink {
   shard::Directory known_;
   std::optional<shard::Table> forgotten_;
   std::optional<shard::DirectoryRead> read_;
+  Nanos called_ = 0;  // when the deadline of `read_` began; 0: at each request
   std::vector<Done> readers_;                    // wait for the current read
   std::vector<std::pair<Nanos, Done>> waiting_;  // wait for the next read
   std::deque<Work> changes_;

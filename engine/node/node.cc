@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/base/status_macros.h"
+#include "engine/node/node_frames.h"
 #include "engine/replica/links/outbox.h"
 #include "engine/wire/messages.h"
 
@@ -98,10 +99,30 @@ void Node::OnMessage(NodeId from, Slice bytes) {
   Replica* const replica = Find(header.group);
   if (replica == nullptr) {
     ++counters_.stray;
-    return;
+    return Redirect(from, header, body);
   }
   replica->OnFrame(from, header, body);
   if (transactions_ != nullptr) transactions_->Poke();
+}
+
+// A client that looks for a group whose members have changed would otherwise
+// wait for a whole timeout at each node that has no replica.
+void Node::Redirect(NodeId from, const wire::FrameHeader& header, Slice body) {
+  wire::ClientRequest request;
+  Slice command;
+  if (header.kind != wire::FrameKind::kClientRequest ||
+      !wire::DecodeRequest(body, &request, &command).ok()) {
+    return;
+  }
+  wire::ClientReply reply;
+  reply.client = request.command.client;
+  reply.seq = request.command.seq;
+  reply.attempt = request.attempt;
+  reply.outcome = wire::Outcome::kNotLeader;
+  std::string encoded;
+  wire::EncodeReply(reply, &encoded);
+  SendToNode(env_, header.cluster, header.group, from,
+             wire::FrameKind::kClientReply, encoded);
 }
 
 bool Node::TakeFrame(NodeId from, const wire::FrameHeader& header, Slice frame,

@@ -79,6 +79,8 @@ class Node final : public env::MessageReceiver {
   // Handles a frame that is not for a replica. Returns false for other frames.
   bool TakeFrame(NodeId from, const wire::FrameHeader& header, Slice frame,
                  Slice body);
+  // Answers a client's request for a group without a replica here.
+  void Redirect(NodeId from, const wire::FrameHeader& header, Slice body);
   void OnReport(NodeId from, Slice body);
 
   const NodeOptions options_;

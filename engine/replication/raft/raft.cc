@@ -138,7 +138,7 @@ void Raft::OnStart(const Start& start, Ready& ready) {
 }
 
 void Raft::RecoverMeta(const Start& start) {
-  meta_version_ = start.meta.version;
+  needed_meta_ = meta_version_ = start.meta.version;
   durable_meta_ = start.meta.version;
   Membership first;
   first.voters.incoming = options_.members;
@@ -281,7 +281,7 @@ void Raft::PersistMeta(Ready& ready) {
   put(since, at_base);
   if (intake_.installing()) put(intake_.at().index, install_members_);
   w.Flush();
-  ++meta_version_;
+  needed_meta_ = ++meta_version_;
   const std::pair vote(term_, voted_for_);
   if (kept_vote_ != vote) vote_version_ = meta_version_;
   kept_vote_ = vote;
@@ -500,7 +500,11 @@ void Raft::OnCheckpointed(const Checkpointed& checkpointed, Ready& ready) {
   const LogPosition upto{log_.TermAt(index), index};
   members_.DropPrefix(index);
   log_.DropPrefix(upto);
-  PersistMeta(ready);  // stores the membership at the new base
+  // Store the membership at the new base. No message depends on that. If
+  // heartbeats waited for it, a busy disk would cause elections.
+  const MetaVersion needed = needed_meta_;
+  PersistMeta(ready);
+  needed_meta_ = needed;
   ready.drop_prefix = upto;
   WR_MARK(kRaftLogTruncated);
 }

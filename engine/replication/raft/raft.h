@@ -273,7 +273,7 @@ class Raft : public Replicator {
   bool leads() const { return status_.role == Role::kLeader; }
   bool silent() const { return latched_ || halted_; }
   const VoterSets& voters() const { return members_.current().voters; }
-  Promise MetaPromise() const { return {{}, meta_version_, {}}; }
+  Promise MetaPromise() const { return {{}, needed_meta_, {}}; }
 
   const ReplicationOptions options_;
   const RaftOptions& raft_;
@@ -290,6 +290,8 @@ class Raft : public Replicator {
   // was lost.
   std::uint64_t forgot_ = 0;
   MetaVersion meta_version_;
+  // Messages wait for this version. Later ones only record a shorter log.
+  MetaVersion needed_meta_;
   MetaVersion durable_meta_;
   // The last stored term and vote, and the first meta version that holds them.
   std::pair<Term, NodeId> kept_vote_;
