@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
@@ -25,6 +26,9 @@ constexpr std::uint64_t kQueueTimer = 0;
 // retry, up to backoff_max. Transactions hold their locks for about two round
 // trips.
 constexpr Nanos kUnlockPause = 1 * kMillisecond;
+// Each retry is a log entry. So for each such number of requests that wait for
+// locks, the pause may grow by another backoff_max.
+constexpr Nanos kFewWaiting = 4;
 // Under load, some key of a range may always be locked. So a query waits for
 // locks only this many times. Then it starts again with a pin (query_runner.h).
 constexpr std::uint32_t kQueryWaits = 4;
@@ -528,8 +532,10 @@ void Client::AwaitUnlock(Requests::iterator it) {
       request.locked == kQueryWaits) {
     return GiveUp(it);
   }
+  const auto waits = [](const auto& one) { return one.second.locked > 0; };
+  const Nanos crowd = 1 + absl::c_count_if(pending_, waits) / kFewWaiting;
   const Nanos bound =
-      Doubled(kUnlockPause, request.locked, options_.backoff_max);
+      Doubled(kUnlockPause, request.locked, crowd * options_.backoff_max);
   ++request.locked;
   request.waiting = true;
   Rearm(it->first, request,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "engine/base/marks.h"
 #include "engine/client/batches.h"
@@ -23,6 +24,10 @@ constexpr Nanos kForgetEvery = 100 * kMillisecond;
 // Limit of the first pause after a conflict. It doubles with each conflict.
 constexpr Nanos kConflictPause = 2 * kMillisecond;
 constexpr Nanos kLongestPause = 50 * kMillisecond;
+// Both limits hold while fewer than this many transactions are restarting.
+constexpr Nanos kFewRestarting = 2;
+// If attempts are slow, a pause may last as long as this many of them.
+constexpr Nanos kMostAttemptTimes = 8;
 // After more than this many conflicts, the client asks the groups one at a
 // time. Then one of the conflicting transactions succeeds
 // (engine/txn/coordinator.h).
@@ -111,6 +116,7 @@ Coordinator::Parts TxnClient::Divide(Run& run) const {
 
 void TxnClient::Begin(std::uint64_t id, Run& run) {
   ++run.result.attempts;
+  run.attempt_began = env_->clock->Monotonic();
   Coordinator::Parts parts = Divide(run);
   run.result.groups = static_cast<std::uint32_t>(parts.size());
   if (parts.size() == 1) {
@@ -281,16 +287,32 @@ void TxnClient::Answer(Run& run, Fate fate) {
   if (done) done(run.result);
 }
 
+// Each restart costs log entries and locks, and so causes more conflicts. Two
+// rules keep that from sustaining an overload. The pause grows with the number
+// of transactions that are restarting, so together they keep about the same
+// rate. And it grows with the time that the attempt took, because the holder of
+// the lock waits in the same queues.
+Nanos TxnClient::PauseAfterConflict(const Run& run, Nanos left) {
+  const auto restarts = [](const auto& one) {
+    return one.second.conflicts > 0;
+  };
+  const Nanos crowd = 1 + absl::c_count_if(runs_, restarts) / kFewRestarting;
+  const Nanos took = env_->clock->Monotonic() - run.attempt_began;
+  const Nanos slow = Doubled(took, run.conflicts, kMostAttemptTimes * took);
+  const Nanos bound =
+      crowd * std::max(Doubled(kConflictPause, run.conflicts, kLongestPause),
+                       std::min(slow, left / 2));
+  return pauses_.Between(bound / 4, bound);
+}
+
 // Retries the transaction after a pause, under a new id. The coordinator of the
 // aborted attempt stays under `id` until all groups know of the abort.
 void TxnClient::BeginAnew(std::uint64_t id, Run& run, Outcome reason) {
-  const Nanos bound = Doubled(kConflictPause, run.conflicts, kLongestPause);
-  const Nanos pause = pauses_.Between(bound / 4, bound);
+  const Nanos left = run.began + options_.deadline - env_->clock->Monotonic();
+  const Nanos pause = PauseAfterConflict(run, left);
   run.result.reason = reason;
-  const Nanos left =
-      run.began + options_.deadline - env_->clock->Monotonic() - pause;
   const bool over = run.coordinator == nullptr;
-  if (left <= 0) {
+  if (left <= pause) {
     Answer(run, Fate::kFailed);
     if (over) runs_.erase(id);
     return;

@@ -97,6 +97,7 @@ class TxnClient final : private env::TimerTarget {
     Done done{};  // empty once the caller has its answer
     absl::AnyInvocable<void()> ended{};
     Nanos began = 0;
+    Nanos attempt_began = 0;
     TxnResult result{};
     std::uint32_t conflicts = 0;
     // Where the expectations and operations of `batch` were sent.
@@ -125,6 +126,8 @@ class TxnClient final : private env::TimerTarget {
               const Completion& completion);
   // Reports the outcome to the caller, or retries the transaction.
   void Conclude(std::uint64_t id, Run& run);
+  // `left`: the time until the deadline.
+  Nanos PauseAfterConflict(const Run& run, Nanos left);
   void BeginAnew(std::uint64_t id, Run& run, wire::Outcome reason);
   void Answer(Run& run, Fate fate);
   void Collect(Run& run) const;

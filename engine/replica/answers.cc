@@ -34,8 +34,23 @@ Ticket Answers::Open(NodeId from, const ClientRequest& request,
   return ticket;
 }
 
+bool Answers::Join(NodeId from, const ClientRequest& request, Term term) {
+  if (request.attempt <= 1) return false;
+  OpenRequest* const first = tickets_.FindIf([&](const OpenRequest& open) {
+    return open.seq == request.command.seq &&
+           open.client == request.command.client && open.from == from &&
+           open.appended_in == term;
+  });
+  if (first == nullptr) return false;
+  std::vector<std::uint32_t>& joined = first->joined;
+  const std::uint32_t last = joined.empty() ? first->attempt : joined.back();
+  if (request.attempt <= last) return false;
+  joined.push_back(request.attempt);
+  return true;
+}
+
 void Answers::Answer(Ticket ticket, ClientReply reply) {
-  const OpenRequest* open = tickets_.Find(ticket);
+  OpenRequest* open = tickets_.Find(ticket);
   if (open == nullptr) return;
   reply.client = open->client;
   reply.seq = open->seq;
@@ -43,8 +58,13 @@ void Answers::Answer(Ticket ticket, ClientReply reply) {
   const NodeId to = open->from;
   admission_->OnAnswered(open->admitted, reply.outcome == Outcome::kOk ||
                                              reply.outcome == Outcome::kLocked);
+  const std::vector<std::uint32_t> joined = std::move(open->joined);
   tickets_.Close(ticket);
   Send(to, reply);
+  for (const std::uint32_t attempt : joined) {
+    reply.attempt = attempt;
+    Send(to, reply);
+  }
 }
 
 void Answers::Answer(Ticket ticket, Outcome outcome, NodeId hint) {
@@ -76,7 +96,9 @@ void Answers::FailAll() {
   }
 }
 
-void Answers::OnAppended(Ticket ticket, LogIndex index) {
+void Answers::OnAppended(Ticket ticket, LogPosition at) {
+  if (OpenRequest* open = tickets_.Find(ticket)) open->appended_in = at.term;
+  const LogIndex index = at.index;
   // If `index` is used again, the log was truncated. Forget the lost entries.
   while (!appended_.empty() && appended_.back().first >= index) {
     appended_.pop_back();

@@ -39,6 +39,10 @@ class Answers {
   // A request from kNoNode gets no reply.
   replication::Ticket Open(NodeId from, const wire::ClientRequest& request,
                            const Admission::Admitted& admitted = {});
+  // If an earlier attempt of the write `request` waits in the log, with an
+  // entry of `term`, lets `request` share its answer and returns true. Another
+  // entry would only add load: it cannot be executed before the first one.
+  bool Join(NodeId from, const wire::ClientRequest& request, Term term);
   OpenRequest* Find(replication::Ticket ticket) {
     return tickets_.Find(ticket);
   }
@@ -58,7 +62,7 @@ class Answers {
   void FailAll();
 
   // Call when the model has appended the request of `ticket` to its log.
-  void OnAppended(replication::Ticket ticket, LogIndex index);
+  void OnAppended(replication::Ticket ticket, LogPosition at);
   void AwaitApply(replication::ReplyAfterApply waiter) {
     waiters_.Add(std::move(waiter));
   }

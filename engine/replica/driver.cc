@@ -9,6 +9,8 @@
 #include "engine/base/marks.h"
 #include "engine/replica/damaged_copy.h"
 #include "engine/replica/state/keyspace.h"
+#include "engine/txn/batch.h"
+#include "engine/txn/participant.h"
 
 namespace wringer::replica {
 
@@ -27,6 +29,34 @@ bool NeedsTime(const wire::Command& command) {
          command.kind == wire::OpKind::kCas ||
          command.kind == wire::OpKind::kBatch ||
          command.kind == wire::OpKind::kTxn;
+}
+
+// True for a write that would queue behind others, and whose keys are locked
+// now. The leader refuses it without a log entry. Otherwise the retries of such
+// writes fill the log, and delay the entries that release the locks. A leader
+// that executes nothing may have been replaced, so its locks say nothing.
+bool WouldWaitInVain(const Parts& parts, const Admission& admission,
+                     const Admission::Admitted& admitted,
+                     const wire::Command& command) {
+  if (admitted.deadline == 0 || admitted.unqueued || parts.applier == nullptr ||
+      parts.applier->locks().empty() ||
+      parts.replicator->status().role != Role::kLeader ||
+      !admission.Serves({.timeout = admitted.deadline - admitted.at})) {
+    return false;
+  }
+  const txn::LockTable& locks = parts.applier->locks();
+  txn::Batch batch;
+  switch (command.kind) {
+    case wire::OpKind::kPut:
+    case wire::OpKind::kDelete:
+    case wire::OpKind::kCas:
+      return !locks.MayWrite(command.key);
+    case wire::OpKind::kBatch:
+      return txn::DecodeBatch(command.value, &batch).ok() &&
+             !txn::MayExecute(batch, locks);
+    default:
+      return false;
+  }
 }
 
 }  // namespace
@@ -83,6 +113,12 @@ void Driver::Take(const replication::Input& input) {
 void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload,
                     const Admission::Admitted& admitted) {
   const replication::Ticket ticket = answers_.Open(from, request, admitted);
+  if (WouldWaitInVain(*parts_, admission_, admitted, request.command)) {
+    OpenRequest& open = *answers_.Find(ticket);
+    admission_.OnAnswered(std::exchange(open.admitted, {}), /*served=*/false);
+    lock_waiters_.OnAnswer(open, Outcome::kLocked);
+    return answers_.Answer(ticket, Outcome::kLocked);
+  }
   std::string overruled;
   if (lock_waiters_.Overrule(&request.command)) {
     wire::EncodeCommand(request.command, &overruled);
@@ -99,9 +135,8 @@ void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload,
   const LogIndex next = parts_->replicator->status().last.index.next();
   Give(replication::Submit{
       .ticket = ticket, .request = std::move(request), .payload = payload});
-  if (parts_->replicator->status().last.index >= next) {
-    answers_.OnAppended(ticket, next);
-  }
+  const LogPosition last = parts_->replicator->status().last;
+  if (last.index >= next) answers_.OnAppended(ticket, {last.term, next});
 }
 
 void Driver::Refuse(NodeId from, const wire::ClientRequest& request,

@@ -308,6 +308,10 @@ void Replica::OnClientRequest(NodeId from, Nanos timeout, Slice body) {
   if (driver_->halted()) {
     return driver_->Refuse(from, request, wire::Outcome::kUnavailable);
   }
+  if (parts_.options.overload_protection && leads() &&
+      driver_->answers().Join(from, request, status()->term)) {
+    return;
+  }
   if (driver_->open_requests() >= parts_.options.limits.open_requests) {
     return Shed(from, request, /*stuck=*/!admission.Serves(work));
   }

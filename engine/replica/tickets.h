@@ -23,6 +23,9 @@ struct OpenRequest {
   RequestSeq seq;
   OpId op;
   std::uint32_t attempt = 0;
+  // Later attempts that get the same answer (Answers::Join), ascending.
+  std::vector<std::uint32_t> joined;
+  Term appended_in;  // the term of its log entry; 0 if it has none
   wire::OpKind kind = wire::OpKind::kGet;
   std::string key;
   std::string read;  // kRead, kQuery, kMeasure: the encoded request
@@ -53,6 +56,14 @@ class Tickets {
   OpenRequest* Find(replication::Ticket ticket) {
     const auto it = open_.find(ticket);
     return it == open_.end() ? nullptr : &it->second;
+  }
+  // The oldest open request that `is` accepts; null if there is none.
+  template <typename Predicate>
+  OpenRequest* FindIf(Predicate is) {
+    for (auto& [ticket, open] : open_) {
+      if (is(open)) return &open;
+    }
+    return nullptr;
   }
   void Close(replication::Ticket ticket) { open_.erase(ticket); }
   std::size_t size() const { return open_.size(); }

@@ -25,6 +25,10 @@ constexpr std::size_t kRecordKeyBytes = 10;
 // make the record of its session longer than kMostRecordBytes.
 constexpr std::size_t kMostSmallBytes = 256;
 constexpr std::size_t kMostRecordBytes = 16 << 10;
+// If a record holds this many results, further ones are stored like large ones.
+// Otherwise each request would cost more the more requests are open, and an
+// overload would lower the capacity.
+constexpr std::size_t kMostResultsInRecord = 16;
 
 // Big-endian, so that records sort by the number.
 std::string KeyWith(Slice prefix, std::uint64_t number) {
@@ -191,8 +195,11 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
   const std::size_t offset = OffsetOf(session, place);
   const std::size_t end = session.bytes.size();
   const std::size_t size = result.value.size();
-  if (size > kMostSmallBytes &&
-      session.bytes.size() + size > kMostRecordBytes && format >= 3) {
+  const bool large =
+      size > kMostSmallBytes && session.bytes.size() + size > kMostRecordBytes;
+  const bool full =
+      session.results.size() - session.large.size() >= kMostResultsInRecord;
+  if ((large || full) && format >= 3) {
     Writer writer(batch->PutAt(KeyWith(session.key, seq.value())));
     EncodeResult(result, writer);
     session.large[seq] = result;

@@ -23,7 +23,7 @@
 //     command cannot open such a session again without its results.
 //  5. The record of a session is written after each request. From format 3 on
 //     (engine/base/format.h), a large result has its own record, so that it is
-//     written only once.
+//     written only once. So has a result for which the record has no room.
 //
 // To execute a command, call Find. If the command is new, execute it and call
 // Remember. Only Load yields.

@@ -16,7 +16,7 @@ constexpr LogPosition kWrite{Term{1}, LogIndex{2}};
 class LateAnswerTest : public ::testing::Test {
  protected:
   LateAnswerTest() : ticket_(answers_.Open(NodeId{9}, {})) {
-    answers_.OnAppended(ticket_, kWrite.index);
+    answers_.OnAppended(ticket_, kWrite);
   }
   void Execute(LogPosition at, Outcome outcome = Outcome::kOk) {
     session::Result result;
@@ -37,6 +37,18 @@ class LateAnswerTest : public ::testing::Test {
   Answers answers_{/*outbox=*/nullptr, &counters_, &admission_};
   const Ticket ticket_;
 };
+
+TEST_F(LateAnswerTest, OnlyALaterAttemptInTheSameTermJoinsARequest) {
+  wire::ClientRequest retry;
+  retry.attempt = 2;
+  EXPECT_FALSE(answers_.Join(NodeId{9}, retry, kWrite.term.next()));
+  EXPECT_FALSE(answers_.Join(NodeId{8}, retry, kWrite.term));
+  EXPECT_TRUE(answers_.Join(NodeId{9}, retry, kWrite.term));
+  EXPECT_FALSE(answers_.Join(NodeId{9}, retry, kWrite.term));  // a duplicate
+  retry.attempt = 3;
+  ++retry.command.seq;
+  EXPECT_FALSE(answers_.Join(NodeId{9}, retry, kWrite.term));
+}
 
 TEST_F(LateAnswerTest, TheTicketKeepsTheResult) {
   Execute(kWrite);

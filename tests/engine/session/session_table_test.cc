@@ -184,6 +184,26 @@ TEST_F(SessionTableTest, TheRecordOfALargeResultIsDeletedWithTheResult) {
   EXPECT_TRUE(table_.Load(&engine_).ok());
 }
 
+TEST_F(SessionTableTest, ManyOpenRequestsDoNotMakeARequestCostMore) {
+  SessionTable table({});
+  Commit([&](storage::WriteBatch* b) {
+    table.Register(kAnn, RequestSeq{1}, LogIndex{1}, b);
+  });
+  for (std::uint64_t seq = 2; seq < 500; ++seq) {
+    Commit([&](storage::WriteBatch* b) {
+      table.Remember(kAnn, RequestSeq{seq}, RequestSeq{}, ResultAt(seq),
+                     kNewestFormat, b);
+      std::size_t bytes = 0;
+      for (const storage::Write& one : b->writes()) bytes += one.value.size();
+      EXPECT_LT(bytes, 300u);
+    });
+  }
+  ASSERT_TRUE(table.Load(&engine_).ok());
+  for (std::uint64_t seq = 2; seq < 500; ++seq) {
+    EXPECT_EQ(table.Find(kAnn, RequestSeq{seq}).result, ResultAt(seq));
+  }
+}
+
 // An older program could not load a snapshot with such records.
 TEST_F(SessionTableTest, NoResultHasItsOwnRecordBeforeFormat3) {
   Register(kAnn, 1);
