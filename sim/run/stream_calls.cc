@@ -90,6 +90,11 @@ bool StreamCalls::Served(const Interval& time) const {
   return 2 * CountIn(answered_calls_, time) > CountIn(calls_, time);
 }
 
+bool StreamCalls::ManyFail(const Interval& time) const {
+  const std::uint64_t all = CountIn(calls_, time);
+  return all >= kEnoughCalls && 5 * CountIn(answered_calls_, time) < 4 * all;
+}
+
 reports::Tally StreamCalls::Pending(const Interval& time) const {
   return {.ok = CountIn(answers_, time),
           .all = CountBefore(calls_, time.to_ns) -
@@ -101,7 +106,7 @@ bool StreamCalls::IsOutage(const Interval& time) const {
   if (10 * calls.ok > calls.all) return false;
   const Nanos step = time.length() / kSteps;
   // Few clients that wait for long timeouts make few calls.
-  bool always_waiting = true;
+  bool always_waiting = !lossy_;
   for (Nanos at = time.from_ns; at + step <= time.to_ns; at += step) {
     always_waiting &= Pending({at, at + step}).all > 0;
   }
@@ -140,15 +145,20 @@ std::map<Stream, StreamCalls> CallsView::Since(Nanos since) const {
                if (stream.request < Request::kGet) {
                  stream.request = Request::kPut;
                }
+               // If links may duplicate a request, a refusal proves nothing, so
+               // a write that met a lock may have an unknown outcome.
                const bool conflict =
-                   call.outcome == Outcome::kFail &&
-                   (error == 0 || history.name(error).empty()
-                        ? stream.request == Request::kTransaction
-                        : history.name(error) == "locked");
+                   error == 0 || history.name(error).empty()
+                       ? call.outcome == Outcome::kFail &&
+                             stream.request == Request::kTransaction
+                       : history.name(error) == "locked";
                streams[stream].Add(call.call_ns, call.return_ns,
                                    call.outcome == Outcome::kOk || conflict);
              });
-  for (auto& [stream, calls] : streams) calls.Sort();
+  for (auto& [stream, calls] : streams) {
+    calls.Sort();
+    if (loses_writes && stream.request == Request::kPut) calls.AllowForLoss();
+  }
   return streams;
 }
 

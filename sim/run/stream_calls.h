@@ -22,10 +22,16 @@ class StreamCalls {
   void Add(Nanos called, Nanos returned, bool answered);
   // Call it after the last Add.
   void Sort();
+  // From now on, a few unanswered calls are no outage, however long they wait.
+  void AllowForLoss() { lossy_ = true; }
 
   bool AllAnswered() const { return answers_.size() == calls_.size(); }
   // True if more than half of the calls made in `time` have been answered.
   bool Served(const reports::Interval& time) const;
+  // True if `time` has enough calls to tell, and more than a fifth of them
+  // were not answered. A network that loses some messages causes fewer
+  // failures.
+  bool ManyFail(const reports::Interval& time) const;
   // The calls that were pending in `time`, and those answered in it.
   reports::Tally Pending(const reports::Interval& time) const;
   // The parts of `span`, each at least `length` long, in which clients kept
@@ -36,6 +42,7 @@ class StreamCalls {
  private:
   bool IsOutage(const reports::Interval& time) const;
 
+  bool lossy_ = false;
   // Times, ascending.
   std::vector<Nanos> calls_;
   std::vector<Nanos> answered_calls_;
@@ -48,6 +55,9 @@ struct CallsView {
   const reports::History& history;
   reports::GroupOf group_of;  // empty: there is one group
   std::uint32_t clients = 0;  // the workload's clients are 1 to `clients`
+  // The network loses messages without a fault, and one lost message keeps a
+  // write waiting until its deadline.
+  bool loses_writes = false;
 
   // The workload's calls that had not returned before `since`. All writes of
   // one key count as Request::kPut.

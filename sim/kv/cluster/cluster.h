@@ -47,6 +47,8 @@ struct ClusterOptions {
   bool watch_files = false;
   // Tell clients that a message may arrive twice.
   bool links_duplicate = false;
+  // The initial shard table; unset: that of the scenario.
+  std::optional<shard::Table> shards{};
 };
 
 // How long a probe client (see NewProbeClient) waits for one replica.

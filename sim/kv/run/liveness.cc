@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "sim/kv/design/design.h"
 #include "sim/kv/run/background_work.h"
 #include "sim/kv/run/settling.h"
 
@@ -33,6 +34,12 @@ reports::GroupOf OwnersIn(std::vector<DatedShards> tables,
     if (table != tables.begin()) --table;
     return table->map->GroupOf(history.key_name(key));
   };
+}
+
+// Without a log there are no sessions, so a client cannot send a write again.
+bool LosesWrites(const Scenario& scenario) {
+  return scenario.network.quality.loss > 0 &&
+         !DesignOf(scenario).facts().has_log;
 }
 
 // The waiver that covers most of an outage which no single period contains.
@@ -82,7 +89,7 @@ CallsView Liveness::Calls() const {
           cluster.sharded()
               ? OwnersIn(ShardMapsOf(cluster.Tables()), *parts_.history)
               : nullptr,
-          parts_.scenario->workload.clients};
+          parts_.scenario->workload.clients, LosesWrites(*parts_.scenario)};
 }
 
 // ---- the stages in which the clients go on ----
@@ -119,7 +126,8 @@ bool Liveness::StageIsOver() {
   const Period& period = required_.periods().back();
   const Nanos time = period.recovery_time;
   const bool over =
-      now() >= std::max(stage_began_, period.time.from_ns) + time ||
+      (!period.catching_up &&
+       now() >= std::max(stage_began_, period.time.from_ns) + time) ||
       now() >= std::max(stage_began_, required_.calm_since()) +
                    kMostRecoveries * time;
   if (over) gave_up_.push_back(now());
@@ -312,19 +320,28 @@ void Liveness::Probe(const std::vector<std::uint64_t>& unread,
 
 // ---- the control run ----
 
-bool NeedsControlRun(const RunResult& result) {
+const Outage* OutageInDoubt(const RunResult& result) {
   const LivenessFacts& facts = result.liveness;
   const auto must = [](const auto& outage) { return !outage.waiver; };
   const auto failed = [](const Unanswered& one) { return !one.waived; };
-  return absl::c_any_of(facts.outages, must) &&
-         absl::c_none_of(facts.unanswered, failed) &&
-         (result.end == RunEnd::kCompleted || result.end == RunEnd::kStuck);
+  const auto outage = absl::c_find_if(facts.outages, must);
+  const bool doubt =
+      outage != facts.outages.end() &&
+      absl::c_none_of(facts.unanswered, failed) &&
+      (result.end == RunEnd::kCompleted || result.end == RunEnd::kStuck);
+  return doubt ? &*outage : nullptr;
 }
 
 bool IsServedWithoutFaults(const Scenario& scenario, const RunOptions& options,
-                           const RunResult& result) {
+                           const RunResult& result,
+                           absl::FunctionRef<absl::StatusOr<RunResult>(
+                               const Scenario&, const RunOptions&)>
+                               run_control) {
   Scenario control = scenario;
   control.faults = {};
+  // Without restarts no node would be upgraded, and the old program refuses a
+  // part of the load.
+  Kv(control.cluster).upgrade = false;
   const std::size_t bursts =
       std::erase_if(control.workload.changes, [&](const LoadChange& change) {
         return EndOfBursts(change) <= scenario.run.length;
@@ -342,20 +359,21 @@ bool IsServedWithoutFaults(const Scenario& scenario, const RunOptions& options,
   quiet.oracles = false;
   quiet.replay_line = options.replay_line;
   quiet.stacks = options.stacks;
-  const absl::StatusOr<RunResult> run = Run(control, quiet);
+  const absl::StatusOr<RunResult> run = run_control(control, quiet);
   if (!run.ok() || run->load_ended < control.run.length) return false;
   const CallsView calls{
       run->history,
       run->members.empty() ? nullptr : OwnersIn(run->shards, run->history),
-      control.workload.clients};
+      control.workload.clients, LosesWrites(control)};
   const std::vector<Outage>& outages = result.liveness.outages;
   for (const auto& [stream, its_calls] : calls.Since(0)) {
     const Request request = stream.request;
     const bool matters = absl::c_any_of(outages, [&](const Outage& outage) {
       return !outage.waiver && outage.stream.request == request;
     });
-    if (matters &&
-        !its_calls.Outages({0, run->load_ended}, kControlOutage).empty()) {
+    const Nanos end = run->load_ended;
+    if (matters && (!its_calls.Outages({0, end}, kControlOutage).empty() ||
+                    its_calls.ManyFail({end / 2, end}))) {
       return false;
     }
   }

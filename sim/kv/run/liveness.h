@@ -87,12 +87,15 @@ class Liveness {
   std::vector<Nanos> gave_up_;  // when stages ended with streams in doubt
 };
 
-// True if only a control run can tell what the outages of the run mean.
-bool NeedsControlRun(const RunResult& result);
-// Runs the load of `result` again without faults and finished bursts, and
-// returns whether it is served.
+// An outage whose meaning only a control run can tell; null if there is none.
+const Outage* OutageInDoubt(const RunResult& result);
+// Lets `run_control` repeat the load of `result` without faults and finished
+// bursts. Returns whether it is served: with no outage, and few failures.
 bool IsServedWithoutFaults(const Scenario& scenario, const RunOptions& options,
-                           const RunResult& result);
+                           const RunResult& result,
+                           absl::FunctionRef<absl::StatusOr<RunResult>(
+                               const Scenario&, const RunOptions&)>
+                               run_control);
 
 }  // namespace wringer::sim
 

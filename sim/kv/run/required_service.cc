@@ -30,13 +30,17 @@ void RequiredService::Look() {
       std::exchange(changes_, driver_->changes()) != driver_->changes();
   if (changed) ReadLedger(now);
   if (!changed && now < next_look_) return;
+  const bool moved = NoteMove();
+  if (changed || moved) catch_up_.SetGoals();
   next_look_ = now + kReadEvery;
+  catch_up_.Look();
   Period period = PeriodAt(now);
-  if (changed || periods_.empty() ||
+  if (changed || moved || periods_.empty() ||
       period.waivers != periods_.back().waivers) {
     periods_.push_back(std::move(period));
     return;
   }
+  periods_.back().catching_up = period.catching_up;
   Nanos& recovery_time = periods_.back().recovery_time;
   recovery_time = std::max(recovery_time, period.recovery_time);
 }
@@ -44,15 +48,31 @@ void RequiredService::Look() {
 void RequiredService::NoteRestart() {
   const Nanos now = cluster_->world().scenario_now();
   calm_since_ = std::max(calm_since_, now);
+  catch_up_.SetGoals();
   periods_.back().time.to_ns = now;
   periods_.push_back(PeriodAt(now));
+}
+
+// The moves that faults have ordered wait for each other in the directory. So
+// such a fault ends only when its shard has the new owner.
+bool RequiredService::NoteMove() {
+  const ShardEpoch epoch = cluster_->table().epoch();
+  if (std::exchange(epoch_, epoch) == epoch || moves_ended_ == moves_ordered_) {
+    return false;
+  }
+  ++moves_ended_;
+  return true;
 }
 
 void RequiredService::ReadLedger(Nanos now) {
   const Ledger& ledger = driver_->Audit();
   core_->NoteFaults(ledger);
   calm_since_ = std::max(calm_since_, now);
+  moves_ordered_ = 0;
   for (const LedgerEntry& entry : ledger.entries()) {
+    moves_ordered_ +=
+        entry.fired && (entry.fault.kind == FaultKind::kMoveShard ||
+                        entry.fault.kind == FaultKind::kMergeShard);
     silent_loss_ |= entry.effect.silent_losses > 0;
     if (entry.ended_at < 0) continue;
     calm_since_ =
@@ -136,11 +156,18 @@ bool RequiredService::WaitsForUpgrade() const {
 Period RequiredService::PeriodAt(Nanos now) const {
   std::map<GroupId, GroupWaivers> groups;
   std::set<NodeId> silent;
+  bool catching_up = false;
   const std::optional<Waiver> common = CommonWaiver(now);
   for (const client::GroupNodes& group : cluster_->all_groups()) {
-    const Trouble trouble = TroubleOf(group);
+    Trouble trouble = TroubleOf(group);
     silent.insert(trouble.nodes.begin(), trouble.nodes.end());
-    const GroupWaivers own = WaiversOf(group, trouble);
+    GroupWaivers own = WaiversOf(group, trouble);
+    if (auto behind = catch_up_.NodesOf(group.group);
+        !own.writes && !behind.empty()) {
+      trouble.nodes.merge(behind);
+      own = WaiversOf(group, trouble);
+      catching_up |= own.writes.has_value();
+    }
     groups[group.group] = {own.writes ? own.writes : common,
                            own.reads ? own.reads : common};
   }
@@ -151,9 +178,13 @@ Period RequiredService::PeriodAt(Nanos now) const {
       cluster_->MovesShards() && (any || !driver_->InForce().empty());
   const bool lost_way = cluster_->sharded() && groups[kClusterGroup].reads;
   std::optional<Waiver> other;
-  if (moves || lost_way) other = Waiver::kNeedsOtherGroup;
+  // The commands of a Redis connection wait for each other, whatever their
+  // keys.
+  const bool in_order = any && scenario_.workload.through == ClientPath::kResp;
+  if (moves || lost_way || in_order) other = Waiver::kNeedsOtherGroup;
   std::optional<Waiver> spanning = any ? any : other;
   Period period{{now, now}, RecoveryTimeOf(scenario_, silent.size())};
+  period.catching_up = catching_up;
   const auto waive = [&](std::uint32_t group, Request request,
                          std::optional<Waiver> waiver) {
     if (waiver) period.waivers.emplace(Stream{group, request}, *waiver);

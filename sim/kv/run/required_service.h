@@ -23,6 +23,8 @@ struct Period {
   reports::Interval time;
   Nanos recovery_time = 0;
   std::map<Stream, Waiver> waivers{};  // the other streams must be served
+  // Some waiver will end by itself, once a replica has caught up.
+  bool catching_up = false;
 
   std::optional<Waiver> WaiverOf(const Stream& stream) const {
     const auto found = waivers.find(stream);
@@ -39,7 +41,8 @@ class RequiredService {
         cluster_(cluster),
         driver_(driver),
         core_(core),
-        load_(&scenario->workload) {}
+        load_(&scenario->workload),
+        catch_up_(cluster) {}
 
   // Extends the last period to now, or begins a new one. Changes nothing in the
   // run.
@@ -60,6 +63,8 @@ class RequiredService {
   };
 
   void ReadLedger(Nanos now);
+  // True if a move that a fault has ordered has ended since the last call.
+  bool NoteMove();
   Period PeriodAt(Nanos now) const;
   // Applies to all groups.
   std::optional<Waiver> CommonWaiver(Nanos now) const;
@@ -74,10 +79,14 @@ class RequiredService {
   FaultDriver* const driver_;
   Recoverability* const core_;
   const LoadCurve load_;
+  CatchUp catch_up_;
   std::vector<Period> periods_;
   std::uint64_t changes_ = 0;  // FaultDriver::changes at the last look
   Nanos next_look_ = 0;
   Nanos calm_since_ = 0;
+  ShardEpoch epoch_;  // of the shard table at the last look
+  std::size_t moves_ordered_ = 0;
+  std::size_t moves_ended_ = 0;
   bool silent_loss_ = false;
 };
 

@@ -13,6 +13,7 @@
 #include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
 #include "sim/kv/cluster/cluster.h"
+#include "sim/kv/cluster/replica_text.h"
 #include "sim/kv/cluster/translate.h"
 #include "sim/kv/oracle/cluster_observer.h"
 #include "sim/kv/run/background_work.h"
@@ -22,7 +23,6 @@
 #include "sim/kv/run/healthy_core.h"
 #include "sim/kv/run/liveness.h"
 #include "sim/kv/run/recoverability.h"
-#include "sim/kv/cluster/replica_text.h"
 #include "sim/kv/run/run_oracles.h"
 #include "sim/kv/run/settling.h"
 #include "sim/kv/scenario/synced_store.h"
@@ -74,15 +74,22 @@ class AgreementTimer {
 
 class Runner {
  public:
-  Runner(const Scenario& scenario, const RunOptions& options)
+  // `shards`: as in ClusterOptions.
+  Runner(const Scenario& scenario, const RunOptions& options,
+         std::optional<shard::Table> shards = {})
       : scenario_(scenario),
         options_(options),
+        first_shards_(std::move(shards)),
         world_(WorldOptionsOf(scenario, options, &stacks_)),
         trace_(&world_),
         loop_(&world_, &options),
         patient_(&scenario, &world_, &loop_) {
     result_.history.Reserve(kRoomForOperations);
   }
+
+  // The shards at a time of the run, as an initial table. REQUIRES: Run is
+  // over.
+  shard::Table ShardsAt(Nanos time) const;
 
   absl::StatusOr<RunResult> Run() {
     WR_RETURN_IF_ERROR(SetUp());
@@ -164,6 +171,7 @@ class Runner {
 
   const Scenario& scenario_;
   const RunOptions& options_;
+  const std::optional<shard::Table> first_shards_;
   std::deque<LifeRelay> relays_;
   fiber::StackReserve stacks_;
   RunResult result_;
@@ -201,7 +209,8 @@ absl::Status Runner::SetUp() {
       cluster_,
       Cluster::Create(scenario_,
                       {.watch_files = WantsDiskEvents(plan),
-                       .links_duplicate = LinksMayDuplicate(scenario_, plan)},
+                       .links_duplicate = LinksMayDuplicate(scenario_, plan),
+                       .shards = first_shards_},
                       &world_, &trace_, &result_.history));
   if (options_.oracles) {
     for (const client::GroupNodes& group : cluster_->all_groups()) {
@@ -421,9 +430,10 @@ bool Runner::AwaitAgreement() {
   loop_.RunUntil(last_failures_, settled);
   if (!over()) StartCore();
   Backlog backlog;
-  for (int i = 0; i < kMostSettles && !over(); ++i) {
-    const Backlog before = std::exchange(backlog, BacklogOf(*core_, *cluster_));
-    if (i > 0 && !MadeProgress(before, backlog)) break;
+  for (int i = 0; !over(); ++i) {
+    const Backlog now = BacklogOf(*core_, *cluster_);
+    if (i > 0 && !MayGoOn(i, backlog, now)) break;
+    backlog = now;
     if (!loop_.RunFor(PatienceOf(scenario_), settled)) continue;
     result_.converged_after = timer.took();
     return true;
@@ -727,15 +737,33 @@ void Runner::Collect() {
   result_.history.Seal();
 }
 
+shard::Table Runner::ShardsAt(Nanos time) const {
+  std::vector<shard::Row> rows;
+  for (const DatedTable& one : cluster_->Tables()) {
+    if (rows.empty() || one.since <= time) rows = one.table.rows();
+  }
+  if (rows.empty()) return TableOf(scenario_);
+  for (shard::Row& row : rows) row.since = {};
+  return *shard::Table::FromRows(std::move(rows),
+                                 cluster_->table().placement());
+}
+
 }  // namespace
 
 absl::StatusOr<RunResult> RunCluster(const Scenario& scenario,
                                      const RunOptions& options) {
-  absl::StatusOr<RunResult> result = Runner(scenario, options).Run();
-  if (result.ok() && NeedsControlRun(*result)) {
-    result->liveness.served_without_faults =
-        IsServedWithoutFaults(scenario, options, *result);
-  }
+  std::optional<Runner> runner(std::in_place, scenario, options);
+  absl::StatusOr<RunResult> result = runner->Run();
+  const Outage* const outage = result.ok() ? OutageInDoubt(*result) : nullptr;
+  if (outage == nullptr) return result;
+  // A move is no fault that ends: it may leave one group with too much load.
+  const shard::Table shards = runner->ShardsAt(outage->time.to_ns);
+  runner.reset();
+  result->liveness.served_without_faults = IsServedWithoutFaults(
+      scenario, options, *result,
+      [&shards](const Scenario& control, const RunOptions& quiet) {
+        return Runner(control, quiet, shards).Run();
+      });
   return result;
 }
 

@@ -143,6 +143,12 @@ bool MadeProgress(const Backlog& before, const Backlog& now) {
          now.finishing || DisksWereBusy(before, now) || IsBusy(before, now);
 }
 
+bool MayGoOn(int periods, const Backlog& before, const Backlog& now) {
+  const int most =
+      DisksWereBusy(before, now) ? kMostSettlesOfBusyDisks : kMostSettles;
+  return periods < most && MadeProgress(before, now);
+}
+
 bool IsBusy(const Backlog& before, const Backlog& now) {
   const bool stored =
       now.executed > before.executed || now.repaired > before.repaired;

@@ -27,6 +27,9 @@ inline Nanos PatienceOf(const Scenario& scenario) {
   return std::max(scenario.run.settle, RepairTimeOf(scenario));
 }
 inline constexpr int kMostSettles = 10;
+// It waits for this many while the disks are busy all the time. A repair may
+// have to read all data several times, which no timer of the design bounds.
+inline constexpr int kMostSettlesOfBusyDisks = 30;
 
 // How long operations may fail although the design has the nodes that it needs:
 // its failover time, and the client's timeout for one attempt at each of the
@@ -61,6 +64,9 @@ bool DisksWereBusy(const Backlog& before, const Backlog& now);
 // entry counts; heartbeats do not. Disks that were busy all the time count too,
 // because a node may have to read all its data before it can repair others.
 bool MadeProgress(const Backlog& before, const Backlog& now);
+// True if the runner waits for another period, after `periods` of them. The two
+// moments are the begin and the end of the last one.
+bool MayGoOn(int periods, const Backlog& before, const Backlog& now);
 // True if the cluster made so much progress that it is busy and not stuck. If
 // the disks were busy all the time, a little progress is enough.
 bool IsBusy(const Backlog& before, const Backlog& now);

@@ -52,6 +52,23 @@ TEST(StreamCalls, FewCallsShowAnOutageOnlyIfTheyWait) {
   }
 }
 
+TEST(StreamCalls, LostMessagesMayExplainFewCallsButNotMany) {
+  for (const Nanos every : {3 * kSecond, kOften}) {
+    StreamCalls calls =
+        CallsWithOutage(every, 3 * kSecond, 18 * kSecond, 3 * kSecond);
+    calls.AllowForLoss();
+    EXPECT_EQ(calls.Outages(kWholeLoad, 4 * kSecond).empty(), every != kOften);
+  }
+}
+
+TEST(StreamCalls, ALoadOfWhichHalfFailsIsNotCarried) {
+  const StreamCalls calls = CallsWithOutage(kOften, 10 * kSecond, 20 * kSecond,
+                                            kMillisecond, /*one_in=*/2);
+  EXPECT_TRUE(calls.ManyFail({10 * kSecond, 20 * kSecond}));
+  EXPECT_FALSE(calls.ManyFail({0, 11 * kSecond}));
+  EXPECT_FALSE(calls.ManyFail({15 * kSecond, 15 * kSecond + 5 * kOften}));
+}
+
 TEST(StreamCalls, ATimeWithoutCallsIsNeitherAnOutageNorServed) {
   StreamCalls calls;
   for (Nanos i = 0; i < 50; ++i) calls.Add(i, i + 1, false);
