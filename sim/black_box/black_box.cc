@@ -52,6 +52,7 @@ absl::StatusOr<RunResult> BlackBox::Run() {
     Collect();
     return booted;
   }
+  booting_ = false;
   if (!loop_.over()) Load();
   if (!loop_.over()) AwaitService();
   result_.liveness.clients_stopped = world_.scenario_now();
@@ -67,7 +68,10 @@ absl::Status BlackBox::SetUp() {
   Watch(options_, &world_);
   loop_.set_on_look([] {});
   if (options_.trace_sink) {
-    trace_.Listen(options_.trace_filter, options_.trace_sink);
+    trace_.Listen(options_.trace_filter, [this](TraceLine line) {
+      line.in_preload = booting_ && line.at > 0;
+      options_.trace_sink(line);
+    });
   }
   std::vector<FaultSpec> plan = PlanFaults(scenario_, options_.seed);
   DiskEventHook on_disk_event;
@@ -141,6 +145,11 @@ void BlackBox::Load() {
   result_.load_began = world_.now();
   world_.StartScenarioClock();
   result_.history.CountTimesFrom(result_.load_began);
+  for (auto& [rule, by_name] : invariants_) {
+    for (auto& [name, one] : by_name) {
+      if (one.failure) one.failure->at -= result_.load_began;
+    }
+  }
   driver_->Start();
   loop_.StartLoad();
   for (const NodeId client : clients_) StartNode(&machine(client));

@@ -126,6 +126,7 @@ class BlackBox : public FaultTarget {
   NodeId leader_;
   NodeId former_leader_;
   std::uint64_t leaderships_ = 0;
+  bool booting_ = true;
 };
 
 }  // namespace wringer::sim

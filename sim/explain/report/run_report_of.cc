@@ -24,7 +24,7 @@
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
+#include "sim/system/runs_on_host.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {
@@ -343,6 +343,8 @@ void Reporter::OnTrace(const sim::TraceLine& line) {
   AddLogLine(line, &report_);
   const bool state = line.word == sim::kStateWord;
   if (report_.stories.empty() || (!state && line.word != sim::kLogWord)) return;
+  // Real programs log too much for a story. The table of logs has their lines.
+  if (!state && sim::HostSystemOf(run_.scenario) != nullptr) return;
   const ReportStory& story = report_.stories[0];
   if (line.in_preload || line.at < story.from_ns || line.at > story.to_ns) {
     return;

@@ -163,22 +163,31 @@ void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   }
 }
 
-void CheckLeaderFaults(const Scenario& scenario,
-                       DiagnosticsByPath* diagnostics) {
-  if (KnowsLeader(scenario)) return;
-  const auto is_leader = [](const Target& target) {
-    return target == Target::Of(Role::kLeader);
-  };
+void CheckFaultsOfGuests(const Scenario& scenario,
+                         DiagnosticsByPath* diagnostics) {
+  const Target leader = Target::Of(Role::kLeader);
   const std::vector<FaultSpec>& timeline = scenario.faults.timeline;
   for (std::size_t i = 0; i < timeline.size(); ++i) {
-    if (absl::c_none_of(timeline[i].nodes, is_leader) &&
-        absl::c_none_of(timeline[i].partition.isolate, is_leader)) {
-      continue;
+    const FaultSpec& fault = timeline[i];
+    const std::string path = absl::StrCat("faults.timeline.", i);
+    if (!KnowsLeader(scenario) &&
+        (absl::c_linear_search(fault.nodes, leader) ||
+         absl::c_linear_search(fault.partition.isolate, leader))) {
+      diagnostics->Error(path, "Wringer cannot tell which node is the leader",
+                         "add leader_says = \"TEXT OF ITS LOG\" to [[guests]], "
+                         "or name a node");
     }
-    diagnostics->Error(
-        absl::StrCat("faults.timeline.", i),
-        "Wringer cannot tell which node is the leader",
-        "add leader_says = \"TEXT OF ITS LOG\" to [[guests]], or name a node");
+    if (fault.trigger.kind == FaultTrigger::Kind::kEvent &&
+        fault.trigger.event == FaultEvent::kDiskWrite) {
+      diagnostics->Error(
+          path + ".when", "a fault cannot wait for a single write of a program",
+          "use \"disk-sync\", or \"disk-change\" for renames too");
+    }
+    if (fault.files != FileClass::kAny) {
+      diagnostics->Error(path + ".files",
+                         "Wringer does not know what a program's files are for",
+                         "remove `files`, so that the fault can hit any");
+    }
   }
 }
 
@@ -190,7 +199,7 @@ std::vector<CrossCheck> ProgramsChecks() {
           {CheckCommands, {"commands", "guests", "run"}},
           {CheckClient, {"client", "guests"}},
           {CheckLoad, {"client", "workload"}},
-          {CheckLeaderFaults, {"guests", "faults"}}};
+          {CheckFaultsOfGuests, {"guests", "faults"}}};
 }
 
 }  // namespace wringer::sim

@@ -59,7 +59,7 @@ class Failures(WithPrograms):
         self.assertIn("Ready to accept connections", self.found("nodes/n1.log").read_text())
         self.assertTrue(self.found("nodes/n1/appendonlydir").is_dir())
         page = self.found("report.html").read_text(encoding="utf-8")
-        for text in "Ready to accept connections", "accepts a connection from c1 to n1:6379", ">n1 loses power\n":
+        for text in "Ready to accept connections", "accepts a connection from c1 to n1:6379", ">n1 loses power\n", "<time>-0.":
             self.assertIn(text, page[page.index('<section id="log">'):])
         capsule = self.found("capsule.toml")
         self.assertIn("/usr/bin/redis-check-rdb", capsule.read_text().split("[host]")[1])
