@@ -104,14 +104,6 @@ void CallRecorder::EndTxn(std::size_t index, NodeId server, Outcome outcome,
   }
 }
 
-std::vector<std::string> CallRecorder::Keys() const {
-  std::vector<std::string> keys;
-  for (reports::KeyId key = 0; key < history_->key_count(); ++key) {
-    keys.emplace_back(history_->key_name(key));
-  }
-  return keys;
-}
-
 WorkloadCounts CallRecorder::Counts() const {
   WorkloadCounts counts;
   const auto count = [&counts](Outcome outcome, bool writes) {

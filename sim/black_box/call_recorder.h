@@ -7,7 +7,6 @@
 #include <functional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "reports/history/history.h"
 #include "sim/run/run.h"
@@ -57,8 +56,6 @@ class CallRecorder {
     on_write_acked_ = std::move(tell);
   }
   WorkloadCounts Counts() const;
-  // The keys that operations have used so far.
-  std::vector<std::string> Keys() const;
 
  private:
   void End(reports::OpIndex op, NodeId server, reports::Outcome outcome);

@@ -178,6 +178,11 @@ grep -q sh /proc/$$/comm; echo WRINGER always $((! $?)) found; sleep 9'''
 timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10ms" }]
 """)
 
+    def test_every_fault_has_an_effect(self):
+        said = self.call(0, "run", "tests/sim/programs/every-fault.toml")
+        for text in "23 fired, 23 had an effect", "✓ Input/output error", "✓ No space left on device":
+            self.assertIn(text, said)
+
     def test_mistakes_have_a_remedy(self):
         for setting, words in (('guests.0.nodes=["n2"]', "have a gap"), ("client.protocol=http", "protocol that Wringer speaks"),
                                ("workload.mix.append=1", "no transactions"), ("replication.model=raft", "unknown key"),
