@@ -28,6 +28,8 @@ struct FileIdentity {
   // Of the host's users, a sandbox knows only the one who runs the supervisor.
   // So that it does not matter who that is, root owns all files of the host.
   unsigned owner = kGuestUser;
+  // A backup of the host may add links to its files, so each shows one.
+  nlink_t links = 1;
 };
 
 // What guests see in place of the real values in `status`.
@@ -53,6 +55,7 @@ FileIdentity IdentityOf(Kernel& kernel, const struct stat& status) {
   const bool stored = S_ISDIR(status.st_mode) || S_ISLNK(status.st_mode) ||
                       (S_ISREG(status.st_mode) && status.st_nlink > 0);
   if (own == 0 && stored) identity.modified = status.st_mtim;
+  if ((own != 0 && !in_procfs) || !stored) identity.links = status.st_nlink;
   if (own == 0 && (stored || S_ISCHR(status.st_mode))) identity.owner = 0;
   return identity;
 }
@@ -66,6 +69,7 @@ Outcome Stat(Thread& thread) {
   const FileIdentity identity = IdentityOf(thread.kernel, status);
   status.st_dev = identity.device;
   status.st_ino = identity.inode;
+  status.st_nlink = identity.links;
   status.st_uid = status.st_gid = identity.owner;
   status.st_atim = status.st_ctim = status.st_mtim = identity.modified;
   thread.tracee.Write(at, status);
@@ -87,6 +91,7 @@ Outcome StatExtended(Thread& thread) {
   extended.stx_dev_major = major(identity.device);
   extended.stx_dev_minor = minor(identity.device);
   extended.stx_ino = identity.inode;
+  extended.stx_nlink = std::uint32_t(identity.links);
   extended.stx_uid = extended.stx_gid = identity.owner;
   extended.stx_mtime.tv_sec = identity.modified.tv_sec;
   extended.stx_mtime.tv_nsec = std::uint32_t(identity.modified.tv_nsec);

@@ -178,6 +178,12 @@ grep -q sh /proc/$$/comm; echo WRINGER always $((! $?)) found; sleep 9'''
 timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10ms" }]
 """)
 
+    def test_a_new_link_to_a_file_of_the_host_changes_no_call(self):
+        path = self.write("s.toml", SHELL + f'folders = ["{self.folder}"]\nrun = "stat {self.tiny} >/dev/null; sleep 9"\n')
+        before = self.call(0, "verify", path)
+        os.link(self.tiny, self.path("backup"))
+        self.assertEqual(self.call(0, "verify", path), before)
+
     def test_every_fault_has_an_effect(self):
         said = self.call(0, "run", "tests/sim/programs/every-fault.toml")
         for text in "23 fired, 23 had an effect", "✓ Input/output error", "✓ No space left on device":
