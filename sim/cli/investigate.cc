@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sim/campaign/worker_pool.h"
+#include "sim/system/runs_on_host.h"
 
 namespace wringer::cli {
 namespace {
@@ -36,6 +37,8 @@ sim::Causes Investigate(const sim::JudgedRun& run,
                         const sim::Incident& incident,
                         std::optional<std::uint64_t> runs) {
   sim::ExperimentOptions options;
+  // An event of real programs takes far more time than one of our own code.
+  if (sim::HostSystemOf(run.scenario) != nullptr) options.events /= 20;
   if (runs) {
     options.runs = *runs;
     options.events = std::numeric_limits<std::uint64_t>::max();
