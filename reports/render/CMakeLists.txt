@@ -7,6 +7,7 @@ wringer_library(
     check_lines.cc
     curves.cc
     figures/order_figure.cc
+    figures/sequence_figure.cc
     figures/txn_figure.cc
     foreign_timeline.cc
     gallery.cc

@@ -470,10 +470,16 @@ std::string PageTitle(const RunReport& report) {
 }
 
 std::string PageText(const RunReport& r) {
+  const std::string charts =
+      !r.own_section.empty()
+          ? r.own_section
+          : Stage(r) +
+                "<section id=\"curves\" aria-label=\"Curves over "
+                "time\"></section>\n" +
+                LogTable(r);
   return absl::StrCat(
-      "<main>\n", Header(r), Anomalies(r), Stage(r),
-      "<section id=\"curves\" aria-label=\"Curves over time\"></section>\n",
-      LogTable(r), "<div class=\"two\">\n<section>", Checks(r), Figures(r),
+      "<main>\n", Header(r), Anomalies(r), charts,
+      "<div class=\"two\">\n<section>", Checks(r), Figures(r),
       "</section>\n<section>", Faults(r), Settings(r),
       "</section>\n</div>\n<details class=\"text\"><summary>The same report as "
       "text</summary><pre>",

@@ -374,6 +374,8 @@ struct RunReport {
   std::string scenario_text;  // a file that repeats the run; may be empty
 
   // ---- data for the charts ----
+  // HTML of the system under test. If it is set, it replaces the charts.
+  std::string own_section;
   std::int64_t load_to_ns = 0;  // clients were active until here
   std::vector<std::string> nodes;
   std::uint32_t clients = 0;  // workload clients are 1 to `clients`

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "sim/black_box/black_box.h"
+#include "sim/system/system.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
@@ -19,11 +20,14 @@ void BlackBox::Log(NodeId node, Slice text) { Trace(node, kLogWord, text); }
 
 void BlackBox::Note(NodeId node, NodeEventKind kind, Slice note) {
   if (IsClient(node)) return;
+  // Programs that explain themselves have terms of their own.
+  const bool counted =
+      kind == NodeEventKind::kLeader && !TraitsOf(scenario_).own_history;
   result_.history.AddNodeEvent(
       {.ns = world_.scenario_now(),
        .node = result_.history.InternName(NodeName(node)),
        .kind = kind,
-       .term = kind == NodeEventKind::kLeader ? ++leaderships_ : 0,
+       .term = counted ? ++leaderships_ : 0,
        .note = std::string(note)});
 }
 

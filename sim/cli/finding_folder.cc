@@ -20,6 +20,7 @@
 #include "sim/explain/report/run_report_of.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/system/runs_on_host.h"
+#include "sim/system/system.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::cli {
@@ -138,8 +139,11 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   const sim::Scenario capsule = sim::MakeCapsule(
       scenario, result, sim::CapsuleVerdictOf(run), BuildLine());
   WR_RETURN_IF_ERROR(WriteFile(saved.capsule, sim::DumpScenario(capsule)));
-  WR_RETURN_IF_ERROR(WriteFile((place / "history.jsonl").string(),
-                               reports::WriteJsonl(result.history)));
+  WR_RETURN_IF_ERROR(
+      WriteFile((place / "history.jsonl").string(),
+                sim::TraitsOf(scenario).own_history
+                    ? sim::SystemOf(scenario).OwnHistoryText(result)
+                    : reports::WriteJsonl(result.history)));
   const Nanos seen = SeenAt(result, verdict, failure);
   const Nanos at = seen < 0 ? result.load_ended : seen;
   TraceText trace(at - kTraceBefore, at + kTraceAfter);

@@ -30,6 +30,8 @@
 
 namespace wringer::sim::guest {
 
+class NetworkStack;  // net/network_stack.h
+
 // The working folder of all guests. It is the root of their node's disk.
 inline constexpr char kDataFolder[] = "/data";
 // Has GuestOptions::files.
@@ -164,6 +166,10 @@ class Guests {
   virtual bool IsListening(NodeId node, std::uint16_t port) const = 0;
   // Resets the node's TCP connections with others, and returns their number.
   virtual std::size_t ResetConnections(NodeId node) = 0;
+
+  // The node's TCP and UDP, for protocols that the simulator speaks there. Null
+  // while the node has no power; each power-on makes a new stack.
+  virtual NetworkStack* Stack(NodeId node) = 0;
 
   // ---- commands ----
   // Starts one more command beside the node's own. REQUIRES: Up.

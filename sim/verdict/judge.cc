@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "sim/system/system.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/safety_rules.h"
@@ -144,9 +145,10 @@ class Judgement {
     JudgeFaults();
     // A scenario that expects a violation fails if that does not appear.
     if (expect_.violation) return;
-    if (CountLoad(result_).asked() == 0 && result_.invariants.empty()) {
-      Undecided(Rule::kHasLoad);
-    }
+    const std::uint64_t asked = TraitsOf(scenario_).own_history
+                                    ? result_.metrics.operations.called
+                                    : CountLoad(result_).asked();
+    if (asked == 0 && result_.invariants.empty()) Undecided(Rule::kHasLoad);
     // A planted bug whose line never ran changed nothing.
     for (std::size_t i = 0; i < result_.mutants.size(); ++i) {
       if (result_.mutants[i].second == 0) Untested(Rule::kBugsAreReached, i);

@@ -229,6 +229,7 @@ class SafetyRules {
       checks.push_back(
           CheckExpiry(scenario_, result_, level == reports::TxnLevel::kStrict));
     }
+    SystemOf(scenario_).AddOwnChecks(result_, &checks);
     CountLostWrites(scenario_, result_, &checks);
     JudgeUnexplained();
     if (result_.lost_by_logs) ExplainByLogs(result_, &checks);
@@ -462,7 +463,7 @@ void JudgeSafety(const Scenario& scenario, const RunResult& result,
 
 std::string ViolationIdOf(const CheckResult& check) {
   if (check.id == ShortName(Rule::kLostAcks)) return std::string(kLostAckId);
-  return absl::StrCat("safety/", check.id);
+  return std::string(Info(*FindRule(RuleKind::kChecker, check.id)).id);
 }
 
 std::vector<CheckResult> MeasureGuarantees(const Scenario& scenario,

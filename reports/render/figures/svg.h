@@ -35,15 +35,19 @@ class Svg {
                     absl::StrCat(parts...), "\"/>\n");
   }
 
-  // A wide figure scrolls. `name` is for screen readers.
+  // The <svg> element. `name` is for screen readers.
+  std::string Element(int width, int height, Slice name) const {
+    return absl::StrCat("<svg role=\"img\" aria-label=\"", name, "\" width=\"",
+                        width, "\" height=\"", height, "\" viewBox=\"0 0 ",
+                        width, " ", height, "\">\n", body_, "</svg>");
+  }
+  // The element with a caption. A wide figure scrolls.
   std::string Figure(int width, int height, Slice name, Slice caption) const {
     return absl::StrCat(
         "<figure class=\"anomaly\"><div tabindex=\"0\" role=\"group\" "
         "aria-label=\"",
-        name, "\"><svg role=\"img\" aria-label=\"", name, "\" width=\"", width,
-        "\" height=\"", height, "\" viewBox=\"0 0 ", width, " ", height,
-        "\">\n", body_, "</svg></div><figcaption>", HtmlEscaped(caption),
-        "</figcaption></figure>\n");
+        name, "\">", Element(width, height, name), "</div><figcaption>",
+        HtmlEscaped(caption), "</figcaption></figure>\n");
   }
 
  private:

@@ -16,6 +16,7 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/report/run_report_of.h"
+#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {
@@ -49,9 +50,12 @@ int WriteRunFiles(const RunOptionsCli& options, PrintedRun run, int code) {
   return kToolFailed;
 }
 
-int WriteHistory(const std::string& path, const reports::History& history,
-                 int code) {
-  if (path.empty()) return code;
+// The content of the history file `path`. Warns of what its format leaves out.
+std::string HistoryText(const std::string& path, const PrintedRun& run) {
+  if (sim::TraitsOf(run.scenario).own_history) {
+    return sim::SystemOf(run.scenario).OwnHistoryText(run.result);
+  }
+  const reports::History& history = run.result.history;
   const bool edn = absl::EndsWith(path, ".edn");
   const std::size_t txns = history.transactions().size();
   const std::size_t scans = history.scans().size();
@@ -65,10 +69,14 @@ int WriteHistory(const std::string& path, const reports::History& history,
         elle || txns == 0 ? "" : ", and a .elle.edn file the transactions",
         "\n"));
   }
-  const absl::Status written =
-      WriteFile(path, elle  ? reports::WriteElleEdn(history)
-                      : edn ? reports::WriteJepsenEdn(history)
-                            : reports::WriteJsonl(history));
+  return elle  ? reports::WriteElleEdn(history)
+         : edn ? reports::WriteJepsenEdn(history)
+               : reports::WriteJsonl(history);
+}
+
+int WriteHistory(const std::string& path, const PrintedRun& run, int code) {
+  if (path.empty()) return code;
+  const absl::Status written = WriteFile(path, HistoryText(path, run));
   if (written.ok()) return code;
   Complain(written.message(),
            "the verdict is valid, but the history was not written");
@@ -134,7 +142,7 @@ int ConcludeRun(const CommonOptions& common, const RunOptionsCli& options,
     Out(RunEnding(run, style));
   }
   const int code = WriteRunFiles(options, run, ExitCodeOf(run.verdict));
-  return WriteHistory(options.history, run.result.history, code);
+  return WriteHistory(options.history, run, code);
 }
 
 }  // namespace wringer::cli

@@ -162,9 +162,10 @@ void MarkHalts(const PrintedRun& run, RunReport* report) {
 
 // Summarizes the operations of the load, for a run that has no story to show.
 std::string WhatWasDone(const RunReport& report) {
-  std::uint64_t ok = 0;
-  std::uint64_t failed = 0;
-  std::uint64_t unknown = 0;
+  const bool own = !report.own_section.empty();  // then the buckets are empty
+  std::uint64_t ok = own ? report.answered : 0;
+  std::uint64_t failed = own ? report.failed : 0;
+  std::uint64_t unknown = own ? report.unknown : 0;
   for (const reports::ReportBucket& bucket : report.buckets) {
     ok += bucket.reads + bucket.writes;
     failed += bucket.failed;
@@ -382,10 +383,15 @@ RunReport Reporter::Finish(bool repeated) {
   report_.settings = SettingsOf(run_.scenario);
   report_.scenario_text = ScenarioToSend(run_);
   report_.head = Headline(run_);
+  report_.own_section =
+      sim::SystemOf(run_.scenario)
+          .OwnPageSection(run_.scenario, run_.result,
+                          incident_ ? incident_->finding : nullptr);
+  if (!report_.own_section.empty()) report_.what = report_.why = "";
   if (report_.what.empty()) report_.what = WhatWasDone(report_);
   report_.left_out = LeftOut(report_);
   const bool passed = report_.verdict == reports::ReportVerdict::kPass;
-  if (passed && report_.stories.empty()) {
+  if (passed && report_.stories.empty() && report_.own_section.empty()) {
     auto slow = SlowPartsOf(run_, report_);
     if (!slow.empty()) {
       absl::StrAppend(&report_.what, " ", slow[0].text);

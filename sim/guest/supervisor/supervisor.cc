@@ -124,6 +124,7 @@ class Supervisor final : public Guests {
     const auto& network = Of(node).network;
     return network == nullptr ? 0 : network->ResetConnections();
   }
+  NetworkStack* Stack(NodeId node) override { return Of(node).network.get(); }
 
   absl::StatusOr<CommandId> Run(NodeId node, Slice command) override;
   CommandId MainCommand(NodeId node) const override {

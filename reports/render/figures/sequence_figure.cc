@@ -1,0 +1,138 @@
+#include "reports/render/figures/sequence_figure.h"
+
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "reports/history/describe.h"
+#include "reports/render/figures/svg.h"
+
+namespace wringer::reports {
+namespace {
+
+// column-reverse makes the box open at its end. The names of the lanes are a
+// second picture, which stays at the top.
+constexpr char kSequenceStyle[] = R"(<style>
+.sequence>div{display:flex;flex-direction:column-reverse;max-height:72vh;overflow:auto;border:1px solid var(--line)}
+.sequence>div>div{width:max-content;min-width:100%}
+.sequence .lanes{position:sticky;top:0;background:var(--panel)}
+.sequence text{white-space:pre}
+.sequence .band{fill:var(--bad-bg)}.sequence .band.hit{fill:var(--fault-bg)}
+.sequence svg .hit{color:var(--fault);fill:currentColor}
+.sequence svg .lane{stroke:var(--line)}
+</style>)";
+
+class SequenceDrawing {
+ public:
+  SequenceDrawing(const std::vector<std::string>& lanes,
+                  const std::vector<SequenceRow>& rows)
+      : lanes_(lanes), rows_(rows) {
+    for (const std::string& lane : lanes) {
+      lane_width_ = std::max(lane_width_, Svg::Width(lane) + 8);
+    }
+    for (const SequenceRow& row : rows) {
+      width_ = std::max(width_, TextX() + Svg::Width(TextOf(row)) + 16);
+    }
+  }
+
+  std::string Html() {
+    Svg head;
+    for (std::size_t i = 0; i < rows_.size(); ++i) DrawBand(i);
+    for (std::size_t i = 0; i < lanes_.size(); ++i) {
+      head.Text("name", X(i) - Svg::Width(lanes_[i]) / 2, kRow / 2 + 2,
+                lanes_[i]);
+      svg_.Path("lane", "M", X(i), " 0V", Y(rows_.size()));
+    }
+    for (std::size_t i = 0; i < rows_.size(); ++i) DrawRow(i);
+    return absl::StrCat(
+        kSequenceStyle,
+        "<figure class=\"anomaly sequence\"><div tabindex=\"0\" role=\"group\" "
+        "aria-label=\"Sequence diagram\"><div><div class=\"lanes\">",
+        head.Element(width_, kRow + 4, "Lanes"), "</div>",
+        svg_.Element(width_, Y(rows_.size()), "Messages and log lines"),
+        "</div></div><figcaption>Time goes down. An arrow ends where its "
+        "message arrived, and a dashed one never arrived. A square is a line "
+        "of a node's log. The rows of the proof are highlighted.</figcaption>"
+        "</figure>\n");
+  }
+
+ private:
+  static constexpr int kRow = 20;
+  static constexpr int kLeft = 100;  // room for the times
+
+  int X(std::size_t lane) const { return kLeft + lane_width_ * int(lane); }
+  int TextX() const { return X(lanes_.size()); }
+  static int Y(std::size_t row) { return kRow * int(row) + kRow / 2; }
+
+  std::string TextOf(const SequenceRow& row) const {
+    if (row.kind == SequenceRow::kLog) {
+      return absl::StrCat(lanes_[row.from], ": ", row.text);
+    }
+    if (row.kind != SequenceRow::kMessage) return row.text;
+    const std::size_t copies = row.arrivals_ns.size();
+    return absl::StrCat(lanes_[row.from], " → ", lanes_[row.to],
+                        copies == 0  ? " (not received)"
+                        : copies > 1 ? " (duplicated)"
+                                     : "",
+                        " ", row.text);
+  }
+
+  void DrawBand(std::size_t i) {
+    const SequenceRow& row = rows_[i];
+    if (!row.marked && row.kind != SequenceRow::kFault) return;
+    svg_.Box(row.marked ? "band" : "band hit", 0, kRow * int(i), width_, kRow);
+  }
+
+  void DrawRow(std::size_t i) {
+    const SequenceRow& row = rows_[i];
+    const bool plain =
+        row.kind == SequenceRow::kMessage && !row.arrivals_ns.empty();
+    const Slice color = row.marked                        ? "wrong"
+                        : row.kind == SequenceRow::kFault ? "hit"
+                        : row.kind == SequenceRow::kLog   ? "state"
+                        : plain                           ? "before"
+                                                          : "support";
+    svg_.Text(color, TextX(), Y(i), TextOf(row));
+    if (row.kind == SequenceRow::kGap) return;
+    svg_.Text("about", 4, Y(i), MomentText(row.at_ns));
+    if (row.kind == SequenceRow::kLog) {
+      svg_.Box(color, X(row.from) - 4, Y(i) - 4, 8, 8);
+    }
+    if (row.kind != SequenceRow::kMessage) return;
+    if (row.arrivals_ns.empty()) {
+      svg_.Path(absl::StrCat("line dashed ", color), "M", X(row.from), " ",
+                Y(i), "H", (X(row.from) + 3 * X(row.to)) / 4);
+    }
+    for (const std::int64_t arrival : row.arrivals_ns) {
+      DrawArrow(i, arrival, color);
+    }
+  }
+
+  void DrawArrow(std::size_t i, std::int64_t arrival_ns, Slice color) {
+    const SequenceRow& row = rows_[i];
+    const auto later = absl::c_partition_point(
+        rows_, [&](const SequenceRow& one) { return one.at_ns < arrival_ns; });
+    const std::size_t next =
+        std::max(i + 1, std::size_t(later - rows_.begin()));
+    const int y = Y(next) - kRow / 2;
+    const int back = row.to < row.from ? 7 : -7;
+    svg_.Path(absl::StrCat("line ", color), "M", X(row.from), " ", Y(i), "L",
+              X(row.to) + back, " ", y);
+    svg_.Path(color, "M", X(row.to), " ", y, "l", back, " -4v8z");
+  }
+
+  const std::vector<std::string>& lanes_;
+  const std::vector<SequenceRow>& rows_;
+  int lane_width_ = 44;
+  int width_ = 0;
+  Svg svg_;
+};
+
+}  // namespace
+
+std::string SequenceFigure(const std::vector<std::string>& lanes,
+                           const std::vector<SequenceRow>& rows) {
+  return SequenceDrawing(lanes, rows).Html();
+}
+
+}  // namespace wringer::reports
