@@ -37,6 +37,7 @@ wringer_library(
     compare_designs.h
     commands.h
     crashcheck_program.h
+    maelstrom_flags.h
   DEPS
     $<BUILD_INTERFACE:CLI11::CLI11>
     sim_report
@@ -79,6 +80,7 @@ wringer_library(
 
 add_subdirectory(compare)
 add_subdirectory(deploy)
+add_subdirectory(maelstrom)
 add_subdirectory(program)
 
 # CLI11 takes seconds to compile: the files that use it become one source.
@@ -91,7 +93,7 @@ wringer_library(
 
 add_executable(wringer wringer.cc)
 target_link_libraries(wringer PRIVATE wringer_options sim_cli_main sim_cli_compare
-  sim_cli_deploy sim_cli_program sim_cli_tools sim_kv sim_programs)
+  sim_cli_deploy sim_cli_maelstrom sim_cli_program sim_cli_tools sim_kv sim_programs)
 # The linker keeps the first copy of each template function, such as those of
 # std::string. Without this list it would keep the slow copies of this folder.
 foreach(library engine_replica engine_client engine_storage_lsm sim_disk sim_oracle)

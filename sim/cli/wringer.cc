@@ -7,6 +7,7 @@
 #include "sim/cli/compare_designs.h"
 #include "sim/cli/crashcheck_program.h"
 #include "sim/cli/examples.h"
+#include "sim/cli/maelstrom_flags.h"
 
 namespace wringer::cli {
 namespace {
@@ -339,6 +340,7 @@ void AddTools(CommandLine* line) {
   AddDeploy(line);
   AddPlayground(line);
   AddCheck(line);
+  AddMaelstrom(line);
 }
 
 std::optional<int> ReplayOther(const CommonOptions& common,

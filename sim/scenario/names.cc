@@ -186,6 +186,15 @@ constexpr Slice kOfHistories[] = {
     "safety/conflict",          // regions dropped a write that they must keep
     "safety/divergence",        // replicas differ at the end
     "safety/late-convergence",  // replicas converged later than allowed
+    // Of programs that speak Maelstrom's protocol:
+    "safety/malformed-message",  // a line is no message, or a wrong reply
+    "safety/no-init",            // a node does not answer `init`
+    "safety/disagreement",       // two statements of one fact differ
+    "safety/wrong-echo",         // another payload came back
+    "safety/duplicate-id",       // two requests got one id
+    "safety/wrong-sum",          // a counter is not the sum of its adds
+    "safety/offset-conflict",    // one offset of a log has two messages
+    "safety/skipped-offset",     // a poll leaves a message out
 };
 // These end a run before it has a verdict.
 constexpr Slice kOfDeaths[] = {

@@ -82,6 +82,11 @@ wringer_fuzzer(
   DEPS engine_resp
   CORPUS tests/testdata/fuzz/resp)
 wringer_fuzzer(
+  maelstrom_fuzz
+  SOURCE maelstrom_fuzz.cc
+  DEPS sim_maelstrom_checks
+  CORPUS tests/testdata/fuzz/maelstrom)
+wringer_fuzzer(
   query_fuzz
   SOURCE query_fuzz.cc
   DEPS engine_query absl::strings

@@ -1,0 +1,125 @@
+// The flags have the names of `maelstrom test`, so that the command of an
+// exercise carries over.
+#include "sim/cli/maelstrom_flags.h"
+
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "sim/cli/campaign_flags.h"
+#include "sim/cli/maelstrom/maelstrom_command.h"
+
+namespace wringer::cli {
+namespace {
+
+// Adds a flag whose value is that of a key of [maelstrom].
+void AddExerciseKey(CLI::App* app, MaelstromOptions* options, const char* flag,
+                    const char* key, const char* about) {
+  AddParsed(app, flag, about, [options, key](const std::string& value) {
+    options->exercise.push_back(absl::StrCat("maelstrom.", key, "=", value));
+    return std::string();
+  });
+}
+
+void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
+  app->add_option("-w,--workload", options->workload,
+                  "echo, unique-ids, broadcast, g-set, g-counter, pn-counter, "
+                  "kafka, lin-kv, txn-rw-register or txn-list-append")
+      ->required();
+  app->add_option("--time-limit", options->time_limit,
+                  "Simulated seconds of load and faults (20)")
+      ->check(CLI::Range(0.001, 1e5).description(""));
+  app->add_option("--rate", options->rate,
+                  "Requests per second, of all clients together (5)")
+      ->check(CLI::Range(0.001, 1e5).description(""));
+  app->add_option("--concurrency", options->concurrency,
+                  "Clients: a number, or 2n for two for each node (1n)");
+  AddExerciseKey(app, options, "--topology", "topology",
+                 "broadcast: grid, line, total, tree2, tree3 or tree4 (grid)");
+  AddCount(app, "--key-count", &options->key_count,
+           "Keys in use at one time (lin-kv: 3; others: 8)");
+  AddExerciseKey(app, options, "--max-txn-length", "max_txn_length",
+                 "Steps of a transaction, at most (4)");
+  AddExerciseKey(app, options, "--max-writes-per-key", "writes_per_key",
+                 "After about so many writes, a key is replaced (16)");
+}
+
+void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
+  app->add_option("--node-count", options->nodes, "Nodes (5)")
+      ->check(CLI::Range(1, 200).description(""));
+  app->add_option("--first-node", options->first_node,
+                  "Programs count the nodes from n0, or from n1 (0)")
+      ->check(CLI::Range(0, 1).description(""));
+  app->add_option("--latency", options->latency,
+                  "Mean milliseconds between two nodes (0: a LAN)")
+      ->check(CLI::Range(0.0, 1e6).description(""));
+  app->add_option("--latency-dist", options->latency_dist,
+                  "Distribution of the latency (constant)")
+      ->check(CLI::IsMember({"constant", "uniform", "exponential"}));
+  AddRepeated(app, "--nemesis", &options->nemesis, "Faults, with commas")
+      ->delimiter(',')
+      ->check(CLI::IsMember({"partition", "one-way", "loss", "duplicate",
+                             "delay", "crash", "power-loss", "pause"}));
+  app->add_option("--nemesis-interval", options->nemesis_interval,
+                  "Mean seconds between faults (10, or a quarter of the run)")
+      ->check(CLI::Range(0.01, 1e5).description(""));
+}
+
+void AddLimitFlags(CLI::App* app, MaelstromOptions* options) {
+  AddExerciseKey(app, options, "--consistency-models", "consistency",
+                 "Levels of transactions, with commas (strict-serializable)");
+  app->add_option(
+      "--availability", options->availability,
+      "Requests that must be served: total, or a share such as 0.9");
+  AddExerciseKey(app, options, "--max-msgs-per-op", "messages_per_op",
+                 "Limit of messages between servers for each operation");
+  AddExerciseKey(app, options, "--max-median-latency", "median_latency",
+                 "Limit of the median stable latency, such as 400ms");
+  AddExerciseKey(app, options, "--max-latency", "max_latency",
+                 "Limit of the greatest stable latency, such as 600ms");
+  AddExerciseKey(app, options, "--recovery", "recovery",
+                 "Time before the final reads (sets and counters: 10s)");
+}
+
+void AddSeedFlags(CLI::App* app, MaelstromOptions* options) {
+  AddSeed(app, &options->run.seed);
+  app->add_option("--html", options->run.files.html,
+                  "Write a page with the sequence diagram here");
+  app->add_option("--history", options->run.history,
+                  "Write the history here, in Jepsen's format as JSON");
+  app->add_flag("--log-stderr", options->log_stderr, "Print the nodes' logs");
+  AddOff(app, "--no-keep", &options->run.keep, "Save no findings");
+  app->add_option("--seeds", options->sweep.last_seed,
+                  "Sweep the first N seeds, instead of one run")
+      ->check(CLI::Range(1, 1'000'000'000).description(""))
+      ->excludes("--seed", "--html", "--history", "--log-stderr", "--no-keep");
+  AddCount(app, "-j", &options->sweep.workers, "Workers (one per core)");
+}
+
+}  // namespace
+
+void AddMaelstrom(CommandLine* line) {
+  const auto options = std::make_shared<MaelstromOptions>();
+  CLI::App* app =
+      line->Add("maelstrom", "Test a program that speaks Maelstrom's protocol",
+                TestMaelstrom, options);
+  app->footer(
+      "Each node runs the program, which reads and writes JSON lines; its "
+      "working folder\nis its disk. See sim/maelstrom/README.md, and the "
+      "course "
+      "in scenarios/course.");
+  app->add_option("--bin", options->program, "The program of a node")
+      ->required();
+  app->add_option("arguments", options->words,
+                  "Arguments of the program; a first `test` is ignored");
+  AddRepeated(app, "--folder", &options->folders,
+              "A further folder that the program may read");
+  AddWorkloadFlags(app, options.get());
+  AddWorldFlags(app, options.get());
+  AddLimitFlags(app, options.get());
+  AddSeedFlags(app, options.get());
+  AddSettings(app, &options->run.settings);
+  line->AddCommon(app);
+}
+
+}  // namespace wringer::cli

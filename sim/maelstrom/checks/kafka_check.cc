@@ -1,0 +1,232 @@
+// The check of the kafka workload. It first learns from sends and polls which
+// message each offset has, and then compares each call with that.
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
+#include "sim/maelstrom/checks/proof.h"
+#include "sim/maelstrom/checks/workload_checks.h"
+
+namespace wringer::sim::maelstrom {
+namespace {
+
+class KafkaChecker {
+ public:
+  explicit KafkaChecker(const Transcript& transcript)
+      : transcript_(transcript) {}
+
+  reports::CheckResult Run() {
+    ForEach(ScriptKind::kPut, &KafkaChecker::Send);
+    ForEach(ScriptKind::kGet, &KafkaChecker::LearnPoll);
+    ForEach(ScriptKind::kGet, &KafkaChecker::CheckPoll);
+    ForEach(ScriptKind::kCas, &KafkaChecker::Commit);
+    ForEach(ScriptKind::kScan, &KafkaChecker::List);
+    std::size_t unseen = 0;
+    for (const auto& [key, log] : logs_) {
+      for (const auto& [offset, entry] : log.entries) {
+        ++(entry.polled ? result_.coverage : unseen);
+      }
+    }
+    if (!result_.holds()) return std::move(result_);
+    result_.summary =
+        absl::StrCat(Counted(result_.coverage, "message"), " polled",
+                     unseen == 0 ? "" : absl::StrCat(", ", unseen, " never"));
+    if (result_.coverage == 0) SetUntested("no message was polled", &result_);
+    return std::move(result_);
+  }
+
+ private:
+  struct Entry {
+    std::int64_t message = 0;
+    const Call* source = nullptr;  // the call that first showed it
+    bool polled = false;
+  };
+  struct Log {
+    std::map<std::int64_t, const Call*> sends;      // by message
+    std::map<std::int64_t, Entry> entries;          // by offset
+    std::map<std::int64_t, std::int64_t> offsets;   // by message
+    std::map<std::uint32_t, std::int64_t> last_of;  // each client's last offset
+    std::vector<std::pair<EventIndex, std::int64_t>> commits;
+  };
+
+  using Visit = void (KafkaChecker::*)(const Call&, const Json&, const Json&);
+  void ForEach(ScriptKind kind, Visit visit) {
+    for (const Call& call : transcript_.calls) {
+      if (call.op.kind != kind) continue;
+      (this->*visit)(call, RequestOf(transcript_, call),
+                     IsOk(call) ? ReplyOf(transcript_, call) : Json());
+    }
+  }
+
+  Proof Prove(reports::Finding finding, const std::string& key) {
+    finding.title += " in the log " + Excerpt(key);
+    return Proof(&transcript_, std::move(finding));
+  }
+
+  Entry& Place(const std::string& key, std::int64_t offset,
+               std::int64_t message, const Call& call) {
+    Log& log = logs_[key];
+    Entry& entry =
+        log.entries.try_emplace(offset, Entry{message, &call}).first->second;
+    if (entry.message != message) {
+      Prove({.kind = "offset-conflict", .title = "an offset has two messages"},
+            key)
+          .Show(*entry.source)
+          .Show(call)
+          .Say("So offset ", offset, " has both ", entry.message, " and ",
+               message, ".")
+          .Breaks("each offset of a log has one message", &result_);
+    }
+    const std::int64_t first =
+        log.offsets.try_emplace(message, offset).first->second;
+    if (first != offset) {
+      Prove({.kind = "duplicate-apply", .title = "a message has two offsets"},
+            key)
+          .Show(*log.entries[first].source)
+          .Show(call)
+          .Say("So ", message, " is at both ", first, " and ", offset, ".")
+          .Breaks("a message that was sent once is in the log once", &result_);
+    }
+    return entry;
+  }
+
+  void Send(const Call& call, const Json& request, const Json& reply) {
+    const std::string key(TextMember(request, "key"));
+    const std::int64_t message = *IntegerMember(request, "msg");
+    Log& log = logs_[key];
+    log.sends[message] = &call;
+    if (!IsOk(call)) return;
+    const std::int64_t offset = *IntegerMember(reply, "offset");
+    Place(key, offset, message, call);
+    // The final requests of a client go to other nodes than its load.
+    if (call.final) return;
+    std::int64_t& last =
+        log.last_of.try_emplace(call.op.client, offset).first->second;
+    if (offset < last) {
+      Prove(
+          {.kind = "reordered-writes", .title = "a send got an earlier offset"},
+          key)
+          .Show(*log.entries[last].source)
+          .Show(call)
+          .Breaks("the sends of one client get ascending offsets", &result_);
+    }
+    last = offset;
+  }
+
+  void LearnPoll(const Call& call, const Json&, const Json& reply) {
+    const Json& polled = Member(reply, "msgs");
+    for (std::size_t i = 0; i < polled.names.size(); ++i) {
+      const std::string& key = polled.names[i];
+      const auto& sends = logs_[key].sends;
+      for (const Json& pair : polled.items[i].items) {
+        const auto send = sends.find(IntegerOf(pair.items[1]).value_or(-1));
+        if (send == sends.end() || send->second->request > *call.reply) {
+          Prove({.kind = "phantom", .title = "nobody sent a message"}, key)
+              .Show(call)
+              .Say("No client had sent ", Excerpt(JsonText(pair.items[1])),
+                   " to this log.")
+              .Breaks("a log has only the messages sent to it", &result_);
+          continue;
+        }
+        if (send->second->outcome == reports::Outcome::kFail) {
+          Prove({.kind = "dirty-read", .title = "a refused message is"}, key)
+              .Show(*send->second)
+              .Show(call)
+              .Breaks("a request with a definite error has no effect",
+                      &result_);
+        }
+        Place(key, *IntegerOf(pair.items[0]), send->first, call).polled = true;
+      }
+    }
+  }
+
+  void CheckPoll(const Call& call, const Json& request, const Json& reply) {
+    const Json& asked = Member(request, "offsets");
+    for (const std::string& key : asked.names) {
+      const auto& entries = logs_[key].entries;
+      std::int64_t last = *IntegerMember(asked, key);
+      auto next = entries.lower_bound(last);
+      bool first = true;
+      for (const Json& pair : Member(Member(reply, "msgs"), key).items) {
+        const std::int64_t offset = *IntegerOf(pair.items[0]);
+        if (first ? offset < last : offset <= last) {
+          Prove({.kind = "non-monotonic-read", .title = "a poll goes back"},
+                key)
+              .Show(call)
+              .Breaks(
+                  "a poll returns ascending offsets, from the requested "
+                  "one on",
+                  &result_);
+        } else if (next != entries.end() && next->first < offset) {
+          Skipped(key, next->first, next->second, call);
+        }
+        first = false;
+        last = offset;
+        next = entries.upper_bound(offset);
+      }
+    }
+  }
+
+  void Skipped(const std::string& key, std::int64_t offset, const Entry& entry,
+               const Call& poll) {
+    const reports::Finding skipped{.kind = "skipped-offset",
+                                   .title = "a poll skips a message"};
+    const reports::Finding lost{.kind = "lost-ack",
+                                .title = "an acknowledged message is missing"};
+    Prove(entry.polled ? skipped : lost, key)
+        .Show(*entry.source)
+        .Show(poll)
+        .Say("That poll skips offset ", offset, ", which has ", entry.message,
+             entry.polled ? "." : ". No other poll has returned it.")
+        .Breaks("a poll skips no message", &result_);
+  }
+
+  void Commit(const Call& call, const Json& request, const Json&) {
+    if (call.outcome == reports::Outcome::kFail) return;
+    const Json& offsets = Member(request, "offsets");
+    for (const std::string& key : offsets.names) {
+      logs_[key].commits.emplace_back(call.request,
+                                      *IntegerMember(offsets, key));
+    }
+  }
+
+  // A consumer begins at the listed offset. So that may be too low, but all
+  // messages before it must have been committed.
+  void List(const Call& call, const Json&, const Json& reply) {
+    const Json& offsets = Member(reply, "offsets");
+    for (const std::string& key : offsets.names) {
+      const Log& log = logs_[key];
+      auto open = log.entries.begin();
+      for (const auto& [request, offset] : log.commits) {
+        while (request < *call.reply && open != log.entries.end() &&
+               open->first <= offset) {
+          ++open;
+        }
+      }
+      if (open == log.entries.end()) continue;
+      if (open->first >= *IntegerMember(offsets, key)) continue;
+      Prove({.kind = "skipped-offset", .title = "a listed offset is too high"},
+            key)
+          .Show(*open->second.source)
+          .Show(call)
+          .Say("No client had committed offset ", open->first, ".")
+          .Breaks(
+              "a consumer that begins at the committed offset misses no "
+              "message",
+              &result_);
+    }
+  }
+
+  const Transcript& transcript_;
+  std::map<std::string, Log> logs_;
+  reports::CheckResult result_{.name = "logs and offsets", .id = "workload"};
+};
+
+}  // namespace
+
+reports::CheckResult CheckKafka(const Transcript& transcript) {
+  return KafkaChecker(transcript).Run();
+}
+
+}  // namespace wringer::sim::maelstrom
