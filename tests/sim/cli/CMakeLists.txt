@@ -50,6 +50,8 @@ foreach(
   program
   program_verdict
   programs
+  maelstrom
+  course
   query
   mutants
   easy_rows

@@ -1,0 +1,140 @@
+"""`wringer maelstrom`: each workload passes our solution and fails a broken one.
+
+    maelstrom_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import glob
+import json
+import shutil
+import sys
+import unittest
+
+import course_mistakes
+import house
+
+SOLUTIONS = "scenarios/course/solutions/"
+SMALL = "--node-count 3 --time-limit 2 --rate 30 --seed 1"
+NETWORK = "--nemesis partition,one-way,loss,duplicate,delay"
+LOCAL_STORE = ("from shared import update\n",
+               "store = {}\n\n\ndef update(node, key, empty, change, then):\n"
+               "    store[key] = change(store.get(key, empty))\n    then(store[key])\n")
+# n0 asks the service of its argument. The others pass each request on to n0, with its `src`.
+PROXY = """import json, sys
+from node import Node
+node = Node()
+@node.on("read", "write", "cas")
+def serve(request):
+    if node.id != "n0":
+        return print(json.dumps({"src": request.src, "dest": "n0", "body": request}), flush=True)
+    fields = lambda body: {name: body[name] for name in body.keys() - {"msg_id", "in_reply_to"}}
+    node.call(sys.argv[1], on_reply=lambda reply: node.reply(request, **fields(reply)), **fields(request))
+node.run()
+"""
+# Options, program, what a pass says; an edit that breaks it, and what the report then says.
+# course_test.py has the other workloads.
+WORKLOADS = [
+    ("-w unique-ids --nemesis crash", "unique_ids.py", "✓ unique ids",
+     ("-{start}-", "-"), r"sent `generate` to (n\d).* crash on \1|crash on.*sent `generate`.*safety/duplicate-id"),
+    (f"-w g-set --recovery 1s {NETWORK}", "g_set.py", "✓ final sets",
+     ("node.peers:", "node.peers[:1]:"), r"sent `add element (\d+)`.*lacks \1\..*safety/lost-ack"),
+    (f"-w g-counter --recovery 1s {NETWORK}", "counter.py", "✓ final sums",
+     ("name = node.id + ", "name = "), r"sent `add delta.*sent `read`.*safety/wrong-sum"),
+    ("-w kafka --latency 5 --key-count 2", "kafka.py", "✓ logs and offsets",
+     LOCAL_STORE, r"sent `send key.*sent `send key.*safety/offset-conflict"),
+    ("-w txn-rw-register --latency 5", "txn.py", "✓ strict serializable",
+     LOCAL_STORE, r"T1: c\d, \d\.\d+ s.*T2: c\d.*FAIL safety/"),
+    ("-w txn-list-append --latency 5", "txn.py", "✓ strict serializable",
+     LOCAL_STORE, r"c\d, \d\.\d+ s.*append \d+ to \d.*FAIL safety/"),
+]
+
+
+class Maelstrom(house.InScratch):
+    def call(self, code, *words):
+        """Returns the output, with single spaces between its words."""
+        done = house.wringer(*words, "--out", self.results)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return " ".join((done.stdout + done.stderr).split())
+
+    def maelstrom(self, code, program, options, *more):
+        return self.call(code, "maelstrom", "--bin", str(program), *options.split(), *more)
+
+    def script(self, code, text):
+        """Tests a shell script that answers `init` and then does `text`."""
+        program = self.write("node.sh", 'read line\necho \'{"src":"n0","dest":"c0","body":'
+                             '{"type":"init_ok","in_reply_to":1}}\'\nread line\n' + text + "\nexec cat >/dev/null\n")
+        return self.maelstrom(code, program, "-w echo --node-count 1 --time-limit 1 --seed 1 --no-keep")
+
+    def test_each_workload_tells_right_from_wrong(self):
+        for options, program, passed, edit, failed in WORKLOADS:
+            with self.subTest(options):
+                self.assertIn(passed, self.maelstrom(0, SOLUTIONS + program, f"{SMALL} {options}"))
+                broken = course_mistakes.edited(self.folder, program, *edit)
+                self.assertRegex(self.maelstrom(1, broken, f"{SMALL} {options} --no-keep"), failed)
+
+    def test_a_weaker_level_allows_local_transactions(self):
+        local = course_mistakes.edited(self.folder, "txn.py", *LOCAL_STORE)
+        said = self.maelstrom(0, local, f"test {SMALL} -w txn-rw-register --concurrency 2n "
+                              "--consistency-models read-committed --availability total")
+        self.assertRegex(said, "6 clients.*✓ read committed.*✓ availability")
+
+    def test_requests_may_be_passed_on_to_a_service(self):
+        shutil.copy(course_mistakes.COURSE / "node.py", self.folder)
+        proxy = self.write("proxy.py", PROXY)
+        self.assertIn("✓ linearizable", self.maelstrom(0, proxy, f"{SMALL} -w lin-kv --availability total lin-kv"))
+        self.assertIn("non-linearizable", self.maelstrom(1, proxy, f"{SMALL} -w lin-kv --no-keep lww-kv"))
+
+    def test_javascript(self):
+        self.maelstrom(0, SOLUTIONS + "js/broadcast.js", f"{SMALL} -w broadcast --recovery 2s {NETWORK}")
+        self.assertIn("✓ linearizable", self.maelstrom(0, SOLUTIONS + "js/lin_kv.js", f"{SMALL} -w lin-kv {NETWORK}"))
+
+    def test_the_figures_of_a_broadcast(self):
+        said = self.maelstrom(0, SOLUTIONS + "broadcast.py", f"{SMALL} -w broadcast --latency 100 --recovery 1s",
+                              "--history", self.path("history.json"))
+        self.assertRegex(said, r"messages \d\.\d per operation.* latency median \d+ us.* stable latency median [\d.]+ ms")
+        with open(self.path("history.json"), encoding="utf-8") as file:
+            self.assertEqual({json.loads(line)["f"] for line in file}, {"broadcast", "read"})
+
+    def test_a_broken_protocol_is_explained(self):
+        for dest, body, words in (
+                ("c1", '{"type":"echo_ok","echo":1}', '"in_reply_to" must be'),
+                ("c1", '{"type":"echo_ok","in_reply_to":1}', '"echo_ok" needs "echo"'),
+                ("n7", "{}", 'nobody is called "n7"')):
+            line = f'{{"src":"n0","dest":"{dest}","body":{body}}}'
+            said = self.script(1, f"echo '{line}'")
+            for part in ("safety/malformed-message", line, words):
+                self.assertIn(part, said)
+        self.assertIn("exited with code 3 after: oops", self.script(1, "echo oops >&2; exit 3"))
+        self.assertIn("liveness/no-answer", self.script(1, ""))
+        mute = self.write("mute.sh", "exec cat >/dev/null\n")
+        self.assertRegex(self.maelstrom(1, mute, "-w echo --node-count 1 --no-keep"), "flush.*safety/no-init")
+
+    def test_wrong_options_have_a_remedy(self):
+        echo = SOLUTIONS + "echo.py"
+        for program, options, words in (
+                ("absent.py", "-w echo", "there is no file"), ("README.md", "-w echo", "chmod"),
+                (echo, "-w brodcast", "broadcast"), (echo, "-w echo --concurrency many", "2n"),
+                (echo, "-w echo --nemesis fire", "partition"), (echo, "-w echo --max-latency 1s", "stable latency"),
+                (echo, "-w txn-list-append --consistency-models strong", "read-committed")):
+            self.assertIn(words, self.maelstrom(2, program, options))
+
+    def test_a_finding_has_a_page_and_shrinks(self):
+        program = course_mistakes.planted(self.folder, course_mistakes.MISTAKES["no sync"])
+        said = self.maelstrom(1, program, "-w lin-kv --node-count 1 --time-limit 1 --rate 20 --nemesis power-loss --seed 1")
+        self.assertIn("Verified", said)
+        capsule = glob.glob(self.results + "/**/capsule.toml", recursive=True)[0]
+        with open(capsule.replace("capsule.toml", "report.html"), encoding="utf-8") as file:
+            page = file.read()
+        for part in ("Sequence diagram", "c1 → n1=n0 {&quot;type&quot;:&quot;write&quot;", "fault: power-loss on n1",
+                     "The log of n1=n0", "recovered 0 records", 'class="band"'):
+            self.assertIn(part, page)
+        self.assertIn("power-loss on n1", self.call(0, "explain", capsule))
+        self.call(1, "check", capsule.replace("capsule.toml", "history.jsonl"), "--model", "cas-register",
+                  "--nil-reads", "absent")
+        self.call(0, "shrink", capsule, "--no-probe", "--for", "15min", "-j", "1", "-o", self.path("small.toml"))
+        with open(self.path("small.toml"), encoding="utf-8") as file:
+            small = file.read()
+        self.assertEqual((small.count('do = "power-loss"'), small.count("client = ")), (1, 1), small)
+        self.assertIn("safety/non-linearizable", self.call(1, "run", self.path("small.toml"), "--no-keep"))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv))
