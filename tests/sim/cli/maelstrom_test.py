@@ -29,6 +29,28 @@ def serve(request):
     node.call(sys.argv[1], on_reply=lambda reply: node.reply(request, **fields(reply)), **fields(request))
 node.run()
 """
+# Two requests by hand. n1 loses power between them.
+SCENARIO = """format = 1
+system = "maelstrom"
+name = "a write survives a power loss"
+run.length = "1s"
+cluster.nodes = 1
+
+[maelstrom]
+workload = "lin-kv"
+run = "exec python3 {course}/solutions/wal.py"
+folders = ["{course}"]
+
+[workload]
+clients = 1
+script = [
+  {{ id = 1, client = 1, at = "100ms", do = "put", key = 0 }},
+  {{ id = 2, client = 1, at = "600ms", do = "get", key = 0 }},
+]
+
+[faults]
+timeline = [{{ id = "dark", when = {{ event = "write-acked" }}, do = "power-loss", node = "n1", for = "100ms" }}]
+"""
 # Options, program, what a pass says; an edit that breaks it, and what the report then says.
 # course_test.py has the other workloads.
 WORKLOADS = [
@@ -81,6 +103,43 @@ class Maelstrom(house.InScratch):
         proxy = self.write("proxy.py", PROXY)
         self.assertIn("✓ linearizable", self.maelstrom(0, proxy, f"{SMALL} -w lin-kv --availability total lin-kv"))
         self.assertIn("non-linearizable", self.maelstrom(1, proxy, f"{SMALL} -w lin-kv --no-keep lww-kv"))
+
+    def test_each_nemesis_has_an_effect(self):
+        for nemesis, kind, effect in (
+                ("partition", "partition", "stopped"), ("one-way", "partition", "stopped"),
+                ("loss", "link", "lost"), ("duplicate", "link", "doubled"), ("delay", "link", "delayed"),
+                ("pause", "pause", "stood still")):
+            with self.subTest(nemesis):
+                said = self.maelstrom(0, SOLUTIONS + "counter.py", "-w pn-counter --node-count 2 --time-limit 8 "
+                                      f"--recovery 1s --seed 1 --json --nemesis {nemesis}")
+                ledger = json.loads(said)["ledger"]
+                self.assertEqual({fault["kind"] for fault in ledger}, {kind})
+                self.assertIn(effect, " ".join(fault["effect"] for fault in ledger))
+
+    def test_a_scenario_file_lists_requests_and_faults(self):
+        scenario = self.write("by-hand.toml", SCENARIO.format(course=course_mistakes.COURSE))
+        said = self.call(0, "run", scenario, "--log", "node", "--history", self.path("history.json"))
+        self.assertRegex(said, "recovered 0 records.*recovered 1 records")
+        with open(self.path("history.json"), encoding="utf-8") as file:
+            events = [json.loads(line) for line in file]
+        self.assertEqual([(event["type"], event["f"], event["value"]) for event in events[:4]],
+                         [("invoke", "write", 1), ("ok", "write", 1), ("invoke", "read", None), ("ok", "read", 1)])
+        self.call(0, "verify", scenario)
+        for setting, words in (
+                ("workload.script.0.do=scan", "lin-kv has no such operation"),
+                ("workload.script.0.client=2", "there is no such client"),
+                ("workload.script.0.id=2", "another operation has this id"),
+                ("maelstrom.consistency=serializable", "only transactions"),
+                ("replication.model=raft", "unknown key")):
+            self.assertIn(words, self.call(2, "run", scenario, "--set", setting))
+
+    def test_a_store_that_refuses_everything_in_the_end_fails(self):
+        refusing = course_mistakes.edited(
+            self.folder, "wal.py", '        if request["type"] != "read":\n',
+            '        if request["type"] == "cas":\n            return node.refuse(request, 10, "not yet")\n'
+            '        if request["type"] != "read":\n')
+        said = self.maelstrom(1, refusing, "-w lin-kv --node-count 1 --time-limit 1 --rate 20 --seed 1 --no-keep")
+        self.assertRegex(said, "liveness/unserved.*n1 answered `cas` with.*not yet")
 
     def test_javascript(self):
         self.maelstrom(0, SOLUTIONS + "js/broadcast.js", f"{SMALL} -w broadcast --recovery 2s {NETWORK}")
