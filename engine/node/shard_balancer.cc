@@ -96,25 +96,26 @@ void ShardBalancer::Decide() {
   const shard::Table later = directory_.Outcome();
   const std::vector<shard::ShardLoad> loads = Loads(later, now);
   if (later.rows().size() != loads.size()) return;  // a merge is under way
-  const auto order = shard::NextOrder(later, loads, groups_, options_);
-  if (order) Order(*order, now);
+  const auto command = shard::NextCommand(later, loads, groups_, options_);
+  if (command) Give(*command, now);
 }
 
-void ShardBalancer::Order(const shard::Order& order, Nanos now) {
-  if (order.kind == shard::Order::Kind::kMove) {
-    shards_[order.key].rests_until = now + options_.rest;
+void ShardBalancer::Give(const shard::Command& command, Nanos now) {
+  if (command.kind == shard::Command::Kind::kMove) {
+    shards_[command.key].rests_until = now + options_.rest;
   }
   // Wait at least options_.every before the next survey.
   next_look_ = std::max(next_look_, now + options_.every);
   if (env_->trace->on(env::Component::kMembership)) {
-    env_->trace->Log(env::Component::kMembership, "shard.balance",
-                     shard::OrderText(order, directory_.table().placement()));
+    env_->trace->Log(
+        env::Component::kMembership, "shard.balance",
+        shard::CommandText(command, directory_.table().placement()));
   }
   client_->directory().Change(
-      [order, known = directory_](shard::Directory* directory) {
+      [command, known = directory_](shard::Directory* directory) {
         const bool same = directory->table() == known.table() &&
                           directory->tasks() == known.tasks();
-        return same ? directory->Add(order)
+        return same ? directory->Add(command)
                     : absl::FailedPreconditionError("the shards have changed");
       },
       [](const absl::Status&) {});

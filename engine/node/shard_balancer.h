@@ -43,7 +43,7 @@ class ShardBalancer {
   // The balancer's input for each shard, in the order of the table. `later` is
   // the table as it will be when all tasks are done.
   std::vector<shard::ShardLoad> Loads(const shard::Table& later, Nanos now);
-  void Order(const shard::Order& order, Nanos now);
+  void Give(const shard::Command& command, Nanos now);
 
   const shard::BalancerOptions options_;
   const std::vector<GroupId> groups_;

@@ -89,9 +89,9 @@ std::vector<std::string> Explain(const Query& query,
   }
   lines.push_back(ReturnLine(query.select));
   lines.push_back(groups.size() > 1 && !query.snapshot
-                      ? "promise   each group at one point in time; different "
+                      ? "isolation each group at one point in time; different "
                         "groups at different ones"
-                      : "promise   all keys at one point in time");
+                      : "isolation all keys at one point in time");
   return lines;
 }
 

@@ -38,7 +38,7 @@ class Plan {
     }
   }
 
-  std::optional<Order> Next() const {
+  std::optional<Command> Next() const {
     if (auto split = Split()) return split;
     if (auto move = Move(&Total::requests, &Load::requests, options_.hot)) {
       return move;
@@ -50,7 +50,7 @@ class Plan {
   }
 
  private:
-  std::optional<Order> Split() const {
+  std::optional<Command> Split() const {
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       const Load& load = loads_[i].load;
       if (loads_[i].resting) continue;
@@ -60,10 +60,12 @@ class Plan {
       const std::uint64_t all = totals_.at(rows_[i].group).requests;
       const bool hot = load.requests > options_.hot && load.requests > all / 2;
       if (hot && load.middle_request > rows_[i].keys.begin) {
-        return Order{.kind = Order::Kind::kSplit, .key = load.middle_request};
+        return Command{.kind = Command::Kind::kSplit,
+                       .key = load.middle_request};
       }
       if (large && load.middle_record > rows_[i].keys.begin) {
-        return Order{.kind = Order::Kind::kSplit, .key = load.middle_record};
+        return Command{.kind = Command::Kind::kSplit,
+                       .key = load.middle_record};
       }
     }
     return std::nullopt;
@@ -72,9 +74,9 @@ class Plan {
   // Picks a shard to move from the group with the highest `total` to the group
   // with the lowest, if their difference exceeds both `least` and the share
   // that kTolerated allows.
-  std::optional<Order> Move(std::uint64_t Total::* total,
-                            std::uint64_t Load::* part,
-                            std::uint64_t least) const {
+  std::optional<Command> Move(std::uint64_t Total::* total,
+                              std::uint64_t Load::* part,
+                              std::uint64_t least) const {
     const auto less = [total](const auto& a, const auto& b) {
       return a.second.*total < b.second.*total;
     };
@@ -98,9 +100,9 @@ class Plan {
       }
     }
     if (!best) return std::nullopt;
-    return Order{.kind = Order::Kind::kMove,
-                 .key = rows_[*best].keys.begin,
-                 .to = low->first};
+    return Command{.kind = Command::Kind::kMove,
+                   .key = rows_[*best].keys.begin,
+                   .to = low->first};
   }
 
   // False if the move would raise the difference in requests between the
@@ -123,7 +125,7 @@ class Plan {
     return gap(requests) <= std::max<std::uint64_t>(gap(0), options_.hot);
   }
 
-  std::optional<Order> Merge() const {
+  std::optional<Command> Merge() const {
     for (std::size_t i = 1; i < rows_.size(); ++i) {
       const ShardLoad& a = loads_[i - 1];
       const ShardLoad& b = loads_[i];
@@ -133,7 +135,8 @@ class Plan {
       const bool small =
           a.load.bytes + b.load.bytes < options_.split_above / kSmall;
       if (small && a.idle && b.idle) {
-        return Order{.kind = Order::Kind::kMerge, .key = rows_[i].keys.begin};
+        return Command{.kind = Command::Kind::kMerge,
+                       .key = rows_[i].keys.begin};
       }
     }
     return std::nullopt;
@@ -254,10 +257,10 @@ std::optional<GroupMembers> NextReplacement(
   return std::nullopt;
 }
 
-std::optional<Order> NextOrder(const Table& table,
-                               const std::vector<ShardLoad>& loads,
-                               const std::vector<GroupId>& groups,
-                               const BalancerOptions& options) {
+std::optional<Command> NextCommand(const Table& table,
+                                   const std::vector<ShardLoad>& loads,
+                                   const std::vector<GroupId>& groups,
+                                   const BalancerOptions& options) {
   return Plan(table, loads, groups, options).Next();
 }
 

@@ -8,7 +8,7 @@
 //          to the least busy; picks the shard that balances them best
 //   merge  two small and idle neighbouring shards of one group
 //
-// Each decision (an Order) makes the loads of the groups more even, or brings
+// Each decision (a Command) makes the loads of the groups more even, or brings
 // the number of shards closer to the needed one. No decision undoes another.
 // Decisions can ignore zones: each group has its replicas in different zones,
 // so any group may get any shard.
@@ -39,10 +39,10 @@ struct ShardLoad {
 // `loads` has one element per shard of `table`, in the same order. `groups` are
 // all groups that may own shards. Returns nullopt if the cluster is balanced,
 // or if no shard that would help may be changed now.
-std::optional<Order> NextOrder(const Table& table,
-                               const std::vector<ShardLoad>& loads,
-                               const std::vector<GroupId>& groups,
-                               const BalancerOptions& options);
+std::optional<Command> NextCommand(const Table& table,
+                                   const std::vector<ShardLoad>& loads,
+                                   const std::vector<GroupId>& groups,
+                                   const BalancerOptions& options);
 
 // The location of a node. All nodes of a zone may fail at once. Zone 0: no
 // other node fails together with this one.

@@ -41,9 +41,9 @@ std::string EncodeHead(ShardEpoch last, bool paused,
   writer.Bool(paused);
   writer.Varint(tasks.size());
   for (const Task& task : tasks) {
-    writer.U8(std::uint8_t(task.order.kind));
-    writer.Bytes(task.order.key);
-    writer.Id(task.order.to);
+    writer.U8(std::uint8_t(task.command.kind));
+    writer.Bytes(task.command.key);
+    writer.Id(task.command.to);
     writer.Id(task.epoch);
     writer.Bytes(task.keys.begin);
     writer.Bytes(task.keys.end);
@@ -63,9 +63,9 @@ bool DecodeHead(Slice bytes, ShardEpoch* last, bool* paused,
   *paused = in.Bool();
   for (std::size_t n = in.Count(9); n > 0 && in.ok(); --n) {
     Task& task = tasks->emplace_back();
-    task.order.kind = in.Enum(Order::Kind::kMerge);
-    task.order.key = in.String();
-    task.order.to = in.As<GroupId>();
+    task.command.kind = in.Enum(Command::Kind::kMerge);
+    task.command.key = in.String();
+    task.command.to = in.As<GroupId>();
     task.epoch = in.As<ShardEpoch>();
     task.keys.begin = in.String();
     task.keys.end = in.String();
@@ -76,21 +76,21 @@ bool DecodeHead(Slice bytes, ShardEpoch* last, bool* paused,
   return in.done();
 }
 
-// Why the order has no effect on the table; empty if it has one.
-std::string Futile(const Table& table, const Order& order) {
-  const Row& row = table.Find(order.key);
-  switch (order.kind) {
-    case Order::Kind::kSplit:
-      return row.keys.begin == order.key
+// Why the command has no effect on the table; empty if it has one.
+std::string Futile(const Table& table, const Command& command) {
+  const Row& row = table.Find(command.key);
+  switch (command.kind) {
+    case Command::Kind::kSplit:
+      return row.keys.begin == command.key
                  ? absl::StrCat("a shard already begins at ",
-                                KeyText(order.key, table.placement()))
+                                KeyText(command.key, table.placement()))
                  : "";
-    case Order::Kind::kMove:
-      return row.group == order.to
+    case Command::Kind::kMove:
+      return row.group == command.to
                  ? absl::StrCat("the shard already belongs to group ",
-                                order.to.value())
+                                command.to.value())
                  : "";
-    case Order::Kind::kMerge:
+    case Command::Kind::kMerge:
       break;
   }
   if (&row == &table.rows().front()) return "no shard is before the first one";
@@ -104,27 +104,27 @@ std::string Futile(const Table& table, const Order& order) {
 
 }  // namespace
 
-std::string OrderText(const Order& order, Placement placement) {
-  const std::string key = KeyText(order.key, placement);
-  switch (order.kind) {
-    case Order::Kind::kSplit:
+std::string CommandText(const Command& command, Placement placement) {
+  const std::string key = KeyText(command.key, placement);
+  switch (command.kind) {
+    case Command::Kind::kSplit:
       return absl::StrCat("a shard is to begin at ", key);
-    case Order::Kind::kMove:
+    case Command::Kind::kMove:
       return absl::StrCat("the shard of ", key, " is to go to group ",
-                          order.to.value());
-    case Order::Kind::kMerge:
+                          command.to.value());
+    case Command::Kind::kMerge:
       return absl::StrCat("the shard of ", key,
                           " is to be joined with the one before it");
   }
   return "";
 }
 
-// ---- orders ----
+// ---- commands ----
 
-absl::Status Directory::Add(const Order& order) {
-  const std::string futile = Futile(Outcome(), order);
+absl::Status Directory::Add(const Command& command) {
+  const std::string futile = Futile(Outcome(), command);
   if (!futile.empty()) return absl::FailedPreconditionError(futile);
-  tasks_.push_back({.order = order, .epoch = {}});
+  tasks_.push_back({.command = command, .epoch = {}});
   BeginTasks();
   return absl::OkStatus();
 }
@@ -145,7 +145,7 @@ void Directory::BeginTasks() {
     Task& task = tasks_[place];
     const bool waits = task.epoch == ShardEpoch();
     // If this task must wait, later tasks wait too, to keep the queue's order.
-    if (waits && MustWait(task.order, place)) return;
+    if (waits && MustWait(task.command, place)) return;
     if (!waits || Begin(&task)) {
       ++place;
     } else {
@@ -154,13 +154,14 @@ void Directory::BeginTasks() {
   }
 }
 
-bool Directory::MustWait(const Order& order, std::size_t under_way) const {
-  const Row& row = table_.Find(order.key);
-  const bool merge = order.kind == Order::Kind::kMerge;
+bool Directory::MustWait(const Command& command, std::size_t under_way) const {
+  const Row& row = table_.Find(command.key);
+  const bool merge = command.kind == Command::Kind::kMerge;
   const bool first = &row == &table_.rows().front();
   const std::string& begin =
       merge && !first ? (&row - 1)->keys.begin : row.keys.begin;
-  const GroupId to = order.kind == Order::Kind::kMove ? order.to : row.group;
+  const GroupId to =
+      command.kind == Command::Kind::kMove ? command.to : row.group;
   return std::any_of(
       tasks_.begin(), tasks_.begin() + std::ptrdiff_t(under_way),
       [&](const Task& task) {
@@ -169,7 +170,7 @@ bool Directory::MustWait(const Order& order, std::size_t under_way) const {
         const bool behind = !task.keys.end.empty() && task.keys.end <= begin;
         const bool busy = task.from == row.group || task.to == to;
         return (!before && !behind) ||
-               (busy && order.kind != Order::Kind::kSplit);
+               (busy && command.kind != Command::Kind::kSplit);
       });
 }
 
@@ -182,18 +183,18 @@ std::vector<Task>::iterator Directory::Find(ShardEpoch epoch) {
 // Returns false if the task is already done, because it needs no work from the
 // groups.
 bool Directory::Begin(Task* task) {
-  const Order& order = task->order;
-  if (!Futile(table_, order).empty()) return false;
-  const Row& row = table_.Find(order.key);
-  switch (order.kind) {
-    case Order::Kind::kSplit:
-      table_.Split(order.key);
+  const Command& command = task->command;
+  if (!Futile(table_, command).empty()) return false;
+  const Row& row = table_.Find(command.key);
+  switch (command.kind) {
+    case Command::Kind::kSplit:
+      table_.Split(command.key);
       return false;
-    case Order::Kind::kMove:
+    case Command::Kind::kMove:
       task->keys = row.keys;
-      task->to = order.to;
+      task->to = command.to;
       break;
-    case Order::Kind::kMerge: {
+    case Command::Kind::kMerge: {
       const Row& before = *(&row - 1);
       if (before.since == row.since) {
         table_.Merge(std::string(row.keys.begin));
@@ -227,7 +228,7 @@ void Directory::Publish(ShardEpoch epoch) {
   Task& task = *found;
   if (std::exchange(task.published, true)) return;
   const std::string& begin = task.keys.begin;
-  if (task.order.kind == Order::Kind::kMerge) {
+  if (task.command.kind == Command::Kind::kMerge) {
     table_.Merge(std::string(table_.Find(begin).keys.end));
   }
   table_.Assign(begin, task.to, epoch);

@@ -14,7 +14,7 @@
 // anything has changed. Before the first change nothing is stored, and all
 // nodes and clients use the cluster's initial table.
 //
-// An Order requests a split, a move or a merge; a Task is an Order in the
+// A Command requests a split, a move or a merge; a Task is a Command in the
 // queue. Tasks begin first in, first out, and up to two run at a time. Running
 // tasks have disjoint keys, and each group sends at most one range and receives
 // at most one. Their state is stored here and in the logs of the groups
@@ -44,7 +44,7 @@ namespace wringer::shard {
 // How many ranges move at the same time.
 inline constexpr std::size_t kMovesAtOnce = 2;
 
-struct Order {
+struct Command {
   enum class Kind : std::uint8_t {
     kSplit = 0,  // `key` becomes the first key of a shard
     kMove = 1,   // the shard of `key` goes to group `to`
@@ -53,15 +53,15 @@ struct Order {
   Kind kind = Kind::kMove;
   std::string key;  // a routing key (placement.h)
   GroupId to{};
-  bool operator==(const Order&) const = default;
+  bool operator==(const Command&) const = default;
 };
 
 // Returns for example "the shard of k5 is to go to group 3".
-std::string OrderText(const Order& order,
-                      Placement placement = Placement::kRange);
+std::string CommandText(const Command& command,
+                        Placement placement = Placement::kRange);
 
 struct Task {
-  Order order;
+  Command command;
   // Set when the task begins. A merge has `from` equal to `to`.
   ShardEpoch epoch;  // 0: the task is still waiting
   KeyRange keys{};
@@ -93,9 +93,9 @@ class Directory {
   // The table as it will be when all tasks are done.
   Table Outcome() const;
 
-  // Queues `order`. Returns kFailedPrecondition, with a reason for users, if it
-  // would have no effect once all earlier tasks are done.
-  absl::Status Add(const Order& order);
+  // Queues `command`. Returns kFailedPrecondition, with a reason for users, if
+  // it would have no effect once all earlier tasks are done.
+  absl::Status Add(const Command& command);
   // Writes the new owner of the range that moves with `epoch` into the table.
   // Like Finish, does nothing if that was done before.
   void Publish(ShardEpoch epoch);
@@ -115,8 +115,8 @@ class Directory {
   // and those that only change the table and so are done at once (such as
   // splits).
   void BeginTasks();
-  // True if `order` conflicts with one of the first `under_way` tasks.
-  bool MustWait(const Order& order, std::size_t under_way) const;
+  // True if `command` conflicts with one of the first `under_way` tasks.
+  bool MustWait(const Command& command, std::size_t under_way) const;
   bool Begin(Task* task);
   // The running task with `epoch`; end() if it is done.
   std::vector<Task>::iterator Find(ShardEpoch epoch);

@@ -546,7 +546,7 @@ void NoteLeftOut(const ForeignHistory& history, CheckResult* result) {
       "them)");
   if (parts.empty()) return;
   result->notes.push_back(absl::StrCat(
-      "not judged, because they prove nothing: ", absl::StrJoin(parts, ", ")));
+      "not checked, because they prove nothing: ", absl::StrJoin(parts, ", ")));
 }
 
 // If the first finding is about a value that was never written, the register

@@ -67,9 +67,9 @@ std::vector<CheckResult> CheckHistory(const History& history,
   const bool had_values = HadValues(history);
   std::vector<CheckResult> results;
   for (const Check check : options.checks) {
-    const bool promised = absl::c_linear_search(options.promised, check);
+    const bool guaranteed = absl::c_linear_search(options.guaranteed, check);
     for (CheckResult& result : RunOne(index, check, options)) {
-      result.promised = promised;
+      result.guaranteed = guaranteed;
       if (!had_values) SetUntested("no key ever had a value", &result);
       results.push_back(std::move(result));
     }
@@ -81,7 +81,7 @@ CheckStatus Overall(const std::vector<CheckResult>& results) {
   bool held = false;
   bool undecided = false;
   for (const CheckResult& result : results) {
-    if (!result.promised) continue;
+    if (!result.guaranteed) continue;
     if (result.status == CheckStatus::kViolated) return result.status;
     held |= result.holds();
     undecided |= result.status == CheckStatus::kInconclusive;
@@ -92,7 +92,7 @@ CheckStatus Overall(const std::vector<CheckResult>& results) {
 const Finding* FirstFinding(const std::vector<CheckResult>& results) {
   const Finding* first = nullptr;
   for (const CheckResult& result : results) {
-    if (!result.promised || result.findings.empty()) continue;
+    if (!result.guaranteed || result.findings.empty()) continue;
     const Finding& finding = result.findings[0];
     if (first == nullptr || finding.at_ns < first->at_ns) first = &finding;
   }

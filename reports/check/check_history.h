@@ -1,8 +1,8 @@
 // Judges a history. The caller says which checks to run, and which of them the
-// design promises to pass.
+// design must pass.
 //
 //   CheckOptions options;
-//   options.promised = {Check::kLinearizable, Check::kLostAcks};
+//   options.guaranteed = {Check::kLinearizable, Check::kLostAcks};
 //   for (const CheckResult& r : CheckHistory(history, options)) ...
 //
 // Deterministic: the same history and options give the same results, byte for
@@ -36,14 +36,14 @@ struct CheckOptions {
   std::vector<Check> checks = {Check::kLinearizable, Check::kLostAcks,
                                Check::kPhantoms, Check::kConvergence,
                                Check::kAtMostOnce};
-  // Checks that the design promises to pass. The others only measure: their
-  // results have promised = false.
-  std::vector<Check> promised = {Check::kLinearizable, Check::kLostAcks,
-                                 Check::kPhantoms, Check::kConvergence,
-                                 Check::kAtMostOnce};
+  // Checks that the design must pass. The others only measure: their
+  // results have guaranteed = false.
+  std::vector<Check> guaranteed = {Check::kLinearizable, Check::kLostAcks,
+                                   Check::kPhantoms, Check::kConvergence,
+                                   Check::kAtMostOnce};
   // If true, kLinearizable ignores reads answered at level local, session or
-  // bounded, because these levels promise no order. kScans then allows scans at
-  // these levels to be stale.
+  // bounded, because these levels guarantee no order. kScans then allows scans
+  // at these levels to be stale.
   bool only_claimed = false;
   // For designs in which clients may see a write before it is committed, and
   // the write may then be undone. kPhantoms then accepts the value of a
@@ -65,12 +65,12 @@ struct CheckOptions {
 std::vector<CheckResult> CheckHistory(const History& history,
                                       const CheckOptions& options = {});
 
-// Combines the results of the promised checks. Returns kViolated if one of them
-// is violated. Otherwise returns kInconclusive if one is inconclusive or if
-// none had anything to check. Otherwise returns kHolds.
+// Combines the results of the guaranteed checks. Returns kViolated if one of
+// them is violated. Otherwise returns kInconclusive if one is inconclusive or
+// if none had anything to check. Otherwise returns kHolds.
 CheckStatus Overall(const std::vector<CheckResult>& results);
 
-// The finding to show first: the earliest one of all promised checks that are
+// The finding to show first: the earliest one of all guaranteed checks that are
 // violated. On a tie, the first check wins. Null if there is none.
 const Finding* FirstFinding(const std::vector<CheckResult>& results);
 

@@ -106,7 +106,7 @@ struct CheckResult {
   std::string name{};  // "linearizable", "no acknowledged write lost", ...
   std::string id{};    // stable: "linearizable", "lost-acks", ...
   CheckStatus status = CheckStatus::kHolds;
-  bool promised = true;          // false: only measured; cannot fail a run
+  bool guaranteed = true;        // false: only measured; cannot fail a run
   std::uint64_t violations = 0;  // total; may exceed findings.size()
   // Only for lost writes: how many of the losses show in the answer of another
   // operation. The other lost writes were overwritten, or their loss shows only
@@ -117,7 +117,7 @@ struct CheckResult {
   // give the checked guarantee.
   std::uint64_t left_out = 0;
   std::uint64_t steps = 0;
-  std::string method{};   // "witness", "zones", "witness + zones", ...
+  std::string method{};   // "log order", "log order + zones", ...
   std::string summary{};  // shown beside the result: "64 keys"
   // At most kFindingsMost. The earliest is first; for foreign transactions,
   // the simplest.

@@ -147,7 +147,7 @@ class LinearizableChecker {
     return absl::StrCat(any_read_
                             ? "no key was both written and read, except by "
                             : "nothing was read, except by ",
-                        LeftOutText(), ", which promise no order");
+                        LeftOutText(), ", which guarantee no order");
   }
 
   void BySearch(KeyId key, OpSpan ops) {
@@ -172,7 +172,7 @@ class LinearizableChecker {
       absl::StrAppend(&result_.method, result_.method.empty() ? "" : " + ",
                       name);
     };
-    add(by_log_order_, "witness");
+    add(by_log_order_, "log order");
     add(by_zones_, "zones");
     add(by_search_, "search");
   }
@@ -192,7 +192,7 @@ class LinearizableChecker {
     if (result_.left_out > 0) {
       result_.summary =
           absl::StrCat("writes and strong reads of ", result_.summary, "; ",
-                       LeftOutText(), " promise no order");
+                       LeftOutText(), " guarantee no order");
     }
     if (!result_.findings.empty()) {
       const auto first = absl::c_min_element(

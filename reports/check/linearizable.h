@@ -16,7 +16,7 @@ namespace wringer::reports {
 
 struct LinearizableOptions {
   // Ignore reads answered at level local, session or bounded, because these
-  // levels promise no order.
+  // levels guarantee no order.
   bool only_claimed = false;
   SearchBudget search{};  // for all keys together
 };

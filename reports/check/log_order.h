@@ -1,5 +1,5 @@
 // Proves that one key is linearizable, using the order of operations that the
-// database reports (the "witness").
+// database reports.
 //
 // The check walks the reported order once. Every answer must match the state,
 // and no operation may come before another one that returned before it was

@@ -56,7 +56,7 @@ class LostAckChecker {
     }
     if (!judged_end_ && acked_count_ > 0) {
       result_.notes.push_back(
-          "no authoritative final state: only later operations were judged");
+          "no authoritative final state: only later operations were checked");
     }
     Finish(&result_);
     return std::move(result_);

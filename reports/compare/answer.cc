@@ -157,7 +157,7 @@ std::string RisksOf(const Comparison& comparison,
     if (const auto runs =
             std::ranges::count_if(cell.runs, &ComparedRun::unmeasured)) {
       absl::StrAppend(&text, " For ", cell.name,
-                      ", [expect] was not measured in ", runs, " of ",
+                      ", [expect] was not checked in ", runs, " of ",
                       cell.runs.size(), " runs.");
     }
     // For example, a fault on "leader" hits no node of a leaderless design.

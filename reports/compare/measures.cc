@@ -34,12 +34,12 @@ constexpr MeasureInfo kMeasures[] = {
     {"conflicts", "writes lost to conflicts",
      "acknowledged, and replaced by a write that did not know them",
      Unit::kCount, kLess, kAbsolute, kWorst, 0},
-    {"can_write", "time able to write",
-     "share of the time outside outages, of the clients' time, or of the "
+    {"can_write", "write availability",
+     "percentage of the time outside outages, of the clients' time, or of the "
      "operations that succeeded, whichever is least; of the worst group",
      Unit::kShare, kMore, kAbsolute, kWorst, kSharp},
-    {"can_read", "time able to read",
-     "share of the time outside outages, of the clients' time, or of the "
+    {"can_read", "read availability",
+     "percentage of the time outside outages, of the clients' time, or of the "
      "operations that succeeded, whichever is least; of the worst group",
      Unit::kShare, kMore, kAbsolute, kWorst, kSharp},
     {"write_outage", "longest write outage",
@@ -85,7 +85,8 @@ constexpr MeasureInfo kMeasures[] = {
     {"scan_p99", "scan, p99", "from call to answer or timeout", Unit::kTime,
      kLess, kRelative, kMedian, kTail},
     {"stale_reads", "stale reads",
-     "share of reads and scans that missed a write acknowledged before them",
+     "percentage of reads and scans that missed a write acknowledged before "
+     "them",
      Unit::kShare, kLess, kAbsolute, kWorst, 0},
     {"stale_age", "oldest stale read",
      "time since the first write that a read should have seen", Unit::kTime,

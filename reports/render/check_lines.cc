@@ -16,15 +16,15 @@ std::string Line(const CheckResult& result, const Style& style) {
       return CheckLine(LineSign::kHolds, result.name, result.summary, "",
                        style);
     case CheckStatus::kViolated:
-      if (result.promised) {
+      if (result.guaranteed) {
         return CheckLine(LineSign::kViolated, result.name, result.summary,
                          "SAFETY", style);
       }
       return CheckLine(LineSign::kNeutral, result.name, result.summary,
-                       "measured", style);
+                       "not guaranteed", style);
     case CheckStatus::kInconclusive:
       return CheckLine(
-          result.promised ? LineSign::kWarning : LineSign::kNeutral,
+          result.guaranteed ? LineSign::kWarning : LineSign::kNeutral,
           result.name,
           absl::StrCat("undecided: ",
                        result.notes.empty() ? "" : result.notes[0]),

@@ -15,8 +15,8 @@
 
 namespace wringer::reports {
 
-// Each line ends in a newline. A check that fails but was not promised is
-// marked with a dot and the word "measured".
+// Each line ends in a newline. A violated check that cannot fail the run is
+// marked with a dot and the word "not guaranteed".
 std::string CheckLines(const std::vector<CheckResult>& results,
                        const Style& style);
 

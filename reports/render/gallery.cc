@@ -40,7 +40,7 @@ const std::vector<Topic>& Topics() {
        2,
        {"disk", "wal", "storage", "lsm"}},
       {"No leader at all",
-       "What do quorums promise?",
+       "What do quorums guarantee?",
        3,
        {"quorum", "hints", "deletes", "abd"}},
       {"Nodes come and go",

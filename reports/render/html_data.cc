@@ -286,7 +286,7 @@ void WriteTables(const RunReport& r, JsonWriter* json) {
   for (const ReportCheck& check : r.checks) {
     json->Object().Field("name", check.name);
     json->Field("result", kResults[check.result]);
-    json->Field("promised", check.promised);
+    json->Field("guaranteed", check.guaranteed);
     json->Field("expected", check.expected).Field("summary", check.summary);
     json->Field("coverage", check.coverage);
     json->Field("proof", check.proof);

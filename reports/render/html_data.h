@@ -16,7 +16,7 @@
 //              steps: [{t, text, detail, op | fault | role, weight}],
 //              copies: [[node, from, to, end], ..]}]   from -1: never synced
 //   evidence: [{text, detail, view: [from, to], command}]
-//   checks: [{name, result, promised, expected, summary, coverage, proof}]
+//   checks: [{name, result, guaranteed, expected, summary, coverage, proof}]
 //   settings: [[key, value, default], ..]     marks: [[name, count], ..]
 //   bucket: the length of the time intervals (buckets) of the charts
 //   buckets: {reads, writes, failed, unknown, p50, p99}   one value per bucket

@@ -310,17 +310,17 @@ std::string Stage(const RunReport& r) {
 }
 
 // The order of the checks: violated ones first, then undecided ones, then
-// those that hold, then those that are not promised, then notes.
+// those that hold, then those that are not guaranteed, then notes.
 int Rank(const ReportCheck& check) {
   if (check.result == ReportCheck::kNoted) return 4;
   if (check.result == ReportCheck::kUndecided) return 1;
-  if (check.result == ReportCheck::kHolds) return check.promised ? 2 : 3;
-  return check.promised || check.expected ? 0 : 3;
+  if (check.result == ReportCheck::kHolds) return check.guaranteed ? 2 : 3;
+  return check.guaranteed || check.expected ? 0 : 3;
 }
 
 std::string CheckRow(const ReportCheck& check) {
   const bool violated = check.result == ReportCheck::kViolated;
-  const bool bad = violated && check.promised && !check.expected;
+  const bool bad = violated && check.guaranteed && !check.expected;
   const char* const sign = check.result == ReportCheck::kUndecided ? "?"
                            : check.result == ReportCheck::kHolds   ? "\u2713"
                            : bad                                   ? "\u2717"
@@ -334,8 +334,8 @@ std::string CheckRow(const ReportCheck& check) {
   }
   if (check.expected) {
     absl::StrAppend(&result, " <span class=\"t\">(expected here)</span>");
-  } else if (!check.promised) {
-    absl::StrAppend(&result, " <span class=\"t\">(not promised)</span>");
+  } else if (!check.guaranteed) {
+    absl::StrAppend(&result, " <span class=\"t\">(not guaranteed)</span>");
   }
   if (!check.proof.empty()) {
     absl::StrAppend(&result, "<details><summary>Proof</summary><ol>");
@@ -433,7 +433,7 @@ std::string Figures(const RunReport& r) {
       {"Simulated time", DurationText(r.boot_ns + r.end_ns)},
       {"Events", CountText(r.events)},
       {"Messages", CountText(r.messages_sent)},
-      {"Rare paths reached", marks.empty() ? "none" : marks},
+      {"Coverage probes reached", marks.empty() ? "none" : marks},
       {"Digest", DigestText(r.digest)},
       {"Compiler", r.compiler},
       {"Data",

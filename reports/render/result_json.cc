@@ -35,7 +35,7 @@ void WriteAll(const std::vector<CheckResult>& results, const OpWriter& write_op,
     json->Object().Field("name", result.id).Field("title", result.name);
     json->Field("passed", result.holds());
     json->Field("status", CheckStatusName(result.status));
-    json->Field("promised", result.promised);
+    json->Field("guaranteed", result.guaranteed);
     json->Field("violations", result.violations);
     json->Field("coverage", result.coverage);
     json->Field("left_out", result.left_out);

@@ -77,7 +77,10 @@ std::string FiguresText(const CheckedRun& checked,
                         (run.boot_ns + run.end_ns) / run.real_ns)),
                     "x)");
   }
-  absl::StrAppend(&out, ", ", CountText(run.events), " events\n");
+  if (options.verbose) {
+    absl::StrAppend(&out, ", ", CountText(run.events), " events");
+  }
+  out += "\n";
   absl::StrAppend(&out, "  clients   ", CountText(run.called),
                   " operations: ", CountText(run.answered), " ok, ",
                   CountText(run.failed), " failed, ", CountText(run.unknown),
@@ -96,9 +99,9 @@ std::string FiguresText(const CheckedRun& checked,
                     "; under these faults it may violate ", run.may_violate,
                     "\n");
   }
-  if (run.judged < run.promising) {
-    absl::StrAppend(&out, "  judged    ", CountText(run.judged), " of ",
-                    CountText(run.promising), " answers; ", run.not_judged,
+  if (run.judged < run.with_guarantee) {
+    absl::StrAppend(&out, "  checked   ", CountText(run.judged), " of ",
+                    CountText(run.with_guarantee), " answers; ", run.not_judged,
                     "\n");
   }
   return out;
@@ -142,9 +145,9 @@ std::string LedgerText(const std::vector<ReportFault>& ledger,
   return out;
 }
 
-// Returns the finding to explain: the first violation of a promised guarantee.
-// If there is none and the scenario expects a violation, returns the first
-// finding of any check.
+// Returns the finding to explain: the first violation of a guarantee of the
+// design. If there is none and the scenario expects a violation, returns the
+// first finding of any check.
 const Finding* FindingToTell(const CheckedRun& run) {
   const Finding* finding = FirstFinding(run.checks);
   if (finding != nullptr || run.report.expected.empty()) return finding;
@@ -175,8 +178,8 @@ void WriteVerdict(const RunReport& run, JsonWriter* json) {
   json->Field("fingerprint", Slice(run.fingerprint));
   json->Field("expected", Slice(run.expected));
   json->Field("inconclusive", run.partly_judged);
-  json->Field("promising", run.promising).Field("judged", run.judged);
-  if (run.judged < run.promising) {
+  json->Field("with_guarantee", run.with_guarantee).Field("judged", run.judged);
+  if (run.judged < run.with_guarantee) {
     json->Field("not_judged", Slice(run.not_judged));
   }
   json->Key("violations").Array();
@@ -184,7 +187,7 @@ void WriteVerdict(const RunReport& run, JsonWriter* json) {
     json->Object();
     json->Field("id", Slice(violation.id));
     json->Field("summary", Slice(violation.summary));
-    json->Field("excused", violation.excused).End();
+    json->Field("waived", violation.waived).End();
   }
   json->End().Field("recovery", Slice(run.recovery)).Key("rules").Array();
   for (const ReportRule& rule : run.rules) {
@@ -326,7 +329,7 @@ std::string RunJson(const CheckedRun& run) {
   }
   json.End();
   json.Field("halts", r.halts);
-  json.Field("excused", Slice(r.stuck_because));
+  json.Field("waived", Slice(r.stuck_because));
   json.Key("marks").Object();
   for (const auto& [mark, count] : r.marks) json.Field(Slice(mark), count);
   json.End();

@@ -21,7 +21,7 @@ struct CheckedRun {
 
 struct RunTextOptions {
   bool ledger = false;   // list every fault
-  bool verbose = false;  // say what the design promises
+  bool verbose = false;  // say what the design guarantees
 };
 
 // Returns the main part of the output: statistics, check results, and the

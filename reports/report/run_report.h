@@ -48,9 +48,9 @@ struct ReportRule {
 struct Violation {
   std::string id;       // "safety/lost-ack"
   std::string summary;  // one line for a person
-  // True if it does not fail the run: the design does not promise this
+  // True if it does not fail the run: the design does not guarantee this
   // guarantee, or the scenario allows the violation.
-  bool excused = false;
+  bool waived = false;
 };
 
 // An operation of a client. Keep it small, because a run has hundreds of
@@ -216,7 +216,7 @@ struct ReportCheck {
   std::string name{};
   Result result = kHolds;
   // If false, the check is only informative and cannot fail the run.
-  bool promised = true;
+  bool guaranteed = true;
   // True if the check is violated and the scenario expects this violation.
   bool expected = false;
   std::string summary{};
@@ -299,7 +299,7 @@ struct RunReport {
   std::string design;    // "3 nodes, raft, wal synced every record, 8 clients"
   // The settings that determine the guarantees: "raft, lease reads".
   std::string design_class;
-  std::string may_violate;   // guarantees not promised under the actual faults
+  std::string may_violate;   // guarantees that end under the actual faults
   std::string seed;          // "0x1f"
   std::uint64_t digest = 0;  // hash of all events
   std::uint64_t events = 0;
@@ -325,13 +325,14 @@ struct RunReport {
 
   // ---- the verdict ----
   ReportVerdict verdict = ReportVerdict::kPass;
-  // `promising` counts the answers that gave the client a guarantee. `judged`
-  // counts the promising answers that no fault excuses: for these, a lost write
+  // `with_guarantee` counts the answers that gave the client a guarantee.
+  // `judged` counts those of them that no fault waives: for these, a lost write
   // or a wrong read would have failed the run. Both are 0 if the scenario
   // itself lists the guarantees that must hold.
-  std::uint64_t promising = 0;
+  std::uint64_t with_guarantee = 0;
   std::uint64_t judged = 0;
-  // Why the other answers are not judged: "faults excuse the others".
+  // Why the other answers are not judged: "the others are waived because of
+  // faults".
   std::string not_judged;
   // True if a part of the run could not be checked. The run may still fail for
   // another reason.
@@ -341,7 +342,7 @@ struct RunReport {
   std::string expected;
   bool expected_seen = false;
   std::string fingerprint;  // identifies the kind of failure
-  // Violations that fail the run come first, excused violations last.
+  // Violations that fail the run come first, waived violations last.
   std::vector<Violation> violations;
   std::vector<VerdictLine> lines;
   std::vector<ReportRule> rules;
@@ -401,7 +402,7 @@ struct RunReport {
   // The first violation that fails the run; null if none does.
   const Violation* failing() const {
     for (const Violation& violation : violations) {
-      if (!violation.excused) return &violation;
+      if (!violation.waived) return &violation;
     }
     return nullptr;
   }

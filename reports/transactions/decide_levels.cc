@@ -84,7 +84,7 @@ class LevelDecider {
 
   void TryNearRealTime(TxnLevel level) {
     if (Open(level) &&
-        HasOrderNearRealTime(Txns(), history_.keys.size(), level, budget_)) {
+        HasCommandNearRealTime(Txns(), history_.keys.size(), level, budget_)) {
       verdicts_.Prove(level);
     }
   }

@@ -293,9 +293,9 @@ std::vector<RegisterTxn> NodesAt(TxnLevel level, std::vector<RegisterTxn> txns,
 
 // The recorded times may be inexact, so each further search moves all calls
 // earlier by another `slack` events.
-bool HasOrderNearRealTime(const std::vector<RegisterTxn>& txns,
-                          std::size_t keys, TxnLevel level,
-                          std::uint64_t budget) {
+bool HasCommandNearRealTime(const std::vector<RegisterTxn>& txns,
+                            std::size_t keys, TxnLevel level,
+                            std::uint64_t budget) {
   std::vector<RegisterTxn> nodes = NodesAt(level, txns, &keys);
   const auto found = [&] {
     return OrderSearch(nodes, keys, /*in_time=*/true).Run(budget).result ==

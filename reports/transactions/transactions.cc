@@ -540,13 +540,13 @@ void AddTransactionChecks(const History& history, std::optional<TxnLevel> level,
   if (history.transactions().empty()) return;
   results->push_back(
       CheckTransactions(history, level.value_or(TxnLevel::kStrict)));
-  results->back().promised = level.has_value();
+  results->back().guaranteed = level.has_value();
   results->push_back(CheckSums(history));
   results->push_back(CheckFencing(history));
   // At levels below kSnapshot, a transaction may overwrite a change that it has
   // not seen. So the last two checks can fail a run only from kSnapshot on.
   for (std::size_t i = results->size() - 2; i < results->size(); ++i) {
-    (*results)[i].promised = level && Implies(*level, TxnLevel::kSnapshot);
+    (*results)[i].guaranteed = level && Implies(*level, TxnLevel::kSnapshot);
   }
 }
 

@@ -35,9 +35,9 @@ std::optional<KeyId> FindSharedKey(const History& history);
 CheckResult CheckSums(const History& history);
 
 // Adds the results of the checks above and of CheckFencing, if the history has
-// transactions. `level` is the promised level; with nullopt, no check fails the
-// run. CheckSums and CheckFencing can fail it only if `level` is kSnapshot or
-// stronger.
+// transactions. `level` is the guaranteed level; with nullopt, no check fails
+// the run. CheckSums and CheckFencing can fail it only if `level` is kSnapshot
+// or stronger.
 void AddTransactionChecks(const History& history, std::optional<TxnLevel> level,
                           std::vector<CheckResult>* results);
 

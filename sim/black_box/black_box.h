@@ -62,10 +62,10 @@ class BlackBox : public FaultTarget {
   SimNetwork& network() override { return network_; }
   NodeRuntime* Runtime(NodeId node) override { return world_.node(node); }
   NodeDisk* Disk(NodeId node) override;
-  OrderResult ChangeConfig(ConfigAction, NodeId,
-                           const std::vector<NodeId>&) override;
-  OrderResult ChangeMembership(MembershipAction, const std::vector<NodeId>&,
-                               GroupId) override;
+  CommandResult ChangeConfig(ConfigAction, NodeId,
+                             const std::vector<NodeId>&) override;
+  CommandResult ChangeMembership(MembershipAction, const std::vector<NodeId>&,
+                                 GroupId) override;
 
  protected:
   // Called once, when the machines exist. An error ends the run.

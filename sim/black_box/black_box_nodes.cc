@@ -115,13 +115,13 @@ std::uint64_t BlackBox::Resume(NodeId node) {
   return waited;
 }
 
-OrderResult BlackBox::ChangeConfig(ConfigAction, NodeId,
-                                   const std::vector<NodeId>&) {
+CommandResult BlackBox::ChangeConfig(ConfigAction, NodeId,
+                                     const std::vector<NodeId>&) {
   return {false, "this system takes no commands"};
 }
 
-OrderResult BlackBox::ChangeMembership(MembershipAction,
-                                       const std::vector<NodeId>&, GroupId) {
+CommandResult BlackBox::ChangeMembership(MembershipAction,
+                                         const std::vector<NodeId>&, GroupId) {
   return {false, "this system takes no commands"};
 }
 

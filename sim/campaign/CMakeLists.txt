@@ -24,7 +24,7 @@ wringer_library(
     seed_corpus.cc
     seed_guide.cc
     seed_plan.cc
-    shards/shard_runner.cc
+    parts/part_runner.cc
     shrink/ddmin.cc
     shrink/edits.cc
     shrink/fault_edits.cc

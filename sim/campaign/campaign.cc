@@ -59,7 +59,7 @@ absl::Status Campaign::Resume(bool force, const OnRecord& on_record) {
   for (std::size_t i = 0; i < plan_.scenarios().size(); ++i) {
     places_[plan_.scenarios()[i].path] = i;
   }
-  if (!options_.shard) {
+  if (!options_.part) {
     WR_ASSIGN_OR_RETURN(index_,
                         RunIndex::Create(results_->File("index.sqlite")));
   }
@@ -94,23 +94,23 @@ absl::StatusOr<std::uint64_t> Campaign::ReadNew(const OnRecord& on_record) {
 
 void Campaign::FindLost() {
   if (options_.real_ns || (!options_.runs && !plan_.size())) return;
-  FindLostBefore(options_.runs.value_or(~std::uint64_t{0}), Shard());
+  FindLostBefore(options_.runs.value_or(~std::uint64_t{0}), Part());
 }
 
-void Campaign::FindLostOf(const Shard& shard) {
+void Campaign::FindLostOf(const Part& part) {
   std::uint64_t end = 0;
   std::size_t scenarios = 0;
-  std::ifstream(results_->EndPath(shard)) >> end >> scenarios;
+  std::ifstream(results_->EndPath(part)) >> end >> scenarios;
   // With other scenarios, the same numbers mean other runs.
-  if (scenarios == plan_.scenarios().size()) FindLostBefore(end, shard);
+  if (scenarios == plan_.scenarios().size()) FindLostBefore(end, part);
 }
 
-void Campaign::FindLostBefore(std::uint64_t end, const Shard& shard) {
+void Campaign::FindLostBefore(std::uint64_t end, const Part& part) {
   std::set<PlannedRun> lost(lost_.begin(), lost_.end());
   for (std::uint64_t n = 0; n < end; ++n) {
     const std::optional<PlannedRun> run = plan_.At(n);
     if (!run) break;
-    if (shard.Has(plan_.scenarios()[run->scenario].path, run->seed) &&
+    if (part.Has(plan_.scenarios()[run->scenario].path, run->seed) &&
         !completed_.contains(*run)) {
       lost.insert(*run);
     }
@@ -118,8 +118,8 @@ void Campaign::FindLostBefore(std::uint64_t end, const Shard& shard) {
   lost_.assign(lost.begin(), lost.end());
 }
 
-absl::Status Campaign::EndShard() const {
-  WR_CHECK(results_ != nullptr && options_.shard);
+absl::Status Campaign::EndPart() const {
+  WR_CHECK(results_ != nullptr && options_.part);
   // Write the end file under a temporary name and rename it, so that it exists
   // only when it is complete, on any file system.
   const std::string fresh = results_->RecordPath(-1) + ".new";
@@ -128,15 +128,15 @@ absl::Status Campaign::EndShard() const {
         << next_job_ << ' ' << plan_.scenarios().size() << std::endl)) {
     return absl::UnavailableError(absl::StrCat("cannot write ", fresh));
   }
-  std::filesystem::rename(fresh, results_->EndPath(*options_.shard), error);
+  std::filesystem::rename(fresh, results_->EndPath(*options_.part), error);
   if (!error) return absl::OkStatus();
   return absl::UnavailableError(
-      absl::StrCat("cannot record the end of the shard: ", error.message()));
+      absl::StrCat("cannot record the end of the part: ", error.message()));
 }
 
 absl::Status Campaign::Run(const OnRecord& on_record,
                            const WorkerPool::Tick& tick) {
-  if (results_ != nullptr && index_ == nullptr && !options_.shard) {
+  if (results_ != nullptr && index_ == nullptr && !options_.part) {
     WR_ASSIGN_OR_RETURN(index_,
                         RunIndex::Create(results_->File("index.sqlite")));
   }
@@ -198,7 +198,7 @@ std::optional<std::uint64_t> Campaign::Next() {
     if (!run) return std::nullopt;
     const std::uint64_t job = next_job_++;
     const std::string& path = plan_.scenarios()[run->scenario].path;
-    if (options_.shard && !options_.shard->Has(path, run->seed)) continue;
+    if (options_.part && !options_.part->Has(path, run->seed)) continue;
     if (completed_.count(*run) == 0 && !plan_.Repeats(job)) return job;
   }
   return std::nullopt;

@@ -10,10 +10,10 @@
 // killed too, the run counts as lost.
 //
 // A campaign can be spread over several processes, on any machines that share
-// the results directory. Each of them executes a part of the runs, called a
-// shard (CampaignOptions::shard), and calls EndShard. One more process runs
+// the results directory. Each of them executes some of the runs, called a
+// part (CampaignOptions::part), and calls EndPart. One more process runs
 // nothing and only collects: it calls Resume once, then Collect while the
-// shards run. A shard that was killed can be started again, even if its first
+// parts run. A part that was killed can be started again, even if its first
 // process is still alive: recorded runs are not repeated, and a run with two
 // records counts once.
 #ifndef WR_SIM_CAMPAIGN_CAMPAIGN_H_
@@ -46,7 +46,7 @@ struct CampaignOptions {
   WorkerPoolOptions pool;
   std::optional<std::int64_t> real_ns;  // time budget for starting runs
   std::optional<std::uint64_t> runs;    // execute at most this many runs
-  std::optional<Shard> shard;           // execute only this shard's runs
+  std::optional<Part> part;             // execute only this part's runs
   // Chooses the seeds. If null, all seeds run in order. A guide requires a plan
   // that supports SeedPlan::NumberOf.
   SeedGuide* guide = nullptr;
@@ -59,7 +59,7 @@ class Campaign {
   // scenario, identity, seed, build, real_ns, cpu_ns and worker.
   using Judge = std::function<RunRecord(const PlannedScenario& scenario,
                                         std::uint64_t seed)>;
-  // Called with every record. `new_kind`: the record shows a kind of failure
+  // Called with every record. `new_kind`: the record shows a failure bucket
   // for the first time.
   using OnRecord = std::function<void(const RunRecord& record, bool new_kind)>;
 
@@ -77,20 +77,20 @@ class Campaign {
   // kUnavailable if a record or the index could not be written.
   absl::Status Run(const OnRecord& on_record, const WorkerPool::Tick& tick);
 
-  // Call after Run. Records in the results directory that the shard is
+  // Call after Run. Records in the results directory that the part is
   // complete. kUnavailable if that cannot be written.
-  absl::Status EndShard() const;
+  absl::Status EndPart() const;
 
   // Loads the records that other processes have written since the last call.
   // Returns the same errors as Resume.
   absl::Status Collect(const OnRecord& on_record);
-  // Call after all shards have ended. If the plan is finite, marks every run
+  // Call after all parts have ended. If the plan is finite, marks every run
   // without a record as lost.
   void FindLost();
-  // Marks the runs as lost that an ended shard has made, but that have no
-  // record here. Works with a time budget too, because EndShard notes how far
+  // Marks the runs as lost that an ended part has made, but that have no
+  // record here. Works with a time budget too, because EndPart notes how far
   // it came.
-  void FindLostOf(const Shard& shard);
+  void FindLostOf(const Part& part);
 
   const Tally& tally() const { return tally_; }
   std::uint64_t resumed() const { return resumed_; }  // runs loaded by Resume
@@ -105,7 +105,7 @@ class Campaign {
   // Returns the next job that the guide chooses. Returns nullopt at the end,
   // and also while the guide waits for results.
   std::optional<std::uint64_t> NextGuided();
-  void FindLostBefore(std::uint64_t end, const Shard& shard);
+  void FindLostBefore(std::uint64_t end, const Part& part);
   bool Unfinished() const;
   bool InTime() const;
   absl::StatusOr<bool> IsNew(const RunRecord& record);

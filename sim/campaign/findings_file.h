@@ -1,4 +1,4 @@
-// findings.json: the kinds of failure that a campaign found, compared with
+// findings.json: the failure buckets that a campaign found, compared with
 // those of an earlier campaign (the baseline). Meant for tools, such as a job
 // that files issues.
 #ifndef WR_SIM_CAMPAIGN_FINDINGS_FILE_H_
@@ -43,7 +43,7 @@ std::vector<ComparedKind> CompareKinds(
 std::string FindingsJson(const std::vector<ComparedKind>& kinds,
                          std::uint64_t runs);
 
-// Reads the kinds of failure from a campaign's findings.json, except those with
+// Reads the failure buckets from a campaign's findings.json, except those with
 // the status kGone. `path` may also be the directory that contains the file.
 // Returns kNotFound if the file is missing, kInvalidArgument if it is
 // malformed.

@@ -75,7 +75,7 @@ bool IsIdle(const std::string& path) {
 }
 
 // Whether a sweep recorded a failure after it last wrote its findings. This
-// happens if it was killed, or if its shards were never collected.
+// happens if it was killed, or if its parts were never collected.
 bool HasUnreportedFailure(const fs::path& folder) {
   std::error_code error;
   if (!fs::exists(folder / "invocation.json", error)) return false;
@@ -85,7 +85,7 @@ bool HasUnreportedFailure(const fs::path& folder) {
   const auto note = [&failed](const RunRecord& record) {
     failed |= record.verdict == RunVerdict::kFailed;
   };
-  for (const auto& entry : fs::directory_iterator(folder / "shards", error)) {
+  for (const auto& entry : fs::directory_iterator(folder / "parts", error)) {
     if (entry.path().extension() != ".jsonl") continue;
     if (entry.last_write_time(error) <= reported) continue;
     if (!ReadRecords(entry.path().string(), note).ok() || failed) return true;
@@ -101,7 +101,7 @@ bool RemoveRecords(const fs::path& folder) {
   const fs::path findings = folder / "findings";
   const bool found =
       fs::is_directory(findings, error) && !fs::is_empty(findings, error);
-  std::vector<const char*> names = {"shards", "logs", "index.sqlite",
+  std::vector<const char*> names = {"parts", "logs", "index.sqlite",
                                     "index.sqlite-journal", ".lock"};
   if (!found) {
     names.insert(names.end(),
@@ -145,34 +145,34 @@ absl::StatusOr<ResultsDir> ResultsDir::Create(const std::string& root,
                                               Slice label) {
   WR_ASSIGN_OR_RETURN(std::string path, MakeDatedFolder(root, label));
   std::error_code error;
-  fs::create_directory(fs::path(path) / "shards", error);
+  fs::create_directory(fs::path(path) / "parts", error);
   if (error) {
     return absl::UnavailableError(
-        absl::StrCat("cannot make \"", path, "/shards\": ", error.message()));
+        absl::StrCat("cannot make \"", path, "/parts\": ", error.message()));
   }
   ResultsDir dir(std::move(path));
   WR_RETURN_IF_ERROR(dir.Lock());
   return dir;
 }
 
-bool Shard::Has(Slice scenario, std::uint64_t seed) const {
+bool Part::Has(Slice scenario, std::uint64_t seed) const {
   return (Hash64(scenario) % count + seed % count) % count == number - 1;
 }
 
-std::string Shard::Name() const { return absl::StrCat(number, "-of-", count); }
+std::string Part::Name() const { return absl::StrCat(number, "-of-", count); }
 
-absl::StatusOr<Shard> ParseShard(Slice text) {
-  Shard shard;
+absl::StatusOr<Part> ParsePart(Slice text) {
+  Part part;
   const std::size_t slash = text.find('/');
   if (slash != Slice::npos &&
-      absl::SimpleAtoi(text.substr(0, slash), &shard.number) &&
-      absl::SimpleAtoi(text.substr(slash + 1), &shard.count) &&
-      shard.number >= 1 && shard.number <= shard.count) {
-    return shard;
+      absl::SimpleAtoi(text.substr(0, slash), &part.number) &&
+      absl::SimpleAtoi(text.substr(slash + 1), &part.count) &&
+      part.number >= 1 && part.number <= part.count) {
+    return part;
   }
   return absl::InvalidArgumentError(absl::StrCat(
       "\"", text,
-      "\" is not a shard: give K/N, such as 3/8, with K from 1 to N"));
+      "\" is not a part: give K/N, such as 3/8, with K from 1 to N"));
 }
 
 std::string ResolvedResults(const std::string& path) {
@@ -194,13 +194,13 @@ namespace {
 absl::StatusOr<std::string> FindResults(const std::string& path) {
   std::error_code error;
   const std::string real = ResolvedResults(path);
-  if (fs::is_directory(fs::path(real) / "shards", error)) return real;
+  if (fs::is_directory(fs::path(real) / "parts", error)) return real;
   std::string message =
       absl::StrCat("\"", path, "\" holds no results of a campaign");
   // "latest" may point to the folder of a single failed run, so tell the user
   // where the newest campaign is.
   for (const std::string& other : ListResults(fs::path(real).parent_path())) {
-    if (!fs::is_directory(fs::path(other) / "shards", error)) continue;
+    if (!fs::is_directory(fs::path(other) / "parts", error)) continue;
     absl::StrAppend(&message, "; the newest campaign is in \"", other, "\"");
     break;
   }
@@ -217,13 +217,13 @@ absl::StatusOr<ResultsDir> ResultsDir::Open(const std::string& path) {
 }
 
 absl::StatusOr<ResultsDir> ResultsDir::Join(const std::string& path,
-                                            const Shard& shard) {
+                                            const Part& part) {
   WR_ASSIGN_OR_RETURN(const std::string real, FindResults(path));
   ResultsDir dir(real);
-  dir.shard_ = shard;
+  dir.part_ = part;
   char host[65] = "host";
   ::gethostname(host, sizeof(host) - 1);
-  dir.prefix_ = absl::StrCat(shard.Name(), ".", host, "-", ::getpid(), ".");
+  dir.prefix_ = absl::StrCat(part.Name(), ".", host, "-", ::getpid(), ".");
   return dir;
 }
 
@@ -244,7 +244,7 @@ absl::Status ResultsDir::Lock() {
 ResultsDir::ResultsDir(ResultsDir&& other) noexcept
     : path_(std::move(other.path_)),
       lock_fd_(other.lock_fd_),
-      shard_(other.shard_),
+      part_(other.part_),
       prefix_(std::move(other.prefix_)) {
   other.lock_fd_ = -1;
 }
@@ -259,32 +259,32 @@ std::string ResultsDir::File(Slice name) const {
 
 std::string ResultsDir::RecordPath(int worker) const {
   const std::string writer = worker < 0 ? "collector" : absl::StrCat(worker);
-  return File(absl::StrCat("shards/", prefix_, writer, ".jsonl"));
+  return File(absl::StrCat("parts/", prefix_, writer, ".jsonl"));
 }
 
 std::vector<std::string> ResultsDir::RecordFiles() const {
   std::vector<std::string> files;
   std::error_code error;
-  for (const auto& entry : fs::directory_iterator(File("shards"), error)) {
+  for (const auto& entry : fs::directory_iterator(File("parts"), error)) {
     if (entry.path().extension() != ".jsonl") continue;
     const std::string name = entry.path().filename().string();
     const Slice writer = Slice(name).substr(0, name.find('.'));
     const bool other =
-        shard_ && writer != shard_->Name() &&
-        absl::EndsWith(writer, absl::StrCat("-of-", shard_->count));
+        part_ && writer != part_->Name() &&
+        absl::EndsWith(writer, absl::StrCat("-of-", part_->count));
     if (!other) files.push_back(entry.path().string());
   }
   std::sort(files.begin(), files.end());
   return files;
 }
 
-std::string ResultsDir::EndPath(const Shard& shard) const {
-  return File(absl::StrCat("shards/", shard.Name(), ".end"));
+std::string ResultsDir::EndPath(const Part& part) const {
+  return File(absl::StrCat("parts/", part.Name(), ".end"));
 }
 
 void ResultsDir::Refresh() const {
   std::error_code error;
-  const std::string path = File(absl::StrCat("shards/.refresh.", ::getpid()));
+  const std::string path = File(absl::StrCat("parts/.refresh.", ::getpid()));
   const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
   if (fd >= 0) ::close(fd);
   fs::remove(path, error);

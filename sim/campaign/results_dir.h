@@ -4,19 +4,19 @@
 //     latest -> 2026-11-22-071502-sweep-1a2b3c4
 //     2026-11-22-071502-sweep-1a2b3c4/
 //       invocation.json   the command line and the build
-//       shards/0.jsonl    one line per run of worker 0; collector.jsonl: runs
+//       parts/0.jsonl    one line per run of worker 0; collector.jsonl: runs
 //                         during which the worker died
-//       shards/3-of-8.HOST-PID.0.jsonl
-//                         the same for a process that runs shard 3 of 8
-//       shards/3-of-8.end exists when that shard is complete
-//       logs/             output of the shards
+//       parts/3-of-8.HOST-PID.0.jsonl
+//                         the same for a process that runs part 3 of 8
+//       parts/3-of-8.end exists when that part is complete
+//       logs/             output of the parts
 //       index.sqlite      built from the .jsonl files
-//       findings/         one folder per kind of failure
+//       findings/         one folder per failure bucket
 //       findings.json     the kinds; the next campaign is compared with them
 //
 // A campaign holds a lock on its directory. Its workers inherit the lock, so it
 // is released when the last of these processes ends. A process that runs one
-// shard takes no lock, because it writes only to its own files.
+// part takes no lock, because it writes only to its own files.
 #ifndef WR_SIM_CAMPAIGN_RESULTS_DIR_H_
 #define WR_SIM_CAMPAIGN_RESULTS_DIR_H_
 
@@ -42,13 +42,13 @@ absl::StatusOr<std::string> MakeDatedFolder(const std::string& root,
 std::string ResolvedResults(const std::string& path);
 
 // A part of a campaign that runs in its own process, usually on its own
-// machine. (This is not a shard of the database's keys.)
-struct Shard {
+// machine.
+struct Part {
   std::uint64_t number = 1;  // from 1 to count
   std::uint64_t count = 1;
 
-  // Whether the run belongs to this shard. Depends only on the arguments, so
-  // all processes of a campaign agree. Each shard gets an equal part of the
+  // Whether the run belongs to this part. Depends only on the arguments, so
+  // all processes of a campaign agree. Each part gets an equal share of the
   // seeds of each scenario.
   bool Has(Slice scenario, std::uint64_t seed) const;
   // For file names: "3-of-8".
@@ -56,11 +56,11 @@ struct Shard {
 };
 
 // Parses "3/8". Returns kInvalidArgument if the text is malformed.
-absl::StatusOr<Shard> ParseShard(Slice text);
+absl::StatusOr<Part> ParsePart(Slice text);
 
 class ResultsDir {
  public:
-  // Creates and locks a dated folder with an empty shards folder. Returns
+  // Creates and locks a dated folder with an empty parts folder. Returns
   // kUnavailable on an I/O error.
   static absl::StatusOr<ResultsDir> Create(const std::string& root,
                                            Slice label);
@@ -68,11 +68,11 @@ class ResultsDir {
   // Returns kNotFound if it has no results, kFailedPrecondition if a campaign
   // is running in it, kUnavailable if the lock file cannot be opened.
   static absl::StatusOr<ResultsDir> Open(const std::string& path);
-  // Opens an existing directory to add the records of a shard. Another process
-  // may be the collector, and an earlier process of this shard may still be
+  // Opens an existing directory to add the records of a part. Another process
+  // may be the collector, and an earlier process of this part may still be
   // alive. Returns kNotFound if the directory has no results.
   static absl::StatusOr<ResultsDir> Join(const std::string& path,
-                                         const Shard& shard);
+                                         const Part& part);
   ~ResultsDir();
   ResultsDir(ResultsDir&& other) noexcept;
   ResultsDir& operator=(ResultsDir&&) = delete;
@@ -84,10 +84,10 @@ class ResultsDir {
   // `worker`: 0, 1, ...; -1 for the collector.
   std::string RecordPath(int worker) const;
   // The paths of all record files, sorted by name. After Join, files that
-  // cannot contain a run of this shard are left out.
+  // cannot contain a run of this part are left out.
   std::vector<std::string> RecordFiles() const;
-  // The file that says that a shard is complete.
-  std::string EndPath(const Shard& shard) const;
+  // The file that says that a part is complete.
+  std::string EndPath(const Part& part) const;
   // Makes a network file system show the files that other machines have just
   // created. It creates and removes a file, which invalidates the cached
   // listing of the folder.
@@ -99,8 +99,8 @@ class ResultsDir {
 
   std::string path_;
   int lock_fd_ = -1;
-  std::optional<Shard> shard_;  // after Join
-  std::string prefix_;          // prefix of the names of record files
+  std::optional<Part> part_;  // after Join
+  std::string prefix_;        // prefix of the names of record files
 };
 
 // Removes the run records from the dated folders below `root` whose label

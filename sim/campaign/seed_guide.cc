@@ -61,9 +61,9 @@ void SeedGuide::Choose() {
     std::uint64_t best = next_;
     std::uint64_t most = 0;
     for (std::uint64_t j = 0; i % kUnguided != 0 && j < kCandidates; ++j) {
-      const std::uint64_t promise = Promise(next_ + j);
-      if (promise <= most) continue;
-      most = promise;
+      const std::uint64_t novelty = Novelty(next_ + j);
+      if (novelty <= most) continue;
+      most = novelty;
       best = next_ + j;
     }
     round_.push_back(best);
@@ -71,7 +71,7 @@ void SeedGuide::Choose() {
   }
 }
 
-std::uint64_t SeedGuide::Promise(std::uint64_t seed) const {
+std::uint64_t SeedGuide::Novelty(std::uint64_t seed) const {
   std::uint64_t most = 0;
   for (const std::string& trait : PropertiesOf(draw_(seed))) {
     const auto known = yields_.find(trait);

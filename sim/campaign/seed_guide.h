@@ -60,7 +60,7 @@ class SeedGuide {
   };
 
   void Choose();
-  std::uint64_t Promise(std::uint64_t seed) const;
+  std::uint64_t Novelty(std::uint64_t seed) const;
   std::size_t CountFresh(const std::vector<std::string>& marks);
 
   const std::function<Scenario(std::uint64_t)> draw_;

@@ -1,4 +1,4 @@
-// The totals of a campaign: runs, speed, kinds of failure, effects of faults
+// The totals of a campaign: runs, speed, failure buckets, effects of faults
 // and reached marks.
 //
 // The totals do not depend on the order of the run records, so resuming a
@@ -83,7 +83,7 @@ struct JudgedTally {
 
 class Tally {
  public:
-  // True if the record shows a kind of failure for the first time.
+  // True if the record shows a failure bucket for the first time.
   bool Add(const RunRecord& record);
 
   std::uint64_t runs = 0;

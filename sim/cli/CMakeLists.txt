@@ -4,7 +4,7 @@ wringer_library(
   sim_cli
   SOURCES
     campaign/corpus_files.cc
-    campaign/shards.cc
+    campaign/parts.cc
     campaign/sweep_command.cc
     campaign/sweep_files.cc
     campaign/sweep_formats.cc

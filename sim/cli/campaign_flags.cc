@@ -92,7 +92,7 @@ void AddSweep(CommandLine* line) {
       ->check(CLI::IsMember({"commit"}));
   AddDuration(app, "--for", &sweep->real_ns, "Real time to spend");
   AddCount(app, "--runs", &sweep->runs,
-           "Runs to make; 0: only make the results directory, for --shard");
+           "Runs to make; 0: only make the results directory, for --part");
   AddCount(app, "-j", &sweep->workers, "Workers (one per core)");
   AddQuantity(
       app, "--worker-memory", settings::Dimension::kSize, &sweep->worker_bytes,
@@ -107,7 +107,7 @@ void AddSweep(CommandLine* line) {
   app->add_option("--resume", sweep->resume,
                   "Continue the interrupted sweep of this results directory");
   app->add_flag("--force", sweep->force, "Resume although the build differs");
-  AddShards(app, &sweep->shards);
+  AddParts(app, &sweep->parts);
   app->add_option("--baseline", sweep->baseline,
                   "Earlier results or a findings.json: failures listed there "
                   "do not fail this sweep");
@@ -143,18 +143,18 @@ void AddSettings(CLI::App* app, std::vector<std::string>* settings) {
               "KEY=VALUE, such as replication.model=raft");
 }
 
-void AddShards(CLI::App* app, ShardFlags* flags) {
+void AddParts(CLI::App* app, PartFlags* flags) {
   app->add_option("--runner", flags->runner,
-                  "Who starts the shards: local (one after another), slurm, or "
+                  "Who starts the parts: local (one after another), slurm, or "
                   "parallel (GNU parallel)")
       ->check(CLI::IsMember({"local", "slurm", "parallel"}));
-  AddCount(app, "--shards", &flags->shards,
-           "Divide the runs into N shards, which may run on other machines");
+  AddCount(app, "--parts", &flags->parts,
+           "Divide the runs into N parts, which may run on other machines");
   app->add_option("--sshlogin", flags->hosts,
                   "A file of hosts for --runner parallel, one a line")
       ->check(CLI::ExistingFile);
-  app->add_option("--shard", flags->shard,
-                  "K/N: make only the runs of shard K, with --resume");
+  app->add_option("--part", flags->part,
+                  "K/N: make only the runs of part K, with --resume");
 }
 
 void AddSwarm(CLI::App* app, SwarmFlags* flags) {
@@ -162,7 +162,7 @@ void AddSwarm(CLI::App* app, SwarmFlags* flags) {
       app->add_flag("--swarm", flags->on,
                     "Draw the design, the load and the faults from the seed");
   app->add_flag("--beyond", flags->beyond,
-                "Also draw faults that the design does not promise to survive")
+                "Also draw faults that the design need not survive")
       ->needs(swarm);
   const sim::SwarmNames names = sim::DefaultSystem().swarm_names();
   if (names.models.empty()) return;

@@ -33,8 +33,8 @@ void AddOff(CLI::App* app, const char* flag, bool* on, const char* about);
 // --set KEY=VALUE.
 void AddSettings(CLI::App* app, std::vector<std::string>* settings);
 
-// --runner, --shards, --sshlogin, --shard.
-void AddShards(CLI::App* app, ShardFlags* flags);
+// --runner, --parts, --sshlogin, --part.
+void AddParts(CLI::App* app, PartFlags* flags);
 
 // --swarm, --beyond, --model, --feature.
 void AddSwarm(CLI::App* app, SwarmFlags* flags);

@@ -44,7 +44,7 @@ struct RunOptionsCli {
   std::string history;  // --history FILE: write the history here
   RunFiles files;
   bool ledger = false;
-  // --no-expect: judge by what the design promises, not by [expect].
+  // --no-expect: judge by what the design guarantees, not by [expect].
   bool expect = true;
   bool keep = true;                         // save findings below `out`
   std::optional<std::uint64_t> cause_runs;  // the budget of experiments
@@ -78,7 +78,7 @@ struct SweepOptions {
   std::vector<std::string> settings;
   bool seeds_from_commit = false;
   bool guided = false;  // choose seeds by the coverage of earlier runs
-  ShardFlags shards;
+  PartFlags parts;
   std::string resume;    // continue the campaign of this results directory
   bool force = false;    // --resume even if the build is different
   std::string baseline;  // findings to compare with: a directory or a file

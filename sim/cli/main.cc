@@ -75,7 +75,7 @@ void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
   AddCauseRuns(app, options);
   app->add_flag("--ledger", options->ledger, "List every fault");
   AddOff(app, "--no-expect", &options->expect,
-         "Ignore [expect]: judge by what the design promises");
+         "Ignore [expect]: judge by what the design guarantees");
   AddOff(app, "--no-keep", &options->keep, "Save no findings");
 }
 

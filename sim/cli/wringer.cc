@@ -216,9 +216,9 @@ void AddCompare(CommandLine* line) {
   app->add_option("--format", options->format, "text, json, csv or md")
       ->check(CLI::IsMember({"text", "json", "csv", "md"}));
   app->add_option("--html", options->html, "Write an HTML page here");
-  AddShards(app, &options->shards);
+  AddParts(app, &options->parts);
   app->add_option("--resume", options->resume,
-                  "Use the runs of this results directory, which the shards of "
+                  "Use the runs of this results directory, which the parts of "
                   "an equal comparison have made");
   line->AddCommon(app);
 }

@@ -258,7 +258,7 @@ Slice LabelOf(Rule rule) {
       return "survives";
     case Rule::kSettles:
     case Rule::kSettlesInTime:
-      return "settles";
+      return "becomes idle";
     case Rule::kAnswers:
     case Rule::kServes:
       return "serves";

@@ -86,7 +86,7 @@ void Conclude(const JudgedRun& run, RunRecord* record) {
   }
   record->violation = failing->id;
   for (const Violation& other : verdict.violations) {
-    if (other.excused || other.id == failing->id) continue;
+    if (other.waived || other.id == failing->id) continue;
     if (!absl::c_linear_search(record->also, other.id))
       record->also.push_back(other.id);
   }

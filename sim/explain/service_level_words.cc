@@ -25,7 +25,7 @@ std::string Percent(std::uint32_t per_million) {
                          per_million % 10'000 / 100);
 }
 
-// Returns " outside faults (2 s of 8 s judged)"; empty if nothing is left out.
+// Returns " outside faults (2 s of 8 s checked)"; empty if nothing is left out.
 // Times between faults that are shorter than `window` are not judged.
 std::string JudgedText(bool outside_faults, const RunResult& result,
                        Nanos window = 0) {
@@ -39,7 +39,7 @@ std::string JudgedText(bool outside_faults, const RunResult& result,
   if (judged == result.load_ended) return "";
   return absl::StrCat(" outside faults (", reports::ShortDuration(judged),
                       " of ", reports::ShortDuration(result.load_ended),
-                      " judged)");
+                      " checked)");
 }
 
 // The longest outage that touches the window; the whole window if there is
@@ -232,7 +232,7 @@ std::string LagText(const JudgedRun& run) {
       absl::StrCat(reports::CountText(*spec.max), unit, " behind");
   const std::string judged = JudgedText(spec.outside_faults, run.result);
   const Nanos length = behind.time.length();
-  if (length == 0) return absl::StrCat("never more than ", limit, judged);
+  if (length == 0) return absl::StrCat("never more than ", limit, checked);
   return absl::StrCat(NodeName(behind.node), " was more than ", limit, " for ",
                       length == 1 ? "a moment" : ShortDuration(length),
                       " from ", ShortDuration(behind.time.from_ns), " on",
@@ -298,7 +298,7 @@ reports::VerdictLine ServiceLevelLine(const JudgedRun& run,
                                       const RuleResult& result) {
   if (result.rule == Rule::kFaultsAreSeen) {
     return {LineSign::kWarning, "faults",
-            absl::StrCat("not measured: ",
+            absl::StrCat("not checked: ",
                          run.result.ledger.entries()[result.evidence].fault.id,
                          " ended before the first call, at ",
                          ShortDuration(run.verdict.service_level.first_call),
@@ -308,8 +308,7 @@ reports::VerdictLine ServiceLevelLine(const JudgedRun& run,
   std::string name(ShortName(result.rule));
   if (result.status == RuleStatus::kUndecided) {
     return {LineSign::kWarning, std::move(name),
-            "not measured: " + UnmeasuredText(run, result.rule),
-            "INCONCLUSIVE"};
+            "not checked: " + UnmeasuredText(run, result.rule), "INCONCLUSIVE"};
   }
   const bool held = result.status == RuleStatus::kHeld;
   std::string text =

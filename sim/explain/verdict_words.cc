@@ -122,7 +122,7 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
       }
       if (!violated) return std::nullopt;
       return VerdictLine{
-          LineSign::kViolated, "mark",
+          LineSign::kViolated, "coverage probe",
           absl::StrCat(Info(run.scenario.expect.marks[result.evidence]).name,
                        " was not reached"),
           "EXPECTATION"};
@@ -229,12 +229,11 @@ std::string WhyUndecided(const JudgedRun& run) {
 
 std::string WhyNotJudged(const Verdict& verdict) {
   if (!verdict.waived_from) {
-    return "the design promises nothing about the others";
+    return "the design guarantees nothing about the others";
   }
-  return (verdict.may_always & (kLin | kDur)) != 0
-             ? "faults excuse the others, or the design promises nothing "
-               "about them"
-             : "faults excuse the others";
+  return (verdict.always_allowed & (kLin | kDur)) != 0
+             ? "the others are waived because of faults, or by the design"
+             : "the others are waived because of faults";
 }
 
 std::vector<std::string> WaivedViolations(const JudgedRun& run) {

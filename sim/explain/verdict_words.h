@@ -17,13 +17,14 @@ std::vector<reports::VerdictLine> LinesOf(const JudgedRun& run);
 // One line about a violation of `run.verdict`.
 std::string SummaryOf(const JudgedRun& run, const Violation& violation);
 
-// Why a run neither passed nor failed: the rule's label, such as "settles", and
-// a text such as "still busy after 202 s: ...". REQUIRES: verdict.undecided().
+// Why a run neither passed nor failed: the rule's label, such as "becomes
+// idle", and a text such as "still busy after 202 s: ...". REQUIRES:
+// verdict.undecided().
 reports::VerdictLine UndecidedLine(const JudgedRun& run);
 // "settles: still busy after 202 s: ...".
 std::string WhyUndecided(const JudgedRun& run);
 
-// Why some answers were not judged: "faults excuse the others".
+// Why some answers were not judged: "the others are waived because of faults".
 std::string WhyNotJudged(const Verdict& verdict);
 
 // What a run that passes did not get right; one sentence for each guarantee.

@@ -1,6 +1,6 @@
 # The program of the playground. Tests build it for this machine; the preset
 # `wasm` builds it for browsers.
-add_executable(playground_program film.cc film.h main.cc)
+add_executable(playground_program scene_json.cc scene_json.h main.cc)
 target_link_libraries(playground_program PRIVATE wringer_options sim_report
                                                  sim_kv_record sim_kv)
 if(NOT WASI)

@@ -6,11 +6,11 @@
 // In WebAssembly it is a library. Its function `answer` can be called many
 // times, each time with new arguments and streams.
 //
-// FORMAT is digest, text, json, film (film.h) or page. "page" prints a line
-// with the verdict (film.h), then the report as HTML. NAME is the file name
-// shown in messages. Each KEY=VALUE is a setting, as with --set. --no-expect
-// works as in `wringer run`. If the scenario has a mistake, the program prints
-// messages to stderr and exits with code 2.
+// FORMAT is digest, text, json, scene (scene_json.h) or page. "page" prints a
+// line with the verdict (scene_json.h), then the report as HTML. NAME is the
+// file name shown in messages. Each KEY=VALUE is a setting, as with --set.
+// --no-expect works as in `wringer run`. If the scenario has a mistake, the
+// program prints messages to stderr and exits with code 2.
 #include <array>
 #include <cstdio>
 #include <string>
@@ -26,7 +26,7 @@
 #include "sim/explain/report/program.h"
 #include "sim/explain/report/run_report_of.h"
 #include "sim/kv/record/cluster_scene.h"
-#include "sim/playground/film.h"
+#include "sim/playground/scene_json.h"
 #include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/verdict/judge.h"
@@ -135,8 +135,8 @@ int Answer(const Request& request) {
   options.replay_line = CommandOf(request);
   sim::ClusterScene recorder(*parsed.scenario,
                              {.files = parsed.scenario->cluster.nodes == 1});
-  const bool film = request.format == "film";
-  if (film) options.run_observers.push_back(&recorder);
+  const bool scene = request.format == "scene";
+  if (scene) options.run_observers.push_back(&recorder);
   const auto result = sim::Run(*parsed.scenario, options);
   if (!result.ok()) {
     return Complain(absl::StrCat("error: ", result.status().message(), "\n"));
@@ -147,8 +147,8 @@ int Answer(const Request& request) {
   const PrintedRun run{*parsed.scenario, *result, verdict, request.name,
                        options.replay_line};
   const std::string answer =
-      film ? playground::FilmOf(run, recorder.Take(result->load_began))
-           : Answer(request, run);
+      scene ? playground::SceneJson(run, recorder.Take(result->load_began))
+            : Answer(request, run);
   std::fwrite(answer.data(), 1, answer.size(), stdout);
   return ExitCodeOf(verdict);
 }

@@ -275,7 +275,6 @@ DeathReport ProgramsRun::StopNode(Machine* host, Death death,
     }
     return report;
   }
-  report.fibers = Up(node) ? 1 : 0;
   commands_->OnNodeStopped(node);
   if (death != Death::kProcess) {
     guests_->PowerOff(node,

@@ -36,7 +36,7 @@ WR_ENUM_NAMES(DiskDevice, kPerfect, "disk device",
               {"perfect", "no time passes"})
 WR_ENUM_NAMES(FileSystemProfile, kRaw, "file system",
               {"ext4-ordered", "journalled names; appends may leave zeros"},
-              {"posix-strict", "nothing but what POSIX promises"},
+              {"posix-strict", "nothing but what POSIX guarantees"},
               {"ext4-writeback", "as ext4-ordered, but with stale bytes"},
               {"xfs-like", "journalled names; a size waits for its last page"},
               {"btrfs", "a sync saves one file and its names; checksums"},
@@ -118,7 +118,7 @@ WR_ENUM_NAMES(Consistency, kNone, "consistency level",
               {"linearizable", "one order, real time"},
               {"regular", "the last completed or a concurrent write"},
               {"eventual", "only what was written, and convergence"},
-              {"none", "not judged"})
+              {"none", "not checked"})
 
 template <>
 const FlagNames<IoCalls>& FlagsOf<IoCalls>() {

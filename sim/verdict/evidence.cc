@@ -143,28 +143,28 @@ std::uint8_t GuaranteesOf(const Scenario& scenario, const RunResult& result,
                           const LedgerEntry& entry) {
   const std::optional<FaultKind> kind = EffectiveKind(entry);
   if (!kind) return SystemOf(scenario).MayViolate(scenario, {});
-  std::uint8_t may = SystemOf(scenario).MayViolate(scenario, {*kind});
+  std::uint8_t allowed = SystemOf(scenario).MayViolate(scenario, {*kind});
   if (kind == FaultKind::kClockDrift) {
     // MayViolate looks at the rates of all drift faults in the scenario. Keep
     // only this fault, because the other faults may never fire.
     Scenario alone = scenario;
     alone.faults.timeline = {entry.fault};
     alone.faults.random.reset();
-    may = SystemOf(scenario).MayViolate(alone, {*kind});
+    allowed = SystemOf(scenario).MayViolate(alone, {*kind});
   }
   // A failed sync drops unsynced writes, as a power loss does.
   if (kind == FaultKind::kIoError && !TraitsOf(scenario).syncs_before_ack &&
       (entry.fault.on.sync || entry.fault.on.write_back) &&
       !TraitsOf(scenario).has_log) {
-    may |= SystemOf(scenario).MayViolate(scenario, {FaultKind::kPowerLoss});
+    allowed |= SystemOf(scenario).MayViolate(scenario, {FaultKind::kPowerLoss});
   }
   const std::vector<NodeId>& losers = result.silent_losers;
   const bool silent =
       TakesData(entry) && absl::c_any_of(losers, [&entry](NodeId node) {
         return absl::c_linear_search(entry.nodes, node);
       });
-  if (silent || entry.effect.silent_losses > 0) may |= kAllGuarantees;
-  return may;
+  if (silent || entry.effect.silent_losses > 0) allowed |= kAllGuarantees;
+  return allowed;
 }
 
 }  // namespace
@@ -172,7 +172,7 @@ std::uint8_t GuaranteesOf(const Scenario& scenario, const RunResult& result,
 std::optional<FaultKind> EffectiveKind(const LedgerEntry& entry) {
   if (entry.verdict() != FaultVerdict::kEffective) return {};
   const FaultKind kind = entry.fault.kind;
-  // Paused clients do not weaken the promises of any design.
+  // Paused clients do not weaken the guarantees of any design.
   const bool clients =
       kind == FaultKind::kPause &&
       absl::c_all_of(entry.nodes, [](NodeId node) { return IsClient(node); });
@@ -222,11 +222,11 @@ std::optional<Nanos> WaivedFrom(const Scenario& scenario,
 
 std::uint8_t WaivedGuarantees(const Scenario& scenario,
                               const RunResult& result) {
-  std::uint8_t may = SystemOf(scenario).MayViolate(scenario, {});
+  std::uint8_t allowed = SystemOf(scenario).MayViolate(scenario, {});
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    may |= GuaranteesOf(scenario, result, entry);
+    allowed |= GuaranteesOf(scenario, result, entry);
   }
-  return may;
+  return allowed;
 }
 
 std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result) {
@@ -285,7 +285,7 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
         absl::StrCat("Rule broken: all replicas agree within ",
                      reports::DurationText(*expect.converges), ".")};
     check.Add(std::move(finding));
-    check.promised = true;
+    check.guaranteed = true;
   }
 }
 
@@ -315,14 +315,14 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
     if (check.id == "convergence" && result.end == RunEnd::kStuck) {
       SetUntested("the cluster did not come to rest", &check);
       // A difference is then no violation, but [expect] is not met either.
-      if (!check.promised && IsStated(expect, check.id)) {
+      if (!check.guaranteed && IsStated(expect, check.id)) {
         check.status = CheckStatus::kNotApplicable;
       }
     }
     if (check.status == CheckStatus::kNotApplicable &&
         IsStated(expect, check.id)) {
       check.status = CheckStatus::kInconclusive;
-      check.promised = true;  // also if some lost writes are tolerated
+      check.guaranteed = true;  // also if some lost writes are tolerated
       check.notes.insert(check.notes.begin(), check.summary);
     }
   }

@@ -201,7 +201,7 @@ class ExpiryChecker {
     Measure(early_, "up to ", " early");
     Measure(late_, "up to ", " late");
     Measure(revived_, "came back for up to ", "");
-    if (!result_.promised) {
+    if (!result_.guaranteed) {
       absl::StrAppend(&result_.summary, ": ", ClockFaults());
     } else if (result_.coverage == 0) {
       SetUntested("no value expired", &result_);
@@ -216,7 +216,7 @@ class ExpiryChecker {
   void Measure(const Missed& missed, Slice before, Slice after) {
     if (missed.versions.empty()) return;
     result_.status = reports::CheckStatus::kViolated;
-    result_.promised = false;
+    result_.guaranteed = false;
     result_.violations += missed.versions.size();
     absl::StrAppend(&result_.summary, result_.summary.empty() ? "" : ", ",
                     Counted(missed.versions.size(), "value"), " ", before,

@@ -13,7 +13,7 @@
 // Nodes measure a time to live with their wall clocks. So the first three rules
 // allow for the offsets and drifts of the scenario's clocks. A fault that moves
 // a clock by X loosens them by X. Values that break only the tighter rules are
-// counted, and the result is then measured (not `promised`) instead of "holds".
+// counted, and the result is then not `guaranteed` instead of "holds".
 #ifndef WR_SIM_VERDICT_EXPIRY_H_
 #define WR_SIM_VERDICT_EXPIRY_H_
 
@@ -24,7 +24,7 @@
 namespace wringer::sim {
 
 // `linearizable`: true if reads must see the newest state; revived-value is
-// checked only then. Sets `promised` in the result.
+// checked only then. Sets `guaranteed` in the result.
 reports::CheckResult CheckExpiry(const Scenario& scenario,
                                  const RunResult& result, bool linearizable);
 

@@ -51,7 +51,7 @@ class Judgement {
       verdict_.expected_seen = verdict_.Shows(verdict_.expected);
     }
     absl::c_stable_partition(verdict_.violations,
-                             [](const Violation& v) { return !v.excused; });
+                             [](const Violation& v) { return !v.waived; });
     Sign(result_, &verdict_);
     return std::move(verdict_);
   }
@@ -89,8 +89,8 @@ class Judgement {
       if (result.waiver) continue;
       if (IsAboutOutage(result.rule) && std::exchange(outage, true)) continue;
       std::string id(Info(result.rule).id);
-      const bool excused = Named(id);
-      Note({.id = std::move(id), .result = result, .excused = excused});
+      const bool waived = Named(id);
+      Note({.id = std::move(id), .result = result, .waived = waived});
     }
   }
 
@@ -101,8 +101,8 @@ class Judgement {
       const bool limit =
           result.rule == Rule::kStaleness ||
           (result.rule == Rule::kLostAcks && expect_.lost_acks.value_or(0) > 0);
-      const bool excused = result.waiver || (Named(id) && !limit);
-      Note({std::move(id), result, finding, excused});
+      const bool waived = result.waiver || (Named(id) && !limit);
+      Note({std::move(id), result, finding, waived});
     };
     for (std::size_t i = 0; i < check.findings.size(); ++i) {
       note(absl::StrCat("safety/", check.findings[i].kind), i);
@@ -110,14 +110,14 @@ class Judgement {
     if (check.findings.empty()) note(ViolationIdOf(check), std::nullopt);
   }
 
-  // Two checks may find the same violation. It is excused only if it is excused
+  // Two checks may find the same violation. It is waived only if it is waived
   // for both.
   void Note(Violation violation) {
     std::vector<Violation>& all = verdict_.violations;
     const auto known = absl::c_find_if(
         all, [&](const Violation& one) { return one.id == violation.id; });
     if (known != all.end()) {
-      if (known->excused && !violation.excused) *known = std::move(violation);
+      if (known->waived && !violation.waived) *known = std::move(violation);
       return;
     }
     // A lost write explains the stale reads that follow it, so it comes first.

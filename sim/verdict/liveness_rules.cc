@@ -178,7 +178,7 @@ class LivenessRules {
   }
 
   std::optional<Waiver> WaiverOf(const Halt& halt) const {
-    if (halt.diverged && (verdict_->may & kDur) != 0) {
+    if (halt.diverged && (verdict_->allowed & kDur) != 0) {
       return Waiver::kBeyondDesign;
     }
     const auto harms = [&](const auto& entry) { return Harms(entry, halt); };

@@ -23,22 +23,23 @@ using reports::CheckResult;
 using reports::CheckStatus;
 
 // Whether scans and transactions must be correct. A weaker `consistency`
-// applies only to single keys, so it does not cancel the design's promises for
-// scans and transactions. Only "none" cancels them. Here and below, `may` holds
-// the Guarantee bits: what the design is allowed to violate.
-bool PromisesOrder(const ExpectSpec& expect, std::uint8_t may) {
+// applies only to single keys, so it does not cancel the design's guarantees
+// for scans and transactions. Only "none" cancels them. Here and below,
+// `allowed` holds the Guarantee bits: what the design is allowed to violate.
+bool GuaranteesOrder(const ExpectSpec& expect, std::uint8_t allowed) {
   return expect.consistency == Consistency::kLinearizable ||
-         (expect.consistency != Consistency::kNone && (may & kLin) == 0);
+         (expect.consistency != Consistency::kNone && (allowed & kLin) == 0);
 }
 
 // Returns the isolation level that transactions must satisfy. Returns nullopt
-// if neither the scenario nor the design promises one.
+// if neither the scenario nor the design guarantees one.
 std::optional<reports::TxnLevel> TxnLevelOf(const Scenario& scenario,
-                                            std::uint8_t may) {
+                                            std::uint8_t allowed) {
   const ExpectSpec& expect = scenario.expect;
   const bool linear = expect.consistency == Consistency::kLinearizable ||
-                      (!expect.consistency && (may & kLin) == 0);
-  if (!PromisesOrder(expect, may) && !expect.isolation) return std::nullopt;
+                      (!expect.consistency && (allowed & kLin) == 0);
+  if (!GuaranteesOrder(expect, allowed) && !expect.isolation)
+    return std::nullopt;
   switch (expect.isolation.value_or(scenario.workload.levels.isolation)) {
     case txn::Isolation::kSerializable:
       return linear ? reports::TxnLevel::kStrict
@@ -63,28 +64,28 @@ std::optional<Nanos> ClocksWrongFrom(const RunResult& result) {
   return first;
 }
 
-// The maximum staleness of reads; nullopt if none is promised. A bounded read
+// The maximum staleness of reads; nullopt if none is guaranteed. A bounded read
 // is measured by the clock of the answering node, so the bound allows for
 // drift. The bound holds only until a fault stops a clock or changes its rate,
 // unless the scenario sets expect.staleness.
 std::optional<Nanos> StalenessBound(const Scenario& scenario,
-                                    std::uint8_t may) {
+                                    std::uint8_t allowed) {
   constexpr std::int64_t kRates = 1'000;  // ppm
   const ExpectSpec& expect = scenario.expect;
   const ReadLevelSpec& read = scenario.workload.levels.read;
   if (expect.staleness || expect.consistency) return expect.staleness;
-  const bool promised = read.kind == ReadLevelSpec::Kind::kBounded &&
-                        (may & (kLin | kDur)) == 0 &&
-                        scenario.clocks.drift.low >= -kRates &&
-                        scenario.clocks.drift.high <= kRates;
-  if (!promised) return std::nullopt;
+  const bool guaranteed = read.kind == ReadLevelSpec::Kind::kBounded &&
+                          (allowed & (kLin | kDur)) == 0 &&
+                          scenario.clocks.drift.low >= -kRates &&
+                          scenario.clocks.drift.high <= kRates;
+  if (!guaranteed) return std::nullopt;
   return read.staleness + 2 * kRates * read.staleness / 1'000'000;
 }
 
 // The guarantees about the order of one client's operations that must hold.
-// Reads of the level `session` promise two of them, as long as no committed log
-// entry can be lost or undone.
-SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
+// Reads of the level `session` guarantee two of them, as long as no committed
+// log entry can be lost or undone.
+SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t allowed) {
   SessionGuarantees sessions = scenario.expect.sessions;
   const WorkloadSpec& workload = scenario.workload;
   const WriteLevelSpec& write = workload.levels.write;
@@ -92,16 +93,16 @@ SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t may) {
       AsksForMemory(write) || write.kind == WriteLevelSpec::Kind::kLocal;
   if (workload.levels.read.kind == ReadLevelSpec::Kind::kSession &&
       TraitsOf(scenario).has_log && !weak_writes &&
-      (may & (kLin | kDur)) == 0 &&
+      (allowed & (kLin | kDur)) == 0 &&
       scenario.expect.consistency != Consistency::kNone) {
     sessions.read_your_writes = sessions.monotonic_reads = true;
   }
   return sessions;
 }
 
-// Sets `promised` separately for the check of each session guarantee.
-void PromiseSessions(const SessionGuarantees& asked,
-                     std::vector<CheckResult>* checks) {
+// Sets `guaranteed` separately for the check of each session guarantee.
+void GuaranteeSessions(const SessionGuarantees& asked,
+                       std::vector<CheckResult>* checks) {
   const std::pair<const char*, bool> guarantees[] = {
       {"read-your-writes", asked.read_your_writes},
       {"monotonic-reads", asked.monotonic_reads},
@@ -109,23 +110,24 @@ void PromiseSessions(const SessionGuarantees& asked,
       {"writes-follow-reads", asked.writes_follow_reads}};
   for (CheckResult& check : *checks) {
     for (const auto& [id, is_asked] : guarantees) {
-      if (check.id == id) check.promised = is_asked;
+      if (check.id == id) check.guaranteed = is_asked;
     }
   }
 }
 
 // What the run must satisfy: what its scenario states, or else what its design
-// promises under the faults that had an effect.
-reports::CheckOptions Promises(const Scenario& scenario,
-                               const RunResult& result, std::uint8_t may) {
+// guarantees under the faults that had an effect.
+reports::CheckOptions RequiredChecks(const Scenario& scenario,
+                                     const RunResult& result,
+                                     std::uint8_t allowed) {
   const ExpectSpec& expect = scenario.expect;
   reports::CheckOptions options;
   options.only_claimed = true;
   const SystemTraits traits = TraitsOf(scenario);
   const bool seen_early = traits.shows_unacknowledged_writes;
-  options.may_stay_apart = (may & kConv) != 0;
+  options.may_stay_apart = (allowed & kConv) != 0;
   options.weak_quorums = traits.weak_quorums;
-  options.effects_may_be_undone = (may & kDur) != 0 || seen_early;
+  options.effects_may_be_undone = (allowed & kDur) != 0 || seen_early;
   options.checks = {Check::kLinearizable, Check::kLostAcks,   Check::kPhantoms,
                     Check::kConvergence,  Check::kAtMostOnce, Check::kSessions};
   if (!traits.transparent) {
@@ -134,41 +136,44 @@ reports::CheckOptions Promises(const Scenario& scenario,
     std::erase(options.checks, Check::kAtMostOnce);
     if (result.history.size() == 0) options.checks.clear();
   }
-  options.promised = {Check::kPhantoms};
-  const auto promise = [&](Check check) { options.promised.push_back(check); };
+  options.guaranteed = {Check::kPhantoms};
+  const auto require = [&](Check check) {
+    options.guaranteed.push_back(check);
+  };
   const bool eventual = expect.consistency == Consistency::kEventual ||
                         expect.consistency == Consistency::kNone;
   const bool states_linear = expect.consistency == Consistency::kLinearizable;
   if (states_linear) options.only_claimed = false;
-  if (states_linear || (!expect.consistency && (may & kLin) == 0)) {
-    promise(Check::kLinearizable);
+  if (states_linear || (!expect.consistency && (allowed & kLin) == 0)) {
+    require(Check::kLinearizable);
   }
-  if (PromisesOrder(expect, may)) promise(Check::kScans);
+  if (GuaranteesOrder(expect, allowed)) require(Check::kScans);
   if (!result.history.scans().empty()) options.checks.push_back(Check::kScans);
   if (expect.consistency == Consistency::kRegular) {
     options.checks.push_back(Check::kRegular);
-    promise(Check::kRegular);
+    require(Check::kRegular);
   }
   const bool lost_matter = expect.lost_acks.has_value()
                                ? *expect.lost_acks == 0
-                               : (may & kDur) == 0 && !eventual;
-  if (lost_matter) promise(Check::kLostAcks);
+                               : (allowed & kDur) == 0 && !eventual;
+  if (lost_matter) require(Check::kLostAcks);
   // A write that was seen and then undone may be applied a second time.
-  const bool undone = seen_early && (may & kLin) != 0;
-  if ((may & kDur) == 0 && !undone && !eventual) promise(Check::kAtMostOnce);
+  const bool undone = seen_early && (allowed & kLin) != 0;
+  if ((allowed & kDur) == 0 && !undone && !eventual)
+    require(Check::kAtMostOnce);
   const bool must_agree = expect.consistency == Consistency::kEventual ||
                           expect.converges.has_value();
   const bool agree =
-      (may & kConv) == 0 && expect.consistency != Consistency::kNone;
+      (allowed & kConv) == 0 && expect.consistency != Consistency::kNone;
   // Replicas that are still changing fail with liveness/stuck instead.
   if ((must_agree || agree) && result.history.final_state().at_rest) {
-    promise(Check::kConvergence);
+    require(Check::kConvergence);
   }
-  const std::optional<Nanos> bound = StalenessBound(scenario, may);
+  const std::optional<Nanos> bound = StalenessBound(scenario, allowed);
   if (bound && (expect.staleness || !ClocksWrongFrom(result))) {
     options.checks.push_back(Check::kStaleness);
     options.staleness.ns = *bound;
-    promise(Check::kStaleness);
+    require(Check::kStaleness);
   }
   return options;
 }
@@ -207,8 +212,8 @@ class SafetyRules {
       : scenario_(scenario), result_(result), verdict_(*verdict) {}
 
   void Judge() {
-    verdict_.may = WaivedGuarantees(scenario_, result_);
-    verdict_.may_always = SystemOf(scenario_).MayViolate(scenario_, {});
+    verdict_.allowed = WaivedGuarantees(scenario_, result_);
+    verdict_.always_allowed = SystemOf(scenario_).MayViolate(scenario_, {});
     RunCheckers();
     JudgeDefects();
     JudgeOracles();
@@ -220,10 +225,10 @@ class SafetyRules {
  private:
   void RunCheckers() {
     std::vector<CheckResult>& checks = verdict_.checks;
-    checks = reports::CheckHistory(result_.history,
-                                   Promises(scenario_, result_, verdict_.may));
-    PromiseSessions(SessionsOf(scenario_, verdict_.may), &checks);
-    const auto level = TxnLevelOf(scenario_, verdict_.may);
+    checks = reports::CheckHistory(
+        result_.history, RequiredChecks(scenario_, result_, verdict_.allowed));
+    GuaranteeSessions(SessionsOf(scenario_, verdict_.allowed), &checks);
+    const auto level = TxnLevelOf(scenario_, verdict_.allowed);
     reports::AddTransactionChecks(result_.history, level, &checks);
     if (scenario_.workload.ttl > 0) {
       checks.push_back(
@@ -238,13 +243,13 @@ class SafetyRules {
     MarkUntested(scenario_.expect, result_, &checks);
   }
 
-  // Checks all answers that no fault excuses against the promises that the
+  // Checks all answers that no fault waives against the guarantees that the
   // design makes without faults. `always`, here and below, holds the Guarantee
   // bits that the design may violate even without faults.
   void JudgeUnexplained() {
     const ExpectSpec& expect = scenario_.expect;
     if (expect.violation) return;
-    const std::uint8_t always = verdict_.may_always;
+    const std::uint8_t always = verdict_.always_allowed;
     verdict_.waived_from = WaivedFrom(scenario_, result_);
     const bool by_design = (always & (kLin | kDur)) != 0;
     Coverage coverage = CoverageOf(result_.history, !by_design);
@@ -258,28 +263,29 @@ class SafetyRules {
     if (verdict_.waived_from) JudgeBefore(*verdict_.waived_from, always);
     JudgeEarlyStaleness(always);
     // In a leaderless group, OverlapOracle has compared each answer with the
-    // values that the owners held, even if faults excuse it. So use its counts.
+    // values that the owners held, even if faults waive it. So use its counts.
     const auto& copies = result_.copies;
     if (copies && coverage.judged < coverage.answers) {
       coverage = {.answers = copies->answers, .judged = copies->judged};
     }
     // Report no coverage if the scenario states its own expectations, because
-    // `coverage` counts only the answers judged by the promises of the design.
+    // `coverage` counts only the answers judged by the guarantees of the
+    // design.
     if (!expect.consistency && !expect.lost_acks) verdict_.coverage = coverage;
   }
 
   // If a term began twice, replicas may have different entries at one position.
-  // One replica may then execute a write that the leader has refused. So excuse
+  // One replica may then execute a write that the leader has refused. So waive
   // phantoms: values that are seen although no accepted write produced them.
   void WaivePhantoms() {
     for (CheckResult& check : verdict_.checks) {
       const bool violated = check.status == CheckStatus::kViolated;
-      if (violated && check.id == "phantoms") check.promised = false;
+      if (violated && check.id == "phantoms") check.guaranteed = false;
     }
   }
 
   void JudgeRest(const reports::History& rest, std::uint8_t always) {
-    reports::CheckOptions options = Promises(scenario_, result_, always);
+    reports::CheckOptions options = RequiredChecks(scenario_, result_, always);
     options.checks = {Check::kLinearizable, Check::kLostAcks,
                       Check::kAtMostOnce};
     std::vector<CheckResult> checks = reports::CheckHistory(rest, options);
@@ -292,23 +298,23 @@ class SafetyRules {
   void JudgeBefore(Nanos until, std::uint8_t always) {
     const reports::History& all = result_.history;
     const SessionGuarantees sessions = SessionsOf(scenario_, always);
-    const bool excused = sessions != SessionsOf(scenario_, verdict_.may);
+    const bool waived = sessions != SessionsOf(scenario_, verdict_.allowed);
     const bool plain = all.transactions().empty() && all.scans().empty();
-    if (!excused && plain && !result_.term_reused) return;
+    if (!waived && plain && !result_.term_reused) return;
     reports::History before = all;
     before.CutAt(until);
-    reports::CheckOptions options = Promises(scenario_, result_, always);
+    reports::CheckOptions options = RequiredChecks(scenario_, result_, always);
     options.checks = {Check::kScans, Check::kPhantoms};
-    if (excused) options.checks.push_back(Check::kSessions);
+    if (waived) options.checks.push_back(Check::kSessions);
     std::vector<CheckResult> checks = reports::CheckHistory(before, options);
-    PromiseSessions(sessions, &checks);
+    GuaranteeSessions(sessions, &checks);
     reports::AddTransactionChecks(before, TxnLevelOf(scenario_, always),
                                   &checks);
     KeepViolated(std::move(checks));
   }
 
-  // If a fault has ended the promise of bounded reads, checks the reads before
-  // that fault.
+  // If a fault has ended the guarantee of bounded reads, checks the reads
+  // before that fault.
   void JudgeEarlyStaleness(std::uint8_t always) {
     const std::optional<Nanos> bound = StalenessBound(scenario_, always);
     const bool judged = absl::c_any_of(
@@ -320,22 +326,22 @@ class SafetyRules {
         std::min(verdict_.waived_from.value_or(reports::kNeverNs),
                  ClocksWrongFrom(result_).value_or(reports::kNeverNs)));
     reports::CheckOptions options;
-    options.checks = options.promised = {Check::kStaleness};
+    options.checks = options.guaranteed = {Check::kStaleness};
     options.staleness.ns = *bound;
     CheckResult check = std::move(reports::CheckHistory(before, options)[0]);
     if (check.status != CheckStatus::kViolated) return;
     verdict_.checks.push_back(std::move(check));
   }
 
-  // `checks` have judged the part of the history that no fault excuses. If one
-  // of them shows a broken promise, it replaces the excused result of the same
+  // `checks` have judged the part of the history that no fault waives. If one
+  // of them shows a broken guarantee, it replaces the waived result of the same
   // check for the whole history.
   void KeepViolated(std::vector<CheckResult> checks) {
     for (CheckResult& check : checks) {
-      if (!check.promised || check.status != CheckStatus::kViolated) continue;
+      if (!check.guaranteed || check.status != CheckStatus::kViolated) continue;
       for (CheckResult& whole : verdict_.checks) {
-        const bool excused = whole.id == check.id && !whole.promised;
-        if (excused) whole = std::move(check);
+        const bool waived = whole.id == check.id && !whole.guaranteed;
+        if (waived) whole = std::move(check);
       }
     }
   }
@@ -373,13 +379,13 @@ class SafetyRules {
 
   // Why a check is not guaranteed. `hazard`: the bit that stands for it.
   Waiver WaiverOf(std::uint8_t guarantee) const {
-    if ((verdict_.may & ~verdict_.may_always & guarantee) != 0) {
-      return (verdict_.may & kAllGuarantees) == kAllGuarantees &&
+    if ((verdict_.allowed & ~verdict_.always_allowed & guarantee) != 0) {
+      return (verdict_.allowed & kAllGuarantees) == kAllGuarantees &&
                      !result_.silent_losers.empty()
                  ? Waiver::kSilentLoss
                  : Waiver::kBeyondDesign;
     }
-    return (verdict_.may & guarantee) != 0 || !scenario_.expect.consistency
+    return (verdict_.allowed & guarantee) != 0 || !scenario_.expect.consistency
                ? Waiver::kWeakDesign
                : Waiver::kScenario;
   }
@@ -402,8 +408,8 @@ class SafetyRules {
       RuleResult result{*rule, StatusOf(check), {}, verdict_.checks.size()};
       const auto most = scenario_.expect.lost_acks;
       const bool tolerated = rule == Rule::kLostAcks && most > 0u;
-      check.promised |= tolerated && check.violations > *most;
-      if (!check.promised) {
+      check.guaranteed |= tolerated && check.violations > *most;
+      if (!check.guaranteed) {
         result.waiver = tolerated ? Waiver::kScenario
                         : rule == Rule::kExpiry
                             ? Waiver::kBeyondDesign  // a clock fault
@@ -411,7 +417,7 @@ class SafetyRules {
       }
       const bool quiet = result.status == RuleStatus::kHeld ||
                          result.status == RuleStatus::kUntested;
-      if (check.promised || !quiet) {
+      if (check.guaranteed || !quiet) {
         verdict_.rules.push_back(result);
         verdict_.checks.push_back(std::move(check));
       } else if (result.waiver == Waiver::kBeyondDesign ||
@@ -421,9 +427,9 @@ class SafetyRules {
     }
   }
 
-  // Lost writes are excused if a disk failed, because writes that a region had
+  // Lost writes are waived if a disk failed, because writes that a region had
   // not replicated yet are lost with its disk. Values that a store dropped
-  // (`conflicts.dropped`) are not excused by that.
+  // (`conflicts.dropped`) are not waived by that.
   void JudgeConflicts() {
     if (!result_.conflicts) return;
     const WriteConflicts& conflicts = *result_.conflicts;
@@ -471,7 +477,7 @@ std::vector<CheckResult> MeasureGuarantees(const Scenario& scenario,
   Scenario plain = scenario;
   plain.expect = {};
   reports::CheckOptions options =
-      Promises(plain, result, WaivedGuarantees(plain, result));
+      RequiredChecks(plain, result, WaivedGuarantees(plain, result));
   options.only_claimed = false;
   std::vector<CheckResult> checks =
       reports::CheckHistory(result.history, options);

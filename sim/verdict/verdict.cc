@@ -17,7 +17,7 @@ Slice RecoveryName(Recovery recovery) {
 
 const Violation* Verdict::failing() const {
   for (const Violation& violation : violations) {
-    if (!violation.excused) return &violation;
+    if (!violation.waived) return &violation;
   }
   return nullptr;
 }

@@ -49,7 +49,7 @@ struct Violation {
   std::optional<std::size_t> finding{};
   // It does not fail the run: the scenario expects it, or the design does not
   // guarantee the rule.
-  bool excused = false;
+  bool waived = false;
 };
 
 // The result of the liveness phase.
@@ -66,7 +66,7 @@ Slice RecoveryName(Recovery recovery);
 struct Verdict {
   // A rule has several results if it has several pieces of evidence.
   std::vector<RuleResult> rules;
-  // The violation that explains the others comes first, excused ones come last.
+  // The violation that explains the others comes first, waived ones come last.
   std::vector<Violation> violations;
   Recovery recovery = Recovery::kNotTested;
 
@@ -75,9 +75,9 @@ struct Verdict {
   ServiceLevel service_level;
   // The guarantees that the design may violate under the faults of the run, and
   // without any fault, as bits of Guarantee (sim/rules/guarantees.h).
-  std::uint8_t may = 0;
-  std::uint8_t may_always = 0;
-  // Time of the first fault that can excuse a violation (waived_answers.h).
+  std::uint8_t allowed = 0;
+  std::uint8_t always_allowed = 0;
+  // Time of the first fault that can waive a violation (waived_answers.h).
   // Unset if there was none.
   std::optional<Nanos> waived_from;
   // How many answers were judged, which means that an unexplained loss or a

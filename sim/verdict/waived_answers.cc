@@ -18,7 +18,7 @@ using reports::Operation;
 using reports::Outcome;
 using reports::ReadLevel;
 
-bool Promises(const Operation& op) {
+bool HasGuarantee(const Operation& op) {
   if (op.outcome != Outcome::kOk) return false;
   return op.kind != reports::OpKind::kGet ||
          (op.read_given != ReadLevel::kLocal &&
@@ -90,7 +90,7 @@ class WaivedAnswers {
 
   // True if, at `ns`, the node that answered led a term that left no entry in
   // the final log, or if another node had replaced it as leader. The second
-  // case counts only from `from_ns_` on, because no fault excuses an earlier
+  // case counts only from `from_ns_` on, because no fault waives an earlier
   // read.
   bool Outdated(const Operation& read, std::int64_t ns) const {
     for (auto leadership = leaderships_.rbegin();
@@ -118,7 +118,7 @@ class WaivedAnswers {
 Coverage CoverageOf(const History& history, bool judged) {
   Coverage coverage;
   coverage.answers =
-      static_cast<std::uint64_t>(absl::c_count_if(history.ops(), Promises));
+      static_cast<std::uint64_t>(absl::c_count_if(history.ops(), HasGuarantee));
   if (judged) coverage.judged = coverage.answers;
   return coverage;
 }
@@ -150,7 +150,7 @@ History WithoutWaived(std::int64_t from_ns, const RunResult& result,
   *coverage = CoverageOf(rest, /*judged=*/true);
   for (reports::OpIndex i = 0; i < rest.size(); ++i) {
     Operation& op = rest.op(i);
-    const bool promises = Promises(op);
+    const bool has_guarantee = HasGuarantee(op);
     if (waived.Repeats(op)) op.place = {};
     const bool lost_write = op.WriteAcknowledged() && waived.Drops(op);
     if (lost_write || waived.SucceedsLater(op)) {
@@ -163,7 +163,7 @@ History WithoutWaived(std::int64_t from_ns, const RunResult& result,
     } else {
       continue;
     }
-    if (promises) --coverage->judged;
+    if (has_guarantee) --coverage->judged;
   }
   if (!result.term_reused) return rest;
   for (const LedgerEntry& entry : result.ledger.entries()) {

@@ -1,8 +1,8 @@
-// Decides for each answer whether the faults of the run excuse it.
+// Decides for each answer whether the faults of the run waive it.
 //
 // A design that may lose writes in a failover may lose only the writes that the
 // next leader does not have. The logs of the replicas show which writes these
-// were. So only these answers are excused:
+// were. So only these answers are waived:
 //
 //  - a write whose log entry the next leader did not have;
 //  - a compare-and-set or deletion that was answered with "nothing changed", if
@@ -14,7 +14,7 @@
 //
 // All other answers must be as correct as without faults. If the logs do not
 // show what was lost, we find the first fault under which the design allows
-// violations. From that time on, these violations are excused.
+// violations. From that time on, these violations are waived.
 #ifndef WR_SIM_VERDICT_WAIVED_ANSWERS_H_
 #define WR_SIM_VERDICT_WAIVED_ANSWERS_H_
 
@@ -38,14 +38,14 @@ struct Coverage {
 Coverage CoverageOf(const reports::History& history, bool judged);
 
 // True if the entries that the logs lost (RunResult::forks) show which answers
-// are excused. False if these entries are unknown, or if an old-disk fault may
+// are waived. False if these entries are unknown, or if an old-disk fault may
 // bring back data that a wipe or another old-disk fault has removed.
 bool ForksExplain(const RunResult& result);
 
-// Returns the history without the excused answers: an excused write gets an
-// unknown outcome, and an excused read counts as failed. Sets `*coverage`; only
+// Returns the history without the waived answers: a waived write gets an
+// unknown outcome, and a waived read counts as failed. Sets `*coverage`; only
 // the remaining answers count as judged. `from_ns` is the time of the first
-// fault that can excuse an answer. After a loss of data, a group may use a term
+// fault that can waive an answer. After a loss of data, a group may use a term
 // again, so that different entries have the same position. In that case the
 // returned history is cut at the first fault that destroyed data.
 // REQUIRES: ForksExplain(result).

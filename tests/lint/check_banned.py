@@ -2,7 +2,8 @@
 
 It also finds two patterns that are no single words: a loop over a hash table
 (its order differs from run to run), and two random draws in one argument list
-(g++ and clang evaluate arguments in opposite orders).
+(g++ and clang evaluate arguments in opposite orders). And it keeps away the
+words that we have replaced by the terms of the field.
 """
 import re
 
@@ -16,6 +17,8 @@ BEGIN_OF = re.compile(r"\b(\w+)\s*(?:\.|->)\s*c?begin\s*\(")
 DRAW = (r"\b(?:Next|Below|Between|Chance|Exponential)\s*\("
         r"|\bdraw_?(?:\.|->)\w+\s*\(|[&(,]\s*draw(?=\s*[,)])")
 SIMULATED = ("engine/", "sim/")
+TEXT_SUFFIXES = (".h", ".cc", ".def", ".ts", ".tsx", ".md", ".toml", ".py")
+MAY_NAME_RETIRED = ("CHANGELOG.md", "tests/lint/")
 
 
 class Exceptions:
@@ -25,7 +28,7 @@ class Exceptions:
         self.rows = rows
         self.used = set()
 
-    def excuse(self, name, word):
+    def waive(self, name, word):
         for i, row in enumerate(self.rows):
             fits = (name.startswith(row["file"]) if row["file"][-1] == "/"
                     else name == row["file"])
@@ -41,7 +44,7 @@ class Exceptions:
             if i not in self.used and row["file"][-1] != "/":
                 path = findings.root / row["file"]
                 findings.add(path, 0, f'exception "{row["id"]}" in '
-                             "tests/lint/banned.toml excuses nothing; delete "
+                             "tests/lint/banned.toml waives nothing; delete "
                              "it")
 
 
@@ -126,9 +129,29 @@ def check_file(words, exceptions, findings, file):
         hits += [(m.start(), "pointer-print", "%p", "print an id")
                  for m in re.finditer(r'%p\b', house.strip_comments(raw))]
     for offset, word, shown, instead in sorted(hits):
-        if not exceptions.excuse(name, word):
+        if not exceptions.waive(name, word):
             findings.add(file, house.line_of(raw, offset),
                          f"`{shown}` is banned here [{word}]; use: {instead}")
+
+
+def check_retired(rows, findings):
+    """Words that were replaced: in code, texts, pages and documents."""
+    root = findings.root
+    files = house.walk(root, house.TOP_FOLDERS + ("scenarios",), TEXT_SUFFIXES)
+    files += sorted(root.glob("*.md")) + house.walk(root, ["guides"], ".md")
+    for file in files:
+        name = file.relative_to(root).as_posix()
+        if name.startswith(MAY_NAME_RETIRED):
+            continue
+        text = file.read_text(encoding="utf-8", errors="replace")
+        for row in rows:
+            if (not name.startswith(tuple(row.get("folders", [""])))
+                    or name in row.get("except", [])):
+                continue
+            for match in re.finditer(row["pattern"], text):
+                findings.add(file, house.line_of(text, match.start()),
+                             f"`{match.group()}` is retired; use: "
+                             f"{row['instead']}")
 
 
 def main():
@@ -140,6 +163,7 @@ def main():
     for file in files:
         check_file(table["word"], exceptions, findings, file)
     exceptions.report_idle(findings)
+    check_retired(table.get("retired", []), findings)
     return findings.finish(f"banned words, {len(files)} files")
 
 

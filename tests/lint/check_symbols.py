@@ -61,7 +61,7 @@ def find_state(archive):
             yield "state", symbol
 
 
-def is_excused(exceptions, library, symbol):
+def is_waived(exceptions, library, symbol):
     return any(row["library"] == library and fits(row["symbol"], symbol)
                for row in exceptions)
 
@@ -74,7 +74,7 @@ def check_archive(table, findings, archive):
     found = list(find_imports(archive, table["imports"]))
     found += find_state(archive)
     for kind, symbol in found:
-        if not is_excused(table.get("exception", []), library, symbol):
+        if not is_waived(table.get("exception", []), library, symbol):
             verb = "keeps" if kind == "state" else "imports"
             findings.add(findings.root / library, 0, f"{verb} `{symbol}`: "
                          f"{table['reason'][kind]}")

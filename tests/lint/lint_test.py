@@ -251,14 +251,18 @@ void H() { for (int x : sorted) { Use(clock_->time()); } }
         self.assertEqual(code, 1)
         self.assertIn("[catch-all]", output)
 
-    def test_an_exception_excuses_and_an_idle_one_is_an_error(self):
+    def test_a_retired_word_is_found_in_a_document(self):
+        self.tree.write("sim/README.md", "The fault excuses the loss.\n")
+        self.expect_finding("banned", "is retired; use: waive")
+
+    def test_an_exception_waives_and_an_idle_one_is_an_error(self):
         self.tree.append("engine/base/a.cc", "std::mutex m;\n")
         self.tree.append("tests/lint/banned.toml",
                          '[[exception]]\nfile = "engine/base/a.cc"\n'
                          'id = "threads"\nwhy = "a test"\n')
         self.expect_clean("banned")
         self.tree.write("engine/base/a.cc", "")
-        self.expect_finding("banned", "excuses nothing")
+        self.expect_finding("banned", "waives nothing")
 
 
 class Budget(LintTest):

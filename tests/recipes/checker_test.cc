@@ -8,7 +8,7 @@ namespace {
 
 TEST(Recipes, TheToyCheckerJudgesHistories) {
   CheckOptions options;
-  options.checks = options.promised = {Check::kToy};
+  options.checks = options.guaranteed = {Check::kToy};
   Sketch good;
   good.Get("k", good.TagOf(good.Put("k", 1, 2)), 3, 4);
   EXPECT_EQ(Overall(CheckHistory(good.history, options)), CheckStatus::kHolds);

@@ -17,7 +17,7 @@ constexpr std::int64_t kMs = Sketch::kMs;
 CheckResult Judge(Check check, const History& history,
                   CheckOptions options = {}) {
   options.checks = {check};
-  options.promised = {check};
+  options.guaranteed = {check};
   return CheckHistory(history, options)[0];
 }
 
@@ -188,7 +188,7 @@ TEST(Linearizable, AProvenClaimNeedsNoZones) {
   s[a].place = {.index = 2, .sub = 0, .term = 1};
   s[b].place = {.index = 1, .sub = 0, .term = 1};
   s[r].place = {.index = 2, .sub = LogPlace::kAfterAll, .term = 1};
-  EXPECT_EQ(Judge(Check::kLinearizable, s.history).method, "witness");
+  EXPECT_EQ(Judge(Check::kLinearizable, s.history).method, "log order");
   // If the claimed order is wrong, but another one is legal, the check holds
   // and adds a note.
   std::swap(s[a].place, s[b].place);
@@ -731,7 +731,7 @@ void ExpectUntested(const History& history) {
   options.checks = {Check::kLinearizable, Check::kLostAcks,   Check::kPhantoms,
                     Check::kConvergence,  Check::kAtMostOnce, Check::kRegular,
                     Check::kStaleness,    Check::kSessions,   Check::kScans};
-  options.promised = options.checks;
+  options.guaranteed = options.checks;
   const auto results = CheckHistory(history, options);
   EXPECT_EQ(results.size(), 12u);
   for (const CheckResult& result : results) {
@@ -794,11 +794,11 @@ TEST(HistoryIndex, FindsSmallAndLargeIdsAndNoticesRepeats) {
 
 // --- the overall verdict ---
 
-TEST(CheckHistory, OnlyPromisesFailTheWhole) {
+TEST(CheckHistory, OnlyGuaranteesFailTheWhole) {
   const History history = AsyncFailover();
   CheckOptions options;
   EXPECT_EQ(Overall(CheckHistory(history, options)), CheckStatus::kViolated);
-  options.promised = {Check::kConvergence, Check::kPhantoms};
+  options.guaranteed = {Check::kConvergence, Check::kPhantoms};
   const auto results = CheckHistory(history, options);
   EXPECT_EQ(Overall(results), CheckStatus::kHolds);
   EXPECT_EQ(FirstFinding(results), nullptr);

@@ -1,4 +1,4 @@
-// Random small histories of one key: the witness check, the zone test, chains
+// Random small histories of one key: the log order, the zone test, chains
 // and search are compared with trying every order.
 #include <algorithm>
 #include <vector>

@@ -119,7 +119,7 @@ bool MakeStale(Rng* rng, History* history) {
   return false;
 }
 
-TEST(Metamorphic, ACorrectStoreIsLinearizableAndKeepsEveryPromise) {
+TEST(Metamorphic, ACorrectStoreIsLinearizableAndKeepsEveryGuarantee) {
   Rng rng(21);
   CheckOptions options;
   options.checks = {Check::kLinearizable, Check::kLostAcks, Check::kPhantoms,

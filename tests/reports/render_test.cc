@@ -22,13 +22,13 @@ std::vector<CheckResult> Results(const History& history) {
 
 TEST(Render, CheckLines) {
   std::vector<CheckResult> results = Results(AsyncFailover());
-  results[1].promised = false;
+  results[1].guaranteed = false;
   results[4].status = CheckStatus::kInconclusive;
   results[4].notes = {"the budget of steps was used up"};
   EXPECT_EQ(
       CheckLines(results, {.ascii = true}),
       R"(  x linearizable                 key "k17" at 7.412 s                                         SAFETY
-  . no acknowledged write lost   1 of 2 acknowledged writes                                 measured
+  . no acknowledged write lost   1 of 2 acknowledged writes                           not guaranteed
   + no phantom value             3 values seen
   + converges                    2.1 s after the load ended   (limit 5 s)
   ! each request at most once    undecided: the budget of steps was used up             INCONCLUSIVE
@@ -122,7 +122,7 @@ TEST(Render, Json) {
   WriteResults(history, {Results(history)[1]}, &json);
   EXPECT_EQ(
       text,
-      R"([{"name":"lost-acks","title":"no acknowledged write lost","passed":false,"status":"violated","promised":true,"violations":1,"coverage":2,"left_out":0,"method":"final state + later operations","steps":3,"summary":"1 of 2 acknowledged writes","notes":[],"findings":[{"kind":"lost-ack","key":"k17","at_ns":7412000000,"count":1,"counted_all":true,"ops":[{"op":871,"client":2,"text":"put k17 = v871","outcome":"ok","node":"n2","call_ns":7040000000,"return_ns":7051000000,"term":4,"index":40},{"op":902,"client":3,"text":"put k17 = v902","outcome":"ok","node":"n2","call_ns":7095000000,"return_ns":7108000000,"term":4,"index":41},{"op":911,"client":6,"text":"get k17 -> v871","outcome":"ok","node":"n4","call_ns":7404000000,"return_ns":7412000000,"term":5,"index":40}],"faults":["lose"],"explanation":["client 3's put k17 = v902 was acknowledged by n2 (leader, term 4) at 7.108 s.","Later client 6's get k17 -> v871, called at 7.404 s and answered by n4 (leader, term 5), saw an older version; v902 was never seen again.","Rule broken: what was acknowledged stays, until it is overwritten."]}]}])");
+      R"([{"name":"lost-acks","title":"no acknowledged write lost","passed":false,"status":"violated","guaranteed":true,"violations":1,"coverage":2,"left_out":0,"method":"final state + later operations","steps":3,"summary":"1 of 2 acknowledged writes","notes":[],"findings":[{"kind":"lost-ack","key":"k17","at_ns":7412000000,"count":1,"counted_all":true,"ops":[{"op":871,"client":2,"text":"put k17 = v871","outcome":"ok","node":"n2","call_ns":7040000000,"return_ns":7051000000,"term":4,"index":40},{"op":902,"client":3,"text":"put k17 = v902","outcome":"ok","node":"n2","call_ns":7095000000,"return_ns":7108000000,"term":4,"index":41},{"op":911,"client":6,"text":"get k17 -> v871","outcome":"ok","node":"n4","call_ns":7404000000,"return_ns":7412000000,"term":5,"index":40}],"faults":["lose"],"explanation":["client 3's put k17 = v902 was acknowledged by n2 (leader, term 4) at 7.108 s.","Later client 6's get k17 -> v871, called at 7.404 s and answered by n4 (leader, term 5), saw an older version; v902 was never seen again.","Rule broken: what was acknowledged stays, until it is overwritten."]}]}])");
 }
 
 TEST(Render, ForeignStory) {

@@ -94,7 +94,7 @@ CheckResult Checked(Written* w, Check check, CheckOptions options) {
   return CheckHistory(w->s.history, options)[0];
 }
 
-TEST(Scans, ALaterDeleteDoesNotExcuseAMissingRow) {
+TEST(Scans, ALaterDeleteDoesNotWaiveAMissingRow) {
   Written w;
   w.Scan({w.a2}, 4, ReadLevel::kStrong, 16);
   const OpIndex later = w.s.Delete("b", 30, 31);

@@ -34,7 +34,7 @@ void EndWith(Sketch* s, int write) {
   end.replicas = {replica};
 }
 
-TEST(WhatWasJudged, ReadsThatPromiseNoOrderAreCounted) {
+TEST(WhatWasJudged, ReadsThatGuaranteeNoOrderAreCounted) {
   Sketch s;
   const Tag old = s.TagOf(s.Put("k", 1, 2));
   const Tag last = s.TagOf(s.Put("k", 3, 4));
@@ -44,12 +44,14 @@ TEST(WhatWasJudged, ReadsThatPromiseNoOrderAreCounted) {
   CheckResult result = ResultOf(Check::kLinearizable, s);
   EXPECT_TRUE(result.holds());
   EXPECT_EQ(result.left_out, 1u);
-  EXPECT_EQ(result.summary,
-            "writes and strong reads of 1 key; 1 local read promise no order");
+  EXPECT_EQ(
+      result.summary,
+      "writes and strong reads of 1 key; 1 local read guarantee no order");
   s[s.Get("k", old, 9, 10)].read_given = ReadLevel::kSession;
   result = ResultOf(Check::kLinearizable, s);
-  EXPECT_EQ(result.summary,
-            "writes and strong reads of 1 key; 2 weak reads promise no order");
+  EXPECT_EQ(
+      result.summary,
+      "writes and strong reads of 1 key; 2 weak reads guarantee no order");
 }
 
 TEST(WhatWasJudged, WeakReadsAloneTestNoOrder) {
@@ -61,12 +63,12 @@ TEST(WhatWasJudged, WeakReadsAloneTestNoOrder) {
   EXPECT_EQ(result.status, CheckStatus::kNotApplicable);
   EXPECT_EQ(
       result.summary,
-      "nothing was read, except by 2 local reads, which promise no order");
+      "nothing was read, except by 2 local reads, which guarantee no order");
   s.Get("other", kInitialTag, 7, 8);
   result = ResultOf(Check::kLinearizable, s);
   EXPECT_EQ(result.summary,
             "no key was both written and read, except by 2 local reads, which "
-            "promise no order");
+            "guarantee no order");
 }
 
 TEST(WhatWasJudged, DeletesOfNothingTestNoCheck) {

@@ -13,6 +13,7 @@ wringer_library(
     thrifty.cc
     witness.cc
   HEADERS
+    data_loss.h
     progress.h
   DEPS
     engine_base

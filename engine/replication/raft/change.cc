@@ -181,14 +181,14 @@ void Raft::OnMembershipChanged(Ready& ready) {
                 [&](const auto& item) { return !Contains(all, item.first); });
 }
 
-// Rule 7: a node that has lost its disk (`forgot_`) asks to be demoted to a
-// learner. Clears `forgot_` once this demotion is committed. From then on the
+// Rule 7: a node that has lost its disk (`loss_`) asks to be demoted to a
+// learner. Clears `loss_` once this demotion is committed. From then on the
 // membership in the log decides when the node may vote. An uncommitted demotion
 // does not count: a leader of a later term may know neither the demotion nor
 // the entries that this node had acknowledged before it lost its disk
 // (scenarios/regressions/demotion-not-committed.toml).
 void Raft::RememberDemotion(Ready& ready) {
-  if (forgot_ == 0) return;
+  if (!loss_.happened()) return;
   for (const auto& [index, membership] : members_.changes()) {
     // Rule 5: a change begins only after the previous one is committed. So all
     // changes before the newest one are committed.
@@ -196,12 +196,12 @@ void Raft::RememberDemotion(Ready& ready) {
     if (!committed || index > durable_) return;
     const auto mine = membership.demoted.find(options_.self);
     const bool demoted =
-        mine != membership.demoted.end() && mine->second == forgot_;
+        mine != membership.demoted.end() && mine->second == loss_.Encode();
     const bool believes = WR_MUTANT(kRaftReusedIdReplays) &&
                           index > LogIndex{0} &&
                           membership.voters.Includes(options_.self);
     if (!demoted && !believes) continue;
-    forgot_ = 0;
+    loss_ = {};
     PersistMeta(ready);
     return;
   }

@@ -22,7 +22,7 @@ constexpr int kMostIdleChecks = 10;
 bool Raft::Electable() const {
   if (silent() || cut_after_) return false;
   if (options_.self == witness_ && !WR_MUTANT(kRaftWitnessLeads)) return false;
-  if (forgot_ != 0 && !VotesWithMark()) return false;
+  if (loss_.happened() && !VotesWithMark()) return false;
   if (intake_.installing()) return false;
   return MayBeNeeded();
 }
@@ -37,7 +37,7 @@ bool Raft::MayBeNeeded() const {
 
 ElectionView Raft::election() const {
   ElectionView view{.log = &log_,
-                    .may_lead = Electable() && forgot_ == 0,
+                    .may_lead = Electable() && !loss_.happened(),
                     .votes_from = {},
                     .hard_state = vote_version_};
   if (!silent() && MayVote()) view.votes_from = VoteFloor();
@@ -75,7 +75,7 @@ void Raft::OnElectionTimeout(Ready& ready) {
   // A node that is being removed, or whose disk is an old copy, always uses
   // PreVote, so that it does not disturb the group.
   const bool pre =
-      raft_.pre_vote || forgot_ != 0 || !voters().Includes(options_.self);
+      raft_.pre_vote || loss_.happened() || !voters().Includes(options_.self);
   Campaign(pre, /*transfer=*/false, ready);
 }
 
@@ -112,8 +112,9 @@ void Raft::CountVotes(Ready& ready) {
     // own vote. It needs a majority without itself: only those votes prove that
     // it has all committed entries.
     const bool complete = log_.last() >= promised_;
-    if (forgot_ == 0 && complete) votes.insert(options_.self);
-    if (forgot_ != 0 && complete) marked_votes_[options_.self] = forgot_;
+    if (!loss_.happened() && complete) votes.insert(options_.self);
+    if (loss_.happened() && complete)
+      marked_votes_[options_.self] = loss_.Encode();
   }
   const bool majority = HasQuorum(voters(), votes);
   bool won = majority || AllVoted(votes);
@@ -148,9 +149,9 @@ bool Raft::AllVoted(const std::set<NodeId>& votes) const {
 }
 
 void Raft::OnPardon(NodeId from, const Pardon& pardon, Ready& ready) {
-  if (forgot_ == 0 || pardon.forgot != forgot_) return;
+  if (!loss_.happened() || pardon.forgot != loss_.Encode()) return;
   if (leads() || from != status_.leader) return;
-  forgot_ = 0;
+  loss_ = {};
   PersistMeta(ready);
   AnswerAppend(from, std::min(durable_, agreed_), MetaPromise(), ready);
 }
@@ -177,7 +178,7 @@ void Raft::OnVoteRequest(NodeId from, Term term, const VoteRequest& request,
     // node.
     Send(from,
          {granted ? term : term_,
-          VoteReply{true, granted, granted ? forgot_ : 0}},
+          VoteReply{true, granted, granted ? loss_.Encode() : 0}},
          MetaPromise(), ready);
     return;
   }
@@ -197,8 +198,8 @@ void Raft::OnVoteRequest(NodeId from, Term term, const VoteRequest& request,
   }
   const Promise promise =
       WR_MUTANT(kRaftVoteNotPersisted) ? Promise{} : MetaPromise();
-  Send(from, {term_, VoteReply{false, granted, granted ? forgot_ : 0}}, promise,
-       ready);
+  Send(from, {term_, VoteReply{false, granted, granted ? loss_.Encode() : 0}},
+       promise, ready);
 }
 
 void Raft::OnVoteReply(NodeId from, Term term, const VoteReply& reply,
@@ -223,7 +224,8 @@ bool Raft::BlockedByOldCopies() const {
   for (const auto& [node, progress] : progress_) {
     if (!progress.forgot || IsPardoned(node, progress)) {
       counted.insert(node);
-    } else if (voters().Includes(node) && !IsOldCopy(progress.loss_id)) {
+    } else if (voters().Includes(node) &&
+               !DataLoss::Decode(progress.loss_id).is_old_copy()) {
       return false;
     }
   }

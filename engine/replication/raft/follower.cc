@@ -61,7 +61,7 @@ bool Raft::Agrees(NodeId from, const Append& append, Ready& ready) {
   reply.rejected = prev.index;
   reply.hint =
       log_.LastAtOrBelow(prev.term, std::min(prev.index, log_.last().index));
-  reply.forgot = forgot_;
+  reply.forgot = loss_.Encode();
   Send(from, {term_, reply}, MetaPromise(), ready);
   return false;
 }
@@ -144,7 +144,7 @@ void Raft::AnswerAppend(NodeId to, LogIndex match, Promise promise,
   reply.ok = true;
   reply.match = match;
   reply.round = round_seen_;
-  reply.forgot = forgot_;
+  reply.forgot = loss_.Encode();
   Send(to, {term_, reply}, promise, ready);
 }
 

@@ -25,9 +25,9 @@ struct VoteRequest {
 struct VoteReply {
   bool pre = false;
   bool granted = false;
-  // Not 0: the voter's disk is an old copy, and the number identifies this loss
-  // of data. Such a "marked" vote counts only if all voters elect the same
-  // candidate (rule 9 in raft.h).
+  // An encoded DataLoss. Not 0: the voter's disk is an old copy. Such a
+  // "marked" vote counts only if all voters elect the same candidate (rule 9 in
+  // raft.h).
   std::uint64_t forgot = 0;
 };
 
@@ -48,7 +48,7 @@ struct AppendReply {
   LogPosition hint;   // if not ok: the logs may agree up to here
   std::uint64_t round = 0;
   // Not 0: the sender may have lost acknowledged data, and asks to become a
-  // learner. The number identifies this loss (rules 7 and 9 in raft.h).
+  // learner. The number is an encoded DataLoss.
   std::uint64_t forgot = 0;
 };
 

@@ -129,7 +129,7 @@ void Raft::OnStart(const Start& start, Ready& ready) {
   }
   ArmElection(ready);
   RememberDemotion(ready);
-  const bool forgets = forgot_ != 0 && (forgot_ | 1) == (start.entropy | 1);
+  const bool forgets = loss_.WasDrawnFrom(start.entropy);
   if (start.meta.version == MetaVersion{0} || promised_ > log_.last() ||
       forgets || !members_kept) {
     PersistMeta(ready);
@@ -148,7 +148,7 @@ void Raft::RecoverMeta(const Start& start) {
   if (start.meta.bytes.empty()) {
     if (amnesia) {
       WR_MARK(kRaftForgot);
-      forgot_ = start.entropy | 1;
+      loss_ = DataLoss::Draw(DataLoss::Kind::kEmptyDisk, start.entropy);
     }
   } else {
     // The meta cell has a checksum, so invalid bytes here are a bug of this
@@ -158,7 +158,7 @@ void Raft::RecoverMeta(const Start& start) {
     voted_for_ = r.As<NodeId>();
     promised_.term = r.As<Term>();
     promised_.index = r.As<LogIndex>();
-    forgot_ = r.U64();
+    loss_ = DataLoss::Decode(r.U64());
     for (std::size_t n = r.Count(3); n > 0; --n) {
       const LogIndex index = r.As<LogIndex>();
       Membership membership;
@@ -172,15 +172,13 @@ void Raft::RecoverMeta(const Start& start) {
   vote_version_ = meta_version_;
 }
 
-// Rule 9: the disk is an old copy. Draws a new loss id (`forgot_`) even if the
-// copy has one, because the group ignores an id that it has seen before. An
-// even id means an old copy, an odd id an empty disk. The new id is odd if the
-// id in the copy was odd.
+// Rule 9: the disk is an old copy. Draws a new id even if the copy has one,
+// because the group ignores an id that it has seen before. The copy of a disk
+// that counted as empty still counts as empty.
 void Raft::RecoverOldCopy(std::uint64_t entropy) {
   WR_MARK(kRaftForgot);
-  const bool empty = forgot_ != 0 && !IsOldCopy(forgot_);
-  const std::uint64_t life = entropy | 1;
-  forgot_ = empty || life == 1 ? life : life - 1;
+  loss_ = DataLoss::Draw(
+      loss_.happened() ? loss_.kind : DataLoss::Kind::kOldCopy, entropy);
 }
 
 bool Raft::RecoverMembers(const Start& start) {
@@ -219,7 +217,7 @@ LogPosition Raft::LastHeld(const Start& start) const {
 void Raft::RecoverDamage(const Start& start, Ready& ready) {
   if (start.log.state_lost) return RecoverLostState(start);
   // A short log is expected if an earlier start has already recorded a loss.
-  const bool recorded = forgot_ != 0 || promised_ > log_.last();
+  const bool recorded = loss_.happened() || promised_ > log_.last();
   const bool end_lost = start.log.end_lost ||
                         (!recorded && log_.last().index < start.once_durable);
   if (start.log.damaged.empty() && !end_lost) return;
@@ -230,7 +228,7 @@ void Raft::RecoverDamage(const Start& start, Ready& ready) {
   if (end_lost && !careless) {
     // Rule 7: as after a lost disk, it is not known how much was promised.
     WR_MARK(kRaftForgot);
-    forgot_ = start.entropy | 1;
+    loss_ = DataLoss::Draw(DataLoss::Kind::kEmptyDisk, start.entropy);
   }
   // If only the end of the log is lost, there is no entry to remove.
   if (start.log.damaged.empty()) return;
@@ -266,7 +264,7 @@ void Raft::PersistMeta(Ready& ready) {
   w.Id(voted_for_);
   w.Id(promised_.term);
   w.Id(promised_.index);
-  w.U64(forgot_);
+  w.U64(loss_.Encode());
   // Recovery needs only the membership at the base of the log. It finds later
   // ones in the log, or in the state (RecoverMembers). A list of all of them
   // would outgrow the meta cell.
@@ -317,7 +315,7 @@ void Raft::OnReceive(const Receive& receive, Ready& ready) {
       if (self.leads()) self.OnSnapshotReply(from, m, ready);
     }
     void operator()(const TimeoutNow&) const {
-      if (!self.leads() && self.forgot_ == 0 && self.Electable()) {
+      if (!self.leads() && !self.loss_.happened() && self.Electable()) {
         self.Campaign(/*pre=*/false, /*transfer=*/true, ready);
       }
     }
@@ -431,10 +429,10 @@ void Raft::BecomeLeader(Ready& ready) {
   change_ticket_ = Ticket{0};
   AppendEntry(EntryKind::kNoop, {}, ready);
   term_start_ = log_.last().index;
-  if (forgot_ != 0) {
+  if (loss_.happened()) {
     // This node leads, so its log is now the valid one, even if it had lost
     // data.
-    forgot_ = 0;
+    loss_ = {};
     PersistMeta(ready);
   }
   Arm(kHeartbeat, raft_.heartbeat, ready);
@@ -546,7 +544,7 @@ void Raft::UpdateStatus() {
   // MayBeNeeded depends only on the membership, and on which of its changes
   // are committed.
   if (changed || !status_.settled) status_.voter = MayBeNeeded();
-  status_.forgot = forgot_ != 0 || promised_ > log_.last();
+  status_.forgot = loss_.happened() || promised_ > log_.last();
   status_.term = term_;
   status_.voted_for = voted_for_;
   status_.heard_leader = heard_leader_at_;

@@ -70,6 +70,7 @@
 #include "engine/base/types.h"
 #include "engine/replication/log_view.h"
 #include "engine/replication/options.h"
+#include "engine/replication/raft/data_loss.h"
 #include "engine/replication/raft/membership.h"
 #include "engine/replication/raft/messages.h"
 #include "engine/replication/raft/progress.h"
@@ -77,12 +78,6 @@
 #include "engine/replication/snapshot_intake.h"
 
 namespace wringer::replication::raft {
-
-// Rule 9: true if the loss id `forgot` means an old copy of the disk, and not
-// an empty disk.
-constexpr bool IsOldCopy(std::uint64_t forgot) {
-  return forgot != 0 && forgot % 2 == 0;
-}
 
 Capabilities RaftCapabilities(const ReplicationOptions& options);
 
@@ -157,8 +152,8 @@ class Raft : public Replicator {
   void OnVoteReply(NodeId from, Term term, const VoteReply& reply,
                    Ready& ready);
   bool Electable() const;
-  bool MayVote() const { return forgot_ == 0 && !cut_after_; }
-  bool VotesWithMark() const { return IsOldCopy(forgot_) && !cut_after_; }
+  bool MayVote() const { return !loss_.happened() && !cut_after_; }
+  bool VotesWithMark() const { return loss_.is_old_copy() && !cut_after_; }
   bool AllVoted(const std::set<NodeId>& votes) const;
   void OnPardon(NodeId from, const Pardon& pardon, Ready& ready);
   bool IsPardoned(NodeId node, const Progress& progress) const;
@@ -286,9 +281,7 @@ class Raft : public Replicator {
   Term term_;
   NodeId voted_for_;
   LogPosition promised_;  // rule 6: acknowledged, but perhaps lost since
-  // Rules 7 and 9: identifies the loss of the disk, or its old copy; 0: nothing
-  // was lost.
-  std::uint64_t forgot_ = 0;
+  DataLoss loss_;         // rules 7 and 9
   MetaVersion meta_version_;
   // Messages wait for this version. Later ones only record a shorter log.
   MetaVersion needed_meta_;
@@ -317,7 +310,7 @@ class Raft : public Replicator {
   Nanos started_at_ = 0;
   std::set<NodeId> votes_;  // votes granted in this election
   // Rule 9: the voters that gave a marked vote in this election, each with its
-  // `forgot_`.
+  // encoded DataLoss.
   std::map<NodeId, std::uint64_t> marked_votes_;
   std::uint64_t vote_replies_ = 0;
   bool pre_campaign_ = false;

@@ -21,7 +21,7 @@ wringer_library(
     import.cc
     node_state.cc
     notes.cc
-    order.cc
+    request.cc
     processes.cc
     rescue.cc
     restart.cc

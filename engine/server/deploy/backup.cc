@@ -218,17 +218,17 @@ absl::Status Take(const Deployment& deployment, const DeployedNode& node,
 
 // Reports an error and returns true if a backup is inside the folder of the
 // deployment. `restore` renames this folder, which would move the backup.
-bool ComplainAboutInside(const Order& order) {
+bool ComplainAboutInside(const Request& request) {
   const auto whole = [](const std::string& folder) {
     std::error_code error;
     return fs::weakly_canonical(fs::absolute(folder) / "x", error)
         .remove_filename()
         .string();
   };
-  for (const std::string& backup : order.backups) {
-    if (!whole(backup).starts_with(whole(order.spec.folder))) continue;
-    order.Complain(backup + " is inside the folder of the cluster",
-                   "keep backups outside " + order.spec.folder);
+  for (const std::string& backup : request.backups) {
+    if (!whole(backup).starts_with(whole(request.spec.folder))) continue;
+    request.Complain(backup + " is inside the folder of the cluster",
+                     "keep backups outside " + request.spec.folder);
     return true;
   }
   return false;
@@ -261,72 +261,73 @@ absl::Status WriteManifest(const std::string& folder,
   return SyncBackup(folder);
 }
 
-Outcome BackUp(const Order& order) {
-  if (ComplainAboutInside(order)) return Outcome::kRefused;
-  const std::string& folder = order.backups.front();
+Outcome BackUp(const Request& request) {
+  if (ComplainAboutInside(request)) return Outcome::kRefused;
+  const std::string& folder = request.backups.front();
   std::error_code error;
   if (fs::exists(folder, error)) {
-    return order.Refuse(absl::StrCat(folder, " exists already"),
-                        "name a folder that does not exist");
+    return request.Refuse(absl::StrCat(folder, " exists already"),
+                          "name a folder that does not exist");
   }
   std::vector<std::string> after;
-  if (order.backups.size() > 1) {
-    const absl::StatusOr<Manifest> earlier = ReadManifest(order.backups[1]);
+  if (request.backups.size() > 1) {
+    const absl::StatusOr<Manifest> earlier = ReadManifest(request.backups[1]);
     if (!earlier.ok() || !earlier->keys_bytes ||
-        !CheckKeys(order.backups[1], *earlier).ok()) {
-      return order.Refuse(
-          absl::StrCat(order.backups[1], " is no backup that can be continued"),
-          kWriteWhole);
+        !CheckKeys(request.backups[1], *earlier).ok()) {
+      return request.Refuse(absl::StrCat(request.backups[1],
+                                         " is no backup that can be continued"),
+                            kWriteWhole);
     }
     after = {earlier->place};
   }
   std::size_t leader = 0;
   std::vector<NodeState> states;
   const auto has_leader = [&] {
-    states = order.deployment.LookAtAll();
+    states = request.deployment.LookAtAll();
     for (leader = 0; leader < states.size(); ++leader) {
       if (states[leader].leads()) return true;
     }
     return false;
   };
-  if (!WaitUntil(WithElections(order, kElectionSeconds), has_leader)) {
-    return order.Refuse(
+  if (!WaitUntil(WithElections(request, kElectionSeconds), has_leader)) {
+    return request.Refuse(
         "there is no leader that could write a backup",
-        absl::StrCat("see ", order.CommandFor("status"),
+        absl::StrCat("see ", request.CommandFor("status"),
                      "; clusters of the model \"quorum\" have none"));
   }
   if (!after.empty() && MayBeRolledBack(states, after.front())) {
-    return order.Refuse(
+    return request.Refuse(
         "most nodes are down, or got their folder after that backup",
         kWriteWhole);
   }
-  const DeployedNode& node = order.deployment.nodes[leader];
-  absl::Status done = order.deployment.Do(node, "backup", after).status();
+  const DeployedNode& node = request.deployment.nodes[leader];
+  absl::Status done = request.deployment.Do(node, "backup", after).status();
   if (absl::IsFailedPrecondition(done) &&
       absl::StrContains(done.message(), "that backup")) {
-    return order.Refuse(done.message(), kWriteWhole);
+    return request.Refuse(done.message(), kWriteWhole);
   }
   if (!done.ok()) {
-    return order.Fail(absl::UnavailableError(
+    return request.Fail(absl::UnavailableError(
         absl::StrCat(node.name, " wrote no backup: ", done.message())));
   }
   // Writing may have taken hours. If another program has created the folder in
   // that time, its files must not be overwritten or removed below.
   if (!fs::create_directories(folder, error)) {
-    order.deployment.Do(node, "fetched").IgnoreError();
-    return order.Refuse(absl::StrCat("cannot create ", folder, ": ",
-                                     error ? error.message() : "it exists now"),
-                        "name another folder");
+    request.deployment.Do(node, "fetched").IgnoreError();
+    return request.Refuse(
+        absl::StrCat("cannot create ", folder, ": ",
+                     error ? error.message() : "it exists now"),
+        "name another folder");
   }
-  done = Take(order.deployment, node, folder);
-  order.deployment.Do(node, "fetched").IgnoreError();  // only frees space
+  done = Take(request.deployment, node, folder);
+  request.deployment.Do(node, "fetched").IgnoreError();  // only frees space
   const absl::StatusOr<Manifest> manifest =
-      done.ok() ? Complete(order.backups) : absl::StatusOr<Manifest>(done);
+      done.ok() ? Complete(request.backups) : absl::StatusOr<Manifest>(done);
   if (!manifest.ok()) {
     fs::remove_all(folder, error);  // this command has created it
-    return order.Fail(manifest.status());
+    return request.Fail(manifest.status());
   }
-  order.say(absl::StrCat(
+  request.say(absl::StrCat(
       "  ", Counted(manifest->keys, after.empty() ? "key" : "change"), ", ",
       manifest->bytes >> 10, " KiB, in ", folder, "\n"));
   return Outcome::kDone;
@@ -336,19 +337,19 @@ namespace {
 
 // Returns the data files of the backups. Reports an error and returns nullopt
 // if a backup is damaged or does not continue the previous one.
-std::optional<std::vector<Commands>> ReadBackups(const Order& order) {
+std::optional<std::vector<Commands>> ReadBackups(const Request& request) {
   std::vector<Commands> files;
   std::string place;
-  for (const std::string& folder : order.backups) {
+  for (const std::string& folder : request.backups) {
     const absl::StatusOr<Manifest> manifest = ReadManifest(folder);
     if (!manifest.ok()) {
-      order.Complain(manifest.status().message(),
-                     absl::StrCat("name a folder that `", order.program,
-                                  " deploy backup` has written"));
+      request.Complain(manifest.status().message(),
+                       absl::StrCat("name a folder that `", request.program,
+                                    " deploy backup` has written"));
       return {};
     }
     if (manifest->after != place) {
-      order.Complain(
+      request.Complain(
           absl::StrCat(folder, manifest->after.empty()
                                    ? " is a whole backup"
                                    : " has only changes since another backup"),
@@ -361,7 +362,7 @@ std::optional<std::vector<Commands>> ReadBackups(const Order& order) {
                      .indexes = manifest->indexes});
     const absl::Status intact = CheckData(files.back().file, *manifest);
     if (intact.ok()) continue;
-    order.Complain(intact.message(), "use another backup");
+    request.Complain(intact.message(), "use another backup");
     return {};
   }
   return files;
@@ -369,24 +370,24 @@ std::optional<std::vector<Commands>> ReadBackups(const Order& order) {
 
 }  // namespace
 
-Outcome Restore(const Order& order) {
-  if (ComplainAboutInside(order)) return Outcome::kRefused;
-  const std::optional<std::vector<Commands>> files = ReadBackups(order);
+Outcome Restore(const Request& request) {
+  if (ComplainAboutInside(request)) return Outcome::kRefused;
+  const std::optional<std::vector<Commands>> files = ReadBackups(request);
   if (!files) return Outcome::kRefused;
-  const Deployment deployment = OldAndNewNodes(order);
+  const Deployment deployment = OldAndNewNodes(request);
   for (std::size_t i = 0; i < deployment.nodes.size(); ++i) {
     const NodeState state = deployment.Look(i);
     const std::string& name = deployment.nodes[i].name;
     if (!state.unreachable.empty()) {
-      return order.Refuse(absl::StrCat(name, ": ", state.unreachable),
-                          "every machine is needed for this");
+      return request.Refuse(absl::StrCat(name, ": ", state.unreachable),
+                            "every machine is needed for this");
     }
     if (state.pid == 0) continue;
-    return order.Refuse(
+    return request.Refuse(
         absl::StrCat(name, " runs, and its data would be replaced"),
-        absl::StrCat("stop the cluster first: ", order.CommandFor("down")));
+        absl::StrCat("stop the cluster first: ", request.CommandFor("down")));
   }
-  return BeginWith(order, *files, "before-restore");
+  return BeginWith(request, *files, "before-restore");
 }
 
 }  // namespace wringer::deploy

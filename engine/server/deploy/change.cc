@@ -19,7 +19,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
-#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/request.h"
 
 namespace wringer::deploy {
 namespace {
@@ -33,8 +33,8 @@ using Stay = DeployedNode::Stay;
 
 class Changer {
  public:
-  Changer(const Order& order, const Deployment& deployment)
-      : order_(order), deployment_(deployment) {
+  Changer(const Request& request, const Deployment& deployment)
+      : request_(request), deployment_(deployment) {
     for (const DeployedNode& node : deployment.nodes) {
       if (node.stay == Stay::kJoins) joining_ = &node;
       if (node.stay == Stay::kLeaves) leaving_ = &node;
@@ -64,15 +64,15 @@ class Changer {
       int seconds,
       const std::function<bool(Slice group, const NodeState& leader,
                                const DeployedNode& node)>& done) {
-    return WaitUntil(WithElections(order_, seconds), [&] {
+    return WaitUntil(WithElections(request_, seconds), [&] {
       states_ = deployment_.LookAtAll();
       return AskLeaders(states_, [&](Slice group, std::size_t leader) {
         return done(group, states_[leader], deployment_.nodes[leader]);
       });
     });
   }
-  std::string Give(const DeployedNode& node, const std::string& order) const {
-    const auto reply = deployment_.Do(node, "order", {order});
+  std::string Give(const DeployedNode& node, const std::string& request) const {
+    const auto reply = deployment_.Do(node, "order", {request});
     return reply.ok() ? *reply : std::string(reply.status().message());
   }
 
@@ -94,13 +94,13 @@ class Changer {
                         /*lost=*/true));
     }
     if (state.pid != 0) return absl::OkStatus();
-    order_.say(absl::StrCat("  ", joining_->name, " started   ",
-                            joining_->options.listen.clients, "\n"));
+    request_.say(absl::StrCat("  ", joining_->name, " started   ",
+                              joining_->options.listen.clients, "\n"));
     return Start(deployment_, *joining_);
   }
 
   absl::Status CopyData() {
-    const std::string order =
+    const std::string request =
         absl::StrCat("GROUP MEMBERS ", Names({Stay::kStays, Stay::kLeaves}),
                      " LEARNERS ", joining_->name);
     const std::size_t place = std::size_t(joining_ - deployment_.nodes.data());
@@ -116,7 +116,7 @@ class Changer {
           ended = ended || (states_[place].pid == 0 && !WaitUntil(5, runs));
           if (ended) return true;
           if (leader.RoleOf(joining_->name, group).empty()) {
-            reply_ = Give(node, order);
+            reply_ = Give(node, request);
             return false;
           }
           return states_[place].serves() &&
@@ -128,7 +128,7 @@ class Changer {
           joining_->name, " has ended: ", WhyItEnded(deployment_, *joining_)));
     }
     if (!copied) return Stuck("has not copied the data", *joining_);
-    order_.say(absl::StrCat("  ", joining_->name, " has the data\n"));
+    request_.say(absl::StrCat("  ", joining_->name, " has the data\n"));
     return absl::OkStatus();
   }
 
@@ -173,7 +173,7 @@ class Changer {
       return Stuck("is not settled yet",
                    joining_ != nullptr ? *joining_ : *leaving_);
     }
-    if (!repeated) order_.say(absl::StrCat("  ", voters, " vote\n"));
+    if (!repeated) request_.say(absl::StrCat("  ", voters, " vote\n"));
     return absl::OkStatus();
   }
 
@@ -205,14 +205,14 @@ class Changer {
     const std::size_t place = std::size_t(leaving_ - deployment_.nodes.data());
     const std::string away = deployment_.Look(place).unreachable;
     if (!away.empty()) {
-      order_.say(absl::StrCat("  ", leaving_->name,
-                              " is removed, and was not stopped: ", away,
-                              "\n"));
+      request_.say(absl::StrCat("  ", leaving_->name,
+                                " is removed, and was not stopped: ", away,
+                                "\n"));
       return absl::OkStatus();
     }
     WR_RETURN_IF_ERROR(Stop(deployment_, *leaving_));
-    order_.say(absl::StrCat("  ", leaving_->name, " is removed; its folder ",
-                            leaving_->folder, " is not used any more\n"));
+    request_.say(absl::StrCat("  ", leaving_->name, " is removed; its folder ",
+                              leaving_->folder, " is not used any more\n"));
     return absl::OkStatus();
   }
 
@@ -232,7 +232,7 @@ class Changer {
         reply_.empty() || reply_ == "+OK" ? "" : absl::StrCat(": ", reply_)));
   }
 
-  const Order& order_;
+  const Request& request_;
   const Deployment& deployment_;  // after the change
   const DeployedNode* joining_ = nullptr;
   const DeployedNode* leaving_ = nullptr;
@@ -242,36 +242,37 @@ class Changer {
 
 // Returns a refusal if there is no leader to agree to the change. Waits a
 // while, because right after a failure an election may still be running.
-std::optional<Refusal> CheckLeader(const Order& order) {
+std::optional<Refusal> CheckLeader(const Request& request) {
   std::vector<std::string> down;
   bool serves = false;
   const auto has_leader = [&] {
-    const std::vector<NodeState> states = order.deployment.LookAtAll();
+    const std::vector<NodeState> states = request.deployment.LookAtAll();
     down.clear();
     serves = false;
     for (std::size_t i = 0; i < states.size(); ++i) {
       serves |= states[i].serves();
       const bool runs = states[i].pid != 0 && !states[i].hangs;
-      if (!runs) down.push_back(order.deployment.nodes[i].name);
+      if (!runs) down.push_back(request.deployment.nodes[i].name);
     }
-    return serves || down.size() > Spare(order, states.size());
+    return serves || down.size() > Spare(request, states.size());
   };
   const bool decided =
-      WaitUntil(WithElections(order, kElectionSeconds), has_leader);
+      WaitUntil(WithElections(request, kElectionSeconds), has_leader);
   // A joining node may have no vote yet, so the others can serve without it.
-  if (serves && order.roster.joining != 0) return {};
-  if (decided && down.size() <= Spare(order, order.deployment.nodes.size())) {
+  if (serves && request.roster.joining != 0) return {};
+  if (decided &&
+      down.size() <= Spare(request, request.deployment.nodes.size())) {
     return {};
   }
   return Refusal{
       absl::StrCat("the cluster has no leader, which must agree to the change",
                    down.empty() ? "" : "; down: ", absl::StrJoin(down, ", ")),
-      absl::StrCat("start what is down: ", order.CommandFor("up"))};
+      absl::StrCat("start what is down: ", request.CommandFor("up"))};
 }
 
 // Checks that the running voters, counting the new node, are a majority of the
 // changed cluster.
-std::optional<Refusal> CheckMajority(const Order& order,
+std::optional<Refusal> CheckMajority(const Request& request,
                                      const Deployment& after) {
   std::vector<std::string> down;
   std::size_t voters = 0;
@@ -286,12 +287,12 @@ std::optional<Refusal> CheckMajority(const Order& order,
       return now.serves() && !now.recovers();
     };
     if (state.pid == 0 || state.hangs ||
-        (!order.change->adds &&
-         !WaitUntil(WithElections(order, kElectionSeconds), votes))) {
+        (!request.change->adds &&
+         !WaitUntil(WithElections(request, kElectionSeconds), votes))) {
       down.push_back(after.nodes[i].name);
     }
   }
-  if (down.size() <= Spare(order, voters)) return {};
+  if (down.size() <= Spare(request, voters)) return {};
   return Refusal{
       absl::StrCat("after that, only ", voters - down.size(), " of ", voters,
                    " nodes would serve, which is no majority; down: ",
@@ -299,7 +300,7 @@ std::optional<Refusal> CheckMajority(const Order& order,
       "start what is down, with `up`, or replace it first"};
 }
 
-void ShowChange(const Order& order, const Deployment& after) {
+void ShowChange(const Request& request, const Deployment& after) {
   std::size_t voters = 0;
   std::string text;
   for (const DeployedNode& node : after.nodes) {
@@ -315,22 +316,22 @@ void ShowChange(const Order& order, const Deployment& after) {
                       "stays\n");
     }
   }
-  const std::size_t spare = Spare(order, voters);
-  order.say(absl::StrCat(order.name, "   then ", Counted(voters, "node"),
-                         "   survives the failure of ",
-                         spare == 0 ? "no node" : Counted(spare, "node"), "\n",
-                         text));
+  const std::size_t spare = Spare(request, voters);
+  request.say(absl::StrCat(request.name, "   then ", Counted(voters, "node"),
+                           "   survives the failure of ",
+                           spare == 0 ? "no node" : Counted(spare, "node"),
+                           "\n", text));
 }
 
 // A new node gets the settings of the deployment file, so check that they match
 // the data of the existing nodes.
-std::optional<Refusal> CheckFolders(const Order& order) {
-  const std::vector<NodeState> states = order.deployment.LookAtAll();
-  std::vector<DeployedNode> nodes = order.deployment.nodes;
+std::optional<Refusal> CheckFolders(const Request& request) {
+  const std::vector<NodeState> states = request.deployment.LookAtAll();
+  std::vector<DeployedNode> nodes = request.deployment.nodes;
   for (std::size_t i = 0; i < states.size(); ++i) {
     const std::optional<Refusal> refusal = CheckSplit(nodes[i], states[i]);
     if (refusal) return refusal;
-    if (nodes[i].number == order.change->removes) {
+    if (nodes[i].number == request.change->removes) {
       nodes[i].stay = DeployedNode::Stay::kLeaves;
     }
   }
@@ -340,53 +341,54 @@ std::optional<Refusal> CheckFolders(const Order& order) {
 
 }  // namespace
 
-Outcome ChangeNodes(const Order& order) {
-  if (order.settings.model() != "raft") {
-    return order.Refuse(
-        absl::StrCat("model \"", order.deployment.nodes.front().options.model(),
+Outcome ChangeNodes(const Request& request) {
+  if (request.settings.model() != "raft") {
+    return request.Refuse(
+        absl::StrCat("model \"",
+                     request.deployment.nodes.front().options.model(),
                      "\" cannot add, replace or remove nodes while it runs"),
         absl::StrCat("for a node that has lost its data, delete its folder: `",
-                     order.CommandFor("up"),
+                     request.CommandFor("up"),
                      "` creates it again. For other nodes, use model = "
                      "\"raft\""));
   }
-  if (order.settings.replication.raft.witness) {
-    return order.Refuse(
+  if (request.settings.replication.raft.witness) {
+    return request.Refuse(
         "the members of a cluster with a witness are fixed",
         absl::StrCat("for a node that has lost its data, delete its folder: `",
-                     order.CommandFor("up"), "` creates it again"));
+                     request.CommandFor("up"), "` creates it again"));
   }
-  const std::string& folder = order.spec.folder;
-  Roster roster = order.roster;
-  std::optional<Refusal> refusal = Begin(*order.change, &roster);
-  Deployment after{.binary = order.deployment.binary,
-                   .authority = order.deployment.authority,
-                   .nodes = NodesOf(order.spec, order.settings, roster)};
+  const std::string& folder = request.spec.folder;
+  Roster roster = request.roster;
+  std::optional<Refusal> refusal = Begin(*request.change, &roster);
+  Deployment after{.binary = request.deployment.binary,
+                   .authority = request.deployment.authority,
+                   .nodes = NodesOf(request.spec, request.settings, roster)};
   if (!refusal) refusal = CheckAddresses(after.nodes);
-  if (!refusal && order.roster != roster) {
-    refusal = CheckFolders(order);
-    if (!refusal) refusal = CheckLeader(order);
-    if (!refusal) refusal = CheckMajority(order, after);
-  } else if (!refusal && !order.change->adds) {
-    refusal = CheckMajority(order, after);  // a node may have failed since
+  if (!refusal && request.roster != roster) {
+    refusal = CheckFolders(request);
+    if (!refusal) refusal = CheckLeader(request);
+    if (!refusal) refusal = CheckMajority(request, after);
+  } else if (!refusal && !request.change->adds) {
+    refusal = CheckMajority(request, after);  // a node may have failed since
   }
-  if (refusal) return order.Refuse(refusal->what, refusal->remedy);
-  if (order.plans) {
-    ShowChange(order, after);
+  if (refusal) return request.Refuse(refusal->what, refusal->remedy);
+  if (request.plans) {
+    ShowChange(request, after);
     return Outcome::kDone;
   }
   absl::Status done = SaveRoster(folder, roster);
-  if (done.ok()) done = Changer(order, after).Run();
+  if (done.ok()) done = Changer(request, after).Run();
   if (!done.ok()) {
-    order.Complain(done.message(), "repeat the command to go on with it");
+    request.Complain(done.message(), "repeat the command to go on with it");
     return Outcome::kUnhealthy;
   }
   roster.nodes = roster.Voters();
   roster.joining = roster.leaving = 0;
-  after.nodes = NodesOf(order.spec, order.settings, roster);
+  after.nodes = NodesOf(request.spec, request.settings, roster);
   done = TellNodes(after);
   if (done.ok()) done = SaveRoster(folder, roster);
-  return done.ok() ? Outcome::kDone : order.Fail(done);
+  return done.ok() ? Outcome::kDone : request.Fail(done);
 }
 
 }  // namespace wringer::deploy

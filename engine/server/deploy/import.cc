@@ -73,46 +73,46 @@ absl::Status CheckForQuorum(const replication::QuorumOptions& quorum,
 
 // Executes the commands, and returns their number. Repeats all of them after a
 // failure that may pass.
-absl::StatusOr<std::string> ImportPiece(const Order& order,
+absl::StatusOr<std::string> ImportPiece(const Request& request,
                                         const std::string& piece) {
   absl::StatusOr<std::string> done;
   const auto says = [&done](Slice error) {
     return absl::StrContains(done.status().message(), error);
   };
   const auto send = [&] {
-    done = order.deployment.Do(order.deployment.nodes.front(), "import",
-                               {"/dev/stdin"}, piece);
+    done = request.deployment.Do(request.deployment.nodes.front(), "import",
+                                 {"/dev/stdin"}, piece);
     return !says("-TRYAGAIN");  // not executed, so it is safe to repeat
   };
   // After other failures, a command could still take effect and overwrite later
   // data. A restart of all nodes ends that: the command is then lost, or
   // ordered before all later ones, by the log or by its time. Other versions of
   // a leaderless cluster have no such order.
-  const bool ordered = order.settings.model() == "raft" ||
-                       order.settings.replication.quorum.versions ==
+  const bool ordered = request.settings.model() == "raft" ||
+                       request.settings.replication.quorum.versions ==
                            replication::VersionScheme::kLww;
   // Without syncs, a crash may also have lost earlier pieces.
-  const bool resumes = ordered && wal::SyncsBeforeAck(order.settings.wal);
+  const bool resumes = ordered && wal::SyncsBeforeAck(request.settings.wal);
   for (int restarts = 0;; ++restarts) {
-    if (!send()) WaitUntil(WithElections(order, kRetrySeconds), send);
+    if (!send()) WaitUntil(WithElections(request, kRetrySeconds), send);
     const bool refused = says("-ERR") || says("-MISCONF") || says("-WRONGTYPE");
     if (done.ok() || refused || !resumes || restarts == kMostRestarts)
       return done;
-    order.warn(absl::StrCat("  the import goes on after a restart: ",
-                            done.status().message(), "\n"));
-    if (Down(order) != Outcome::kDone || Up(order) != Outcome::kDone)
+    request.warn(absl::StrCat("  the import goes on after a restart: ",
+                              done.status().message(), "\n"));
+    if (Down(request) != Outcome::kDone || Up(request) != Outcome::kDone)
       return done;
   }
 }
 
 // Executes the Redis commands of the file, one piece after the other.
-absl::Status Import(const Order& order, const Commands& commands) {
+absl::Status Import(const Request& request, const Commands& commands) {
   std::string piece;
   StringSet hashes;  // the keys that the piece writes with HSET
   std::uint64_t executed = 0;
   const auto flush = [&]() -> absl::Status {
     if (piece.empty()) return absl::OkStatus();
-    WR_ASSIGN_OR_RETURN(const std::string done, ImportPiece(order, piece));
+    WR_ASSIGN_OR_RETURN(const std::string done, ImportPiece(request, piece));
     std::uint64_t count = 0;
     if (!absl::SimpleAtoi(done, &count)) return absl::UnavailableError(done);
     executed += count;
@@ -140,36 +140,36 @@ absl::Status Import(const Order& order, const Commands& commands) {
 
 // Call before the import: without data, an index is complete at once. A failure
 // is only a warning, because the data matters more.
-void CreateIndexes(const Order& order, const daemon::IndexOrders& indexes) {
+void CreateIndexes(const Request& request, const daemon::IndexOrders& indexes) {
   for (const std::string& index : indexes) {
     std::string reply;
-    WaitUntil(WithElections(order, kRetrySeconds), [&] {
-      reply = order.deployment
-                  .Do(order.deployment.nodes.front(), "order",
+    WaitUntil(WithElections(request, kRetrySeconds), [&] {
+      reply = request.deployment
+                  .Do(request.deployment.nodes.front(), "order",
                       {absl::StrCat("QUERY \"", absl::CHexEscape(index), "\"")})
                   .value_or("");
       return !reply.empty() && !reply.starts_with("-TRYAGAIN") &&
              !reply.starts_with("-UNKNOWN");
     });
     const bool done = reply.starts_with("*");
-    order.say(absl::StrCat(done ? "  " : "  warning: this has failed: ", index,
-                           "\n"));
+    request.say(absl::StrCat(
+        done ? "  " : "  warning: this has failed: ", index, "\n"));
   }
 }
 
 // The new cluster uses the current voters, because the machines of replaced
 // nodes may no longer exist. With too few voters, it uses the initial nodes.
-Roster NewRoster(const Order& order) {
-  Roster roster{.nodes = order.roster.Voters(), .next = order.roster.next};
-  if (roster.nodes.size() < order.first_nodes) {
-    return FirstRoster(order.first_nodes);
+Roster NewRoster(const Request& request) {
+  Roster roster{.nodes = request.roster.Voters(), .next = request.roster.next};
+  if (roster.nodes.size() < request.first_nodes) {
+    return FirstRoster(request.first_nodes);
   }
-  roster.nodes.resize(order.first_nodes);
+  roster.nodes.resize(request.first_nodes);
   return roster;
 }
 
 // Renames the folder of the deployment, and begins a new one with `roster`.
-absl::Status ReplaceFolder(const Order& order, const Roster& roster,
+absl::Status ReplaceFolder(const Request& request, const Roster& roster,
                            const std::vector<Commands>& files, Slice why) {
   std::vector<std::string> backups;
   for (const Commands& commands : files) {
@@ -177,22 +177,22 @@ absl::Status ReplaceFolder(const Order& order, const Roster& roster,
   }
   // An interrupted command may have renamed the original folder already. In
   // this case, the current folder holds only an incomplete import.
-  const std::optional<std::string> earlier = NotedFormer(order);
-  WR_RETURN_IF_ERROR(NoteUnfinished(order, backups, earlier));
+  const std::optional<std::string> earlier = NotedFormer(request);
+  WR_RETURN_IF_ERROR(NoteUnfinished(request, backups, earlier));
   WR_ASSIGN_OR_RETURN(const std::string moved,
-                      MoveAway(OldAndNewNodes(order), order.spec.folder,
+                      MoveAway(OldAndNewNodes(request), request.spec.folder,
                                earlier ? Slice("interrupted") : why));
   // Save the roster now, so that a repeated command uses the same machines.
-  WR_RETURN_IF_ERROR(SaveRoster(order.spec.folder, roster));
+  WR_RETURN_IF_ERROR(SaveRoster(request.spec.folder, roster));
   const std::string former = earlier.value_or(moved);
   if (!former.empty()) {
-    order.say(absl::StrCat("  the former data are now in ", former, "\n"));
+    request.say(absl::StrCat("  the former data are now in ", former, "\n"));
   }
   if (earlier && !moved.empty()) {
-    order.say(absl::StrCat("  the files of the interrupted command are in ",
-                           moved, "\n"));
+    request.say(absl::StrCat("  the files of the interrupted command are in ",
+                             moved, "\n"));
   }
-  return NoteUnfinished(order, backups, former);
+  return NoteUnfinished(request, backups, former);
 }
 
 }  // namespace
@@ -221,45 +221,48 @@ absl::Status SaveUsers(const Deployment& deployment,
                         : posix::ReplaceFile(folder + "/users", newest);
 }
 
-Deployment OldAndNewNodes(const Order& order) {
-  Deployment all = order.deployment;
+Deployment OldAndNewNodes(const Request& request) {
+  Deployment all = request.deployment;
   for (const DeployedNode& node :
-       NodesOf(order.spec, order.settings, NewRoster(order))) {
-    if (!absl::c_linear_search(order.roster.nodes, node.number)) {
+       NodesOf(request.spec, request.settings, NewRoster(request))) {
+    if (!absl::c_linear_search(request.roster.nodes, node.number)) {
       all.nodes.push_back(node);
     }
   }
   return all;
 }
 
-Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
+Outcome BeginWith(const Request& request, const std::vector<Commands>& files,
                   Slice why) {
   for (const Commands& commands : files) {
-    if (order.settings.model() == "raft") break;
+    if (request.settings.model() == "raft") break;
     const absl::Status fits =
-        CheckForQuorum(order.settings.replication.quorum, commands.file);
+        CheckForQuorum(request.settings.replication.quorum, commands.file);
     if (fits.ok()) continue;
-    return order.Refuse(
+    return request.Refuse(
         fits.message(),
         "restore it into a cluster with replication.model = \"raft\"");
   }
-  Order fresh = order;
+  Request fresh = request;
   fresh.imports = true;
   const absl::StatusOr<std::string> users = posix::ReadFile(
       std::filesystem::path(files.back().file).replace_filename("users"));
   if (!users.ok() && !absl::IsNotFound(users.status()))
-    return order.Fail(users.status());
+    return request.Fail(users.status());
   fresh.users = users.value_or("");
-  fresh.roster = NewRoster(order);
-  const absl::Status replaced = ReplaceFolder(order, fresh.roster, files, why);
-  if (!replaced.ok()) return order.Fail(replaced);
-  if (order.roster.Voters().size() > order.first_nodes) {
-    order.say(absl::StrCat("  ! the cluster had ", order.roster.Voters().size(),
-                           " nodes; the new one has ", order.first_nodes,
-                           ", as cluster.nodes says. To add a node: ",
-                           order.CommandFor("add"), "\n"));
+  fresh.roster = NewRoster(request);
+  const absl::Status replaced =
+      ReplaceFolder(request, fresh.roster, files, why);
+  if (!replaced.ok()) return request.Fail(replaced);
+  if (request.roster.Voters().size() > request.first_nodes) {
+    request.say(absl::StrCat(
+        "  ! the cluster had ", request.roster.Voters().size(),
+        " nodes; the new one has ", request.first_nodes,
+        ", as cluster.nodes says. To add a node: ", request.CommandFor("add"),
+        "\n"));
   }
-  fresh.deployment.nodes = NodesOf(order.spec, order.settings, fresh.roster);
+  fresh.deployment.nodes =
+      NodesOf(request.spec, request.settings, fresh.roster);
   fresh.chosen.resize(fresh.deployment.nodes.size());
   std::iota(fresh.chosen.begin(), fresh.chosen.end(), std::size_t{0});
   const bool up = Up(fresh) == Outcome::kDone;
@@ -269,22 +272,22 @@ Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
         up ? Import(fresh, commands)
            : absl::UnavailableError("the new cluster does not serve");
     if (!done.ok()) {
-      order.Complain(done.message());
+      request.Complain(done.message());
       Down(fresh);  // clients must not see incomplete data
-      ComplainAboutUnfinished(order);
+      ComplainAboutUnfinished(request);
       return Outcome::kUnhealthy;
     }
     const bool first = &commands == &files.front();
-    order.say(absl::StrCat(
+    request.say(absl::StrCat(
         "  ", Counted(commands.keys, first ? "key" : "change"), " imported\n"));
   }
-  NoteFinished(order);
+  NoteFinished(request);
   for (const DeployedNode& node : fresh.deployment.nodes) {
     const auto opened = fresh.deployment.Do(node, "clients", {"on"});
     if (opened.ok()) continue;
-    order.Complain(
+    request.Complain(
         opened.status().message(),
-        "the data are complete; to admit clients: " + order.CommandFor("up"));
+        "the data are complete; to admit clients: " + request.CommandFor("up"));
     return Outcome::kUnhealthy;
   }
   return Outcome::kDone;

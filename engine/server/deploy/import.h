@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "engine/server/daemon/export_summary.h"
-#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/request.h"
 
 namespace wringer::deploy {
 
@@ -20,7 +20,7 @@ struct Commands {
 
 // The nodes of the deployment, followed by the new nodes that BeginWith would
 // create.
-Deployment OldAndNewNodes(const Order& order);
+Deployment OldAndNewNodes(const Request& request);
 
 // Copies the newest list of users that one of `nodes` has into the backup in
 // `folder`. Writes nothing if they have none.
@@ -36,7 +36,7 @@ absl::Status WriteManifest(const std::string& folder, const Commands& commands);
 // order; each is the data of a backup. The cluster gets the indexes and users
 // of the last file. Changes nothing if the replication model cannot store the
 // data. REQUIRES: no node runs.
-Outcome BeginWith(const Order& order, const std::vector<Commands>& files,
+Outcome BeginWith(const Request& request, const std::vector<Commands>& files,
                   Slice why);
 
 }  // namespace wringer::deploy

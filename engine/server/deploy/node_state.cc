@@ -273,9 +273,9 @@ std::optional<daemon::NodeFile> ReadOptions(const std::string& folder) {
   return options;
 }
 
-std::string GiveOrder(const std::string& folder, Slice order) {
+std::string GiveOrder(const std::string& folder, Slice request) {
   const std::string reply =
-      Exchange(ConnectToSocketFile(folder), absl::StrCat(order, "\r\n"),
+      Exchange(ConnectToSocketFile(folder), absl::StrCat(request, "\r\n"),
                /*one_line=*/true);
   return std::string(absl::StripSuffix(reply, "\r\n"));
 }

@@ -110,7 +110,7 @@ bool AskLeaders(const std::vector<NodeState>& states,
 // Sends the node a command, such as "GROUP LEADER", through its admin.sock.
 // Returns the reply, such as "+OK"; empty on timeout or if the node does not
 // run.
-std::string GiveOrder(const std::string& folder, Slice order);
+std::string GiveOrder(const std::string& folder, Slice request);
 
 // Sends the commands in `in` through the node's admin.sock, pipelined. Calls
 // `on_reply` with each reply, which must be a single line. Returns kUnavailable

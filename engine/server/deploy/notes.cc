@@ -16,14 +16,14 @@
 namespace wringer::deploy {
 namespace {
 
-std::string ServedPath(const Order& order) {
-  return order.spec.folder + "/served";
+std::string ServedPath(const Request& request) {
+  return request.spec.folder + "/served";
 }
 
 // This file is beside the folder, because `rescue` and `restore` rename the
 // folder.
-std::string UnfinishedPath(const Order& order) {
-  return order.spec.folder + ".unfinished";
+std::string UnfinishedPath(const Request& request) {
+  return request.spec.folder + ".unfinished";
 }
 
 }  // namespace
@@ -43,70 +43,71 @@ bool LockDeployment(const std::string& folder) {
          errno != EADDRINUSE;
 }
 
-void NoteServed(const Order& order, const NodeState& state) {
+void NoteServed(const Request& request, const NodeState& state) {
   if (!state.served && !state.serves()) return;
-  if (posix::ReadFile(ServedPath(order)).ok()) return;
+  if (posix::ReadFile(ServedPath(request)).ok()) return;
   // An error is ignored, because the next command tries again.
-  posix::ReplaceFile(ServedPath(order), "yes\n").IgnoreError();
+  posix::ReplaceFile(ServedPath(request), "yes\n").IgnoreError();
 }
 
-std::optional<Refusal> CheckNeverServed(const Order& order) {
-  if (!posix::ReadFile(ServedPath(order)).ok()) return {};
+std::optional<Refusal> CheckNeverServed(const Request& request) {
+  if (!posix::ReadFile(ServedPath(request)).ok()) return {};
   return Refusal{
       "this cluster has served before, but no node has data now",
-      absl::StrCat(order.spec.hosts.empty()
+      absl::StrCat(request.spec.hosts.empty()
                        ? ""
                        : "check deployment.hosts and their order, or ",
                    "bring the folders of the nodes back, or restore a backup. "
                    "To begin an empty "
                    "cluster, remove ",
-                   ServedPath(order))};
+                   ServedPath(request))};
 }
 
-absl::Status NoteUnfinished(const Order& order,
+absl::Status NoteUnfinished(const Request& request,
                             const std::vector<std::string>& backups,
                             const std::optional<std::string>& former) {
   WR_RETURN_IF_ERROR(posix::MakeDurableFolder(
-      std::filesystem::path(order.spec.folder).parent_path()));
+      std::filesystem::path(request.spec.folder).parent_path()));
   std::string words;
   for (const std::string& backup : backups) words += " " + ShellQuoted(backup);
   if (former) words += "\n" + *former;
-  return posix::ReplaceFile(UnfinishedPath(order), words);
+  return posix::ReplaceFile(UnfinishedPath(request), words);
 }
 
-std::optional<std::string> NotedFormer(const Order& order) {
-  const std::string note = posix::ReadFile(UnfinishedPath(order)).value_or("");
+std::optional<std::string> NotedFormer(const Request& request) {
+  const std::string note =
+      posix::ReadFile(UnfinishedPath(request)).value_or("");
   const std::size_t line = note.find('\n');
   if (line == std::string::npos) return {};
   return note.substr(line + 1);
 }
 
-void NoteFinished(const Order& order) {
+void NoteFinished(const Request& request) {
   const std::filesystem::path note =
-      std::filesystem::absolute(UnfinishedPath(order));
+      std::filesystem::absolute(UnfinishedPath(request));
   std::remove(note.c_str());
   // If a power loss brought the note back, it would advise to repeat the
   // command, which loses all later writes.
   posix::SyncPath(note.parent_path()).IgnoreError();
 }
 
-bool IsRescuing(const Order& order) {
-  return posix::ReadFile(UnfinishedPath(order)).value_or("none").empty();
+bool IsRescuing(const Request& request) {
+  return posix::ReadFile(UnfinishedPath(request)).value_or("none").empty();
 }
 
-bool ComplainAboutUnfinished(const Order& order) {
+bool ComplainAboutUnfinished(const Request& request) {
   const absl::StatusOr<std::string> backups =
-      posix::ReadFile(UnfinishedPath(order));
+      posix::ReadFile(UnfinishedPath(request));
   if (!backups.ok()) return false;
-  const std::optional<std::string> former = NotedFormer(order);
-  order.Complain(
+  const std::optional<std::string> former = NotedFormer(request);
+  request.Complain(
       "a `rescue` or `restore` of this cluster has not finished",
       absl::StrCat(
           "to finish it, and lose all writes since then: ",
-          order.CommandFor("down"), "; ",
-          order.CommandFor(backups->empty() ? "rescue" : "restore"),
+          request.CommandFor("down"), "; ",
+          request.CommandFor(backups->empty() ? "rescue" : "restore"),
           backups->substr(0, backups->find('\n')),
-          ". To keep the cluster as it is, remove ", UnfinishedPath(order),
+          ". To keep the cluster as it is, remove ", UnfinishedPath(request),
           former ? "; but its data may be incomplete" : "",
           former && !former->empty() ? ", and the former data are in " + *former
                                      : ""));

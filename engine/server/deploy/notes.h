@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/request.h"
 
 namespace wringer::deploy {
 
@@ -16,24 +16,24 @@ namespace wringer::deploy {
 bool LockDeployment(const std::string& folder);
 
 // Remembers that a node has served, if `state` says so.
-void NoteServed(const Order& order, const NodeState& state);
+void NoteServed(const Request& request, const NodeState& state);
 // Returns a refusal if NoteServed has recorded that a node has served. Creating
 // an empty cluster would hide that its data is missing.
-std::optional<Refusal> CheckNeverServed(const Order& order);
+std::optional<Refusal> CheckNeverServed(const Request& request);
 
 // `rescue` and `restore` leave no usable cluster if they are interrupted. So
 // they first write a note that lists the backups to restore. The list is empty
 // while `rescue` still collects the data. Both commands rename the old data
 // folder. After that, `former` is its new name, or "" if there was no folder.
-absl::Status NoteUnfinished(const Order& order,
+absl::Status NoteUnfinished(const Request& request,
                             const std::vector<std::string>& backups,
                             const std::optional<std::string>& former = {});
 // Returns the `former` that was passed to NoteUnfinished.
-std::optional<std::string> NotedFormer(const Order& order);
-void NoteFinished(const Order& order);
-bool IsRescuing(const Order& order);
+std::optional<std::string> NotedFormer(const Request& request);
+void NoteFinished(const Request& request);
+bool IsRescuing(const Request& request);
 // Reports an error and returns true if the note of NoteUnfinished exists.
-bool ComplainAboutUnfinished(const Order& order);
+bool ComplainAboutUnfinished(const Request& request);
 
 }  // namespace wringer::deploy
 

@@ -26,8 +26,8 @@
 #include "engine/server/daemon/export_summary.h"
 #include "engine/server/deploy/import.h"
 #include "engine/server/deploy/notes.h"
-#include "engine/server/deploy/order.h"
 #include "engine/server/deploy/processes.h"
+#include "engine/server/deploy/request.h"
 #include "engine/server/deploy/tasks.h"
 
 namespace wringer::deploy {
@@ -53,15 +53,15 @@ struct Latest {
 };
 
 // Stops the nodes that have data, and lets each one write its file.
-absl::StatusOr<Latest> ExportAll(const Order& order,
+absl::StatusOr<Latest> ExportAll(const Request& request,
                                  const std::vector<NodeState>& states) {
-  const Deployment& deployment = order.deployment;
+  const Deployment& deployment = request.deployment;
   Latest latest;
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (!states[i].served) continue;
     const DeployedNode& node = deployment.nodes[i];
     WR_RETURN_IF_ERROR(Stop(deployment, node));
-    const bool witness = order.settings.replication.raft.witness &&
+    const bool witness = request.settings.replication.raft.witness &&
                          states.size() >= 3 && i + 1 == states.size();
     if (witness) continue;
     const absl::StatusOr<std::string> summary = deployment.Do(node, "export");
@@ -104,7 +104,7 @@ absl::Status CopyGroup(const DeployedNode& node,
             : absl::DataLossError(absl::StrCat(file, " cannot be read"));
 }
 
-absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
+absl::StatusOr<Commands> Merge(const Request& request, const Latest& latest,
                                const std::string& folder) {
   WR_RETURN_IF_ERROR(posix::MakeDurableFolder(folder));
   const std::string file = folder + "/data.resp";
@@ -114,15 +114,15 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   std::ofstream out(file, std::ios::binary);
   for (const auto& [id, group] : latest.groups) {
     const DeployedNode* const node = latest.nodes.at(id);
-    order.say(absl::StrCat(
+    request.say(absl::StrCat(
         "  ",
         latest.groups.size() > 1 ? absl::StrCat("group ", id.value(), ": ")
                                  : "",
         node->name, " has the latest log, up to entry ",
         group.upto.index.value(), ", with ", Counted(group.keys, "key"), "\n"));
     if (group.incomplete) {
-      order.say(absl::StrCat("  warning: ", node->name,
-                             " has lost later entries of this log\n"));
+      request.say(absl::StrCat("  warning: ", node->name,
+                               " has lost later entries of this log\n"));
     }
     WR_RETURN_IF_ERROR(CopyGroup(*node, group, file + ".part", &out));
     commands.keys += group.keys;
@@ -133,19 +133,20 @@ absl::StatusOr<Commands> Merge(const Order& order, const Latest& latest,
   out.close();
   if (!out) return absl::UnavailableError("cannot write " + file);
   WR_RETURN_IF_ERROR(
-      SaveUsers(order.deployment, order.deployment.nodes, folder));
+      SaveUsers(request.deployment, request.deployment.nodes, folder));
   WR_RETURN_IF_ERROR(WriteManifest(folder, commands));
   return commands;
 }
 
 // Renames the backup of an earlier rescue, because it may have data that the
 // remaining nodes lack.
-absl::Status KeepEarlierBackup(const Order& order, const std::string& backup) {
+absl::Status KeepEarlierBackup(const Request& request,
+                               const std::string& backup) {
   WR_ASSIGN_OR_RETURN(
       const std::string moved,
-      DoTask({"move", backup, "earlier"}, "", order.deployment.binary));
+      DoTask({"move", backup, "earlier"}, "", request.deployment.binary));
   if (!moved.empty()) {
-    order.say(
+    request.say(
         absl::StrCat("  the backup of the last rescue is now ", moved, "\n"));
   }
   return absl::OkStatus();
@@ -153,22 +154,22 @@ absl::Status KeepEarlierBackup(const Order& order, const std::string& backup) {
 
 // Prints how old the rescued data is, because the remaining nodes may have been
 // behind for a long time.
-void WarnOfLoss(const Order& order, const std::vector<NodeState>& states,
+void WarnOfLoss(const Request& request, const std::vector<NodeState>& states,
                 const Latest& latest) {
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (states[i].noted_at == 0) continue;
-    order.say(absl::StrCat(
-        "  the data of ", order.deployment.nodes[i].name, " are from ",
+    request.say(absl::StrCat(
+        "  the data of ", request.deployment.nodes[i].name, " are from ",
         absl::FormatTime("%Y-%m-%d %H:%M:%S UTC",
                          absl::FromUnixSeconds(states[i].noted_at),
                          absl::UTCTimeZone()),
         " or earlier\n"));
   }
-  order.say(
+  request.say(
       "  warning: acknowledged writes are lost if only the lost disks had "
       "them. A backup may have newer data\n");
   if (latest.groups.size() > 1) {
-    order.say(
+    request.say(
         "  warning: if only the lost disks had a part of a transaction over "
         "several groups, that transaction is incomplete\n");
   }
@@ -177,38 +178,40 @@ void WarnOfLoss(const Order& order, const std::vector<NodeState>& states,
 // True if all nodes run, but a witness seems to prevent an election. A witness
 // has no data, so it cannot lead. It votes only for a node whose log is as new
 // as its own. The only node with so new a log may have lost its disk.
-bool WitnessBlocks(const Order& order, const std::vector<NodeState>& states) {
+bool WitnessBlocks(const Request& request,
+                   const std::vector<NodeState>& states) {
   const auto runs = [](const NodeState& state) { return state.pid != 0; };
-  if (!order.settings.replication.raft.witness ||
+  if (!request.settings.replication.raft.witness ||
       !absl::c_all_of(states, runs)) {
     return false;
   }
-  return !WaitUntil(WithElections(order, kElectionSeconds), [&] {
-    return absl::c_any_of(order.deployment.LookAtAll(),
+  return !WaitUntil(WithElections(request, kElectionSeconds), [&] {
+    return absl::c_any_of(request.deployment.LookAtAll(),
                           [](const NodeState& now) { return now.serves(); });
   });
 }
 
 }  // namespace
 
-Outcome Rescue(const Order& order) {
-  const std::vector<DeployedNode>& nodes = order.deployment.nodes;
-  if (order.settings.model() != "raft") {
-    return order.Refuse("only clusters of the model \"raft\" can be rescued",
-                        "bring the lost folders back from copies");
+Outcome Rescue(const Request& request) {
+  const std::vector<DeployedNode>& nodes = request.deployment.nodes;
+  if (request.settings.model() != "raft") {
+    return request.Refuse("only clusters of the model \"raft\" can be rescued",
+                          "bring the lost folders back from copies");
   }
-  const bool repeated = IsRescuing(order);
-  if (!repeated && ComplainAboutUnfinished(order)) return Outcome::kRefused;
-  std::vector<NodeState> states = OldAndNewNodes(order).LookAtAll();
+  const bool repeated = IsRescuing(request);
+  if (!repeated && ComplainAboutUnfinished(request)) return Outcome::kRefused;
+  std::vector<NodeState> states = OldAndNewNodes(request).LookAtAll();
   for (const NodeState& state : states) {
     if (state.unreachable.empty()) continue;
-    return order.Refuse(state.unreachable,
-                        "name another machine in deployment.hosts if this one "
-                        "is lost");
+    return request.Refuse(
+        state.unreachable,
+        "name another machine in deployment.hosts if this one "
+        "is lost");
   }
   states.resize(nodes.size());
   if (const std::optional<Refusal> wrong = CheckIdentities(nodes, states)) {
-    return order.Refuse(wrong->what, wrong->remedy);
+    return request.Refuse(wrong->what, wrong->remedy);
   }
   const auto served = [](const NodeState& state) { return state.served; };
   // Do not count a node that is still recovering its data from the others.
@@ -218,30 +221,31 @@ Outcome Rescue(const Order& order) {
                !(state.pid == 0 ? state.empty : state.recovers());
       }));
   if (std::none_of(states.begin(), states.end(), served)) {
-    return order.Refuse("no node has data", "restore a folder from a backup");
+    return request.Refuse("no node has data", "restore a folder from a backup");
   }
-  if (!repeated && nodes.size() - left <= Spare(order, nodes.size()) &&
-      (left == nodes.size() || !WitnessBlocks(order, states))) {
-    return order.Refuse(absl::StrCat(left, " of ", nodes.size(),
-                                     " nodes have their data: that is enough"),
-                        absl::StrCat("use ", order.CommandFor("up")));
+  if (!repeated && nodes.size() - left <= Spare(request, nodes.size()) &&
+      (left == nodes.size() || !WitnessBlocks(request, states))) {
+    return request.Refuse(
+        absl::StrCat(left, " of ", nodes.size(),
+                     " nodes have their data: that is enough"),
+        absl::StrCat("use ", request.CommandFor("up")));
   }
   // Do this before the note exists: a repeated command overwrites the backup,
   // because it is then the incomplete one of the interrupted command.
-  const std::string backup = order.spec.folder + ".rescued";
+  const std::string backup = request.spec.folder + ".rescued";
   if (const absl::Status kept =
-          repeated ? absl::OkStatus() : KeepEarlierBackup(order, backup);
+          repeated ? absl::OkStatus() : KeepEarlierBackup(request, backup);
       !kept.ok()) {
-    return order.Fail(kept);
+    return request.Fail(kept);
   }
-  const absl::Status noted = NoteUnfinished(order, {});
-  if (!noted.ok()) return order.Fail(noted);
-  const absl::StatusOr<Latest> latest = ExportAll(order, states);
-  if (!latest.ok()) return order.Fail(latest.status());
-  const absl::StatusOr<Commands> commands = Merge(order, *latest, backup);
-  if (!commands.ok()) return order.Fail(commands.status());
-  WarnOfLoss(order, states, *latest);
-  return BeginWith(order, {*commands}, "lost");
+  const absl::Status noted = NoteUnfinished(request, {});
+  if (!noted.ok()) return request.Fail(noted);
+  const absl::StatusOr<Latest> latest = ExportAll(request, states);
+  if (!latest.ok()) return request.Fail(latest.status());
+  const absl::StatusOr<Commands> commands = Merge(request, *latest, backup);
+  if (!commands.ok()) return request.Fail(commands.status());
+  WarnOfLoss(request, states, *latest);
+  return BeginWith(request, {*commands}, "lost");
 }
 
 }  // namespace wringer::deploy

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/server/deploy/notes.h"
-#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/request.h"
 
 namespace wringer::deploy {
 namespace {
@@ -42,8 +42,8 @@ std::string WhyNotReady(const NodeState& state, Slice stops,
 // Waits until all nodes except `except` are ready, and prints what it waits
 // for. Returns "" on success. On a timeout it returns the reason, which begins
 // with the name of a node.
-std::string AwaitOthers(const Order& order, std::size_t except) {
-  const Deployment& deployment = order.deployment;
+std::string AwaitOthers(const Request& request, std::size_t except) {
+  const Deployment& deployment = request.deployment;
   const std::vector<DeployedNode>& nodes = deployment.nodes;
   const Slice stops = except < nodes.size() ? Slice(nodes[except].name) : "";
   std::string reason;
@@ -61,17 +61,18 @@ std::string AwaitOthers(const Order& order, std::size_t except) {
     // Most waits are short: do not mention them.
     if (!reason.empty() && ++looks > kShortWait && reason != said) {
       said = reason;
-      order.warn(absl::StrCat("  waiting: ", reason, "\n"));
+      request.warn(absl::StrCat("  waiting: ", reason, "\n"));
     }
     return reason.empty();
   };
-  return WaitUntil(WithElections(order, kCatchUpSeconds), ready) ? "" : reason;
+  return WaitUntil(WithElections(request, kCatchUpSeconds), ready) ? ""
+                                                                   : reason;
 }
 
-absl::Status RestartOne(const Order& order, std::size_t i) {
-  const Deployment& deployment = order.deployment;
+absl::Status RestartOne(const Request& request, std::size_t i) {
+  const Deployment& deployment = request.deployment;
   const DeployedNode& node = deployment.nodes[i];
-  const std::string reason = AwaitOthers(order, i);
+  const std::string reason = AwaitOthers(request, i);
   if (!reason.empty()) {
     return absl::FailedPreconditionError(
         absl::StrCat(reason, ", so ", node.name, " must not stop now"));
@@ -83,45 +84,45 @@ absl::Status RestartOne(const Order& order, std::size_t i) {
 // Reports an error and returns true if a node is down, because no other node
 // may stop while one is down. Exception: exactly one node is down, and it is
 // among the nodes to restart.
-bool ComplainAboutDown(const Order& order,
+bool ComplainAboutDown(const Request& request,
                        const std::vector<NodeState>& states) {
   std::vector<std::string> down;
   bool all_chosen = true;
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (states[i].pid != 0 && !states[i].hangs) continue;
-    down.push_back(order.deployment.nodes[i].name);
-    all_chosen &= std::find(order.chosen.begin(), order.chosen.end(), i) !=
-                  order.chosen.end();
+    down.push_back(request.deployment.nodes[i].name);
+    all_chosen &= std::find(request.chosen.begin(), request.chosen.end(), i) !=
+                  request.chosen.end();
   }
   if (down.empty() || (down.size() == 1 && all_chosen)) return false;
-  order.Complain(
+  request.Complain(
       absl::StrCat(absl::StrJoin(down, " and "),
                    down.size() == 1 ? " does" : " do",
                    " not run, so no other node may stop now"),
-      absl::StrCat("start what is down first: ", order.CommandFor("up")));
+      absl::StrCat("start what is down first: ", request.CommandFor("up")));
   return true;
 }
 
 }  // namespace
 
-Outcome Restart(const Order& order) {
-  const Deployment& deployment = order.deployment;
-  if (ComplainAboutChange(order)) return Outcome::kRefused;
+Outcome Restart(const Request& request) {
+  const Deployment& deployment = request.deployment;
+  if (ComplainAboutChange(request)) return Outcome::kRefused;
   const std::vector<NodeState> states = deployment.LookAtAll();
-  for (const NodeState& state : states) NoteServed(order, state);
-  const std::size_t spare = SpareFolders(order);
-  if (ComplainAbout(order, MakePlan(deployment.nodes, states, spare)))
+  for (const NodeState& state : states) NoteServed(request, state);
+  const std::size_t spare = SpareFolders(request);
+  if (ComplainAbout(request, MakePlan(deployment.nodes, states, spare)))
     return Outcome::kRefused;
   for (std::size_t i = 0; i < states.size() && states.size() > 1; ++i) {
     const DeployedNode& node = deployment.nodes[i];
     if (states[i].pid == 0 || states[i].options.members.empty()) continue;
     if (HasPeerAddress(node, states[i])) continue;
-    return order.Refuse(
+    return request.Refuse(
         node.name + " would get an address that the other nodes do not know",
         "change all nodes at once: `down`, then `up`");
   }
-  if (ComplainAboutDown(order, states)) return Outcome::kUnhealthy;
-  std::vector<std::size_t> turns = order.chosen;
+  if (ComplainAboutDown(request, states)) return Outcome::kUnhealthy;
+  std::vector<std::size_t> turns = request.chosen;
   std::stable_partition(turns.begin(), turns.end(), [&states](std::size_t i) {
     return !states[i].leads();
   });
@@ -129,24 +130,26 @@ Outcome Restart(const Order& order) {
     return states[i].pid == 0;
   });
   for (const std::size_t i : turns) {
-    const absl::Status done = RestartOne(order, i);
+    const absl::Status done = RestartOne(request, i);
     if (!done.ok()) {
-      order.Complain(done.message(),
-                     absl::StrCat(order.CommandFor("status"), " says more"));
+      request.Complain(
+          done.message(),
+          absl::StrCat(request.CommandFor("status"), " says more"));
       return Outcome::kUnhealthy;
     }
-    const std::string reason = AwaitOthers(order, states.size());
+    const std::string reason = AwaitOthers(request, states.size());
     if (!reason.empty()) {
-      order.Complain(absl::StrCat("after the restart of ",
-                                  deployment.nodes[i].name, ": ", reason),
-                     absl::StrCat("its log ends with: ",
-                                  WhyItEnded(deployment, deployment.nodes[i])));
+      request.Complain(
+          absl::StrCat("after the restart of ", deployment.nodes[i].name, ": ",
+                       reason),
+          absl::StrCat("its log ends with: ",
+                       WhyItEnded(deployment, deployment.nodes[i])));
       return Outcome::kUnhealthy;
     }
     const std::string changed = ChangedOptions(deployment.nodes[i], states[i]);
-    order.say(absl::StrCat("  ", deployment.nodes[i].name, " restarted",
-                           changed.empty() ? "" : "   changed: ", changed,
-                           "\n"));
+    request.say(absl::StrCat("  ", deployment.nodes[i].name, " restarted",
+                             changed.empty() ? "" : "   changed: ", changed,
+                             "\n"));
   }
   return Outcome::kDone;
 }

@@ -14,7 +14,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/posix/small_files.h"
 #include "engine/server/deploy/certificates.h"
-#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/request.h"
 #include "engine/server/deploy/tasks.h"
 
 namespace wringer::deploy {
@@ -47,8 +47,8 @@ absl::Status Distribute(
   return absl::OkStatus();
 }
 
-absl::Status RotateSecret(const Order& order) {
-  const Deployment& deployment = order.deployment;
+absl::Status RotateSecret(const Request& request) {
+  const Deployment& deployment = request.deployment;
   WR_ASSIGN_OR_RETURN(const std::string random,
                       posix::ReadFile("/dev/urandom", 32));
   const std::string fresh = absl::BytesToHexString(random) + "\n";
@@ -69,7 +69,7 @@ absl::Status RotateSecret(const Order& order) {
   WR_RETURN_IF_ERROR(Distribute(deployment, [&](const DeployedNode&) {
     return FileLine("secret", fresh);
   }));
-  order.say("  all nodes have a new secret, and refuse the old one\n");
+  request.say("  all nodes have a new secret, and refuse the old one\n");
   return absl::OkStatus();
 }
 
@@ -81,19 +81,19 @@ absl::Status DistributeAuthorities(const Deployment& deployment) {
       deployment, [&](const DeployedNode&) { return FileLine("ca.pem", all); });
 }
 
-absl::Status RotateAuthority(const Order& order) {
-  const Deployment& deployment = order.deployment;
+absl::Status RotateAuthority(const Request& request) {
+  const Deployment& deployment = request.deployment;
   WR_RETURN_IF_ERROR(AddAuthority(deployment.authority));
   WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
-  order.say(absl::StrCat(
+  request.say(absl::StrCat(
       "  the nodes trust the old and a new authority; ", deployment.authority,
       "/ca.pem has both\n  give this file to all clients, and then: ",
-      order.CommandFor("rotate"), " certificates\n"));
+      request.CommandFor("rotate"), " certificates\n"));
   return absl::OkStatus();
 }
 
-absl::Status RotateCertificates(const Order& order) {
-  const Deployment& deployment = order.deployment;
+absl::Status RotateCertificates(const Request& request) {
+  const Deployment& deployment = request.deployment;
   // `rotate authority` may have been interrupted.
   WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
   WR_RETURN_IF_ERROR(Distribute(deployment, [&](const DeployedNode& node) {
@@ -101,43 +101,43 @@ absl::Status RotateCertificates(const Order& order) {
   }));
   WR_RETURN_IF_ERROR(DropOldAuthorities(deployment.authority));
   WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
-  order.say(
+  request.say(
       "  all nodes have new certificates, and trust only their authority\n");
   return absl::OkStatus();
 }
 
 }  // namespace
 
-Outcome Rotate(const Order& order) {
-  const Deployment& deployment = order.deployment;
-  const auto rotate = order.rotates == "secret"         ? RotateSecret
-                      : order.rotates == "certificates" ? RotateCertificates
-                      : order.rotates == "authority"    ? RotateAuthority
-                                                        : nullptr;
+Outcome Rotate(const Request& request) {
+  const Deployment& deployment = request.deployment;
+  const auto rotate = request.rotates == "secret"         ? RotateSecret
+                      : request.rotates == "certificates" ? RotateCertificates
+                      : request.rotates == "authority"    ? RotateAuthority
+                                                          : nullptr;
   if (rotate == nullptr) {
-    return order.Refuse(
+    return request.Refuse(
         "deploy rotate needs one of secret, certificates and authority",
-        absl::StrCat("for example: ", order.CommandFor("rotate"), " secret"));
+        absl::StrCat("for example: ", request.CommandFor("rotate"), " secret"));
   }
   if (rotate != RotateSecret && deployment.authority.empty()) {
-    return order.Refuse(
+    return request.Refuse(
         "`deploy` has made no certificates for this cluster",
         "replace the files of your own on each machine, and send SIGHUP");
   }
-  if (ComplainAboutChange(order)) return Outcome::kRefused;
+  if (ComplainAboutChange(request)) return Outcome::kRefused;
   // A node that missed the change could never connect again.
   for (std::size_t i = 0; i < deployment.nodes.size(); ++i) {
     const absl::Status ready = Reload(deployment, i);
     if (ready.ok()) continue;
-    return order.Refuse(ready.message(),
-                        "every node must have its folder, on a machine that "
-                        "can be reached, and "
-                        "run this version or not at all: use `up`, `restart` "
-                        "or `replace` first");
+    return request.Refuse(ready.message(),
+                          "every node must have its folder, on a machine that "
+                          "can be reached, and "
+                          "run this version or not at all: use `up`, `restart` "
+                          "or `replace` first");
   }
-  const absl::Status done = rotate(order);
+  const absl::Status done = rotate(request);
   if (done.ok()) return Outcome::kDone;
-  order.Complain(done.message(), "repeat the command");
+  request.Complain(done.message(), "repeat the command");
   return Outcome::kUnhealthy;
 }
 

@@ -7,7 +7,7 @@
 #include "absl/time/time.h"
 #include "engine/base/status_macros.h"
 #include "engine/server/deploy/notes.h"
-#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/request.h"
 #include "engine/server/deploy/tasks.h"
 
 namespace wringer::deploy {
@@ -36,65 +36,67 @@ bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
 // Creates all folders before any node starts. Nodes that are created together
 // start with empty logs and may vote at once. A node that is created after the
 // cluster has served counts as having lost its data.
-absl::Status CreateFolders(const Order& order, const Plan& plan,
+absl::Status CreateFolders(const Request& request, const Plan& plan,
                            const std::vector<NodeState>& states) {
-  const std::vector<DeployedNode>& nodes = order.deployment.nodes;
+  const std::vector<DeployedNode>& nodes = request.deployment.nodes;
   const DeployedNode* like = nullptr;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    NoteServed(order, states[i]);
+    NoteServed(request, states[i]);
     if (!states[i].name.empty() && like == nullptr) like = &nodes[i];
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (plan.steps[i] == Step::kChange || plan.steps[i] == Step::kAway) {
       continue;
     }
-    WR_RETURN_IF_ERROR(PrepareFolder(order.deployment, nodes[i], states[i],
+    WR_RETURN_IF_ERROR(PrepareFolder(request.deployment, nodes[i], states[i],
                                      like, plan.steps[i] == Step::kRestore));
     if (like == nullptr) like = &nodes[i];
-    if (!order.users.empty() && !states[i].formatted) {
+    if (!request.users.empty() && !states[i].formatted) {
       WR_RETURN_IF_ERROR(
-          order.deployment
-              .Do(nodes[i], "certify", {}, FileLine("users", order.users))
+          request.deployment
+              .Do(nodes[i], "certify", {}, FileLine("users", request.users))
               .status());
     }
-    if (states[i].importing == order.imports) continue;
+    if (states[i].importing == request.imports) continue;
     WR_RETURN_IF_ERROR(
-        order.deployment.Do(nodes[i], "clients", {order.imports ? "off" : "on"})
+        request.deployment
+            .Do(nodes[i], "clients", {request.imports ? "off" : "on"})
             .status());
   }
-  return OnlyStoppedNodesMoved(nodes, states) ? TellNodes(order.deployment)
+  return OnlyStoppedNodesMoved(nodes, states) ? TellNodes(request.deployment)
                                               : absl::OkStatus();
 }
 
 // Waits until nodes that had lost data can vote again; only then is it safe for
 // another node to fail. If copying the data takes too long, prints a note and
 // stops waiting.
-void AwaitRecovery(const Order& order,
+void AwaitRecovery(const Request& request,
                    const std::vector<std::size_t>& started) {
   for (const std::size_t i : started) {
     const auto recovered = [&] {
-      const NodeState state = order.deployment.Look(i);
+      const NodeState state = request.deployment.Look(i);
       return !state.metrics.empty() && !state.recovers();
     };
-    if (WaitUntil(WithElections(order, kServeSeconds), recovered)) continue;
-    order.say(absl::StrCat("  ! ", order.deployment.nodes[i].name,
-                           " still copies lost data; to see when it is done: ",
-                           order.CommandFor("status"), "\n"));
+    if (WaitUntil(WithElections(request, kServeSeconds), recovered)) continue;
+    request.say(
+        absl::StrCat("  ! ", request.deployment.nodes[i].name,
+                     " still copies lost data; to see when it is done: ",
+                     request.CommandFor("status"), "\n"));
   }
 }
 
 // Waits until the nodes serve, or one of them has ended.
-Outcome AwaitService(const Order& order,
+Outcome AwaitService(const Request& request,
                      const std::vector<std::size_t>& started) {
-  const Deployment& deployment = order.deployment;
+  const Deployment& deployment = request.deployment;
   const auto begin = std::chrono::steady_clock::now();
   std::uint64_t leader = 0;
   std::size_t dead = deployment.nodes.size();
-  const int seconds = WithElections(order, kServeSeconds);
+  const int seconds = WithElections(request, kServeSeconds);
   const bool done = WaitUntil(seconds, [&] {
     for (const std::size_t i : started) {
       const NodeState state = deployment.Look(i);
-      NoteServed(order, state);
+      NoteServed(request, state);
       leader = state.leader();
       // Under systemd, a node writes its pid a moment after it has started.
       const auto age = std::chrono::steady_clock::now() - begin;
@@ -104,7 +106,7 @@ Outcome AwaitService(const Order& order,
     return true;
   });
   if (dead < deployment.nodes.size()) {
-    order.Complain(absl::StrCat(
+    request.Complain(absl::StrCat(
         deployment.nodes[dead].name,
         " has ended: ", WhyItEnded(deployment, deployment.nodes[dead])));
     return Outcome::kUnhealthy;
@@ -114,48 +116,48 @@ Outcome AwaitService(const Order& order,
         absl::c_any_of(deployment.LookAtAll(), [](const NodeState& state) {
           return state.restored() && state.recovers();
         });
-    order.Complain(
+    request.Complain(
         absl::StrCat("the nodes do not serve after ", seconds, " s"),
         absl::StrCat(copies ? "nodes that were restored from copies may wait "
                               "until all nodes run: "
                             : "most of them must run: ",
-                     order.CommandFor("status")));
+                     request.CommandFor("status")));
     return Outcome::kUnhealthy;
   }
   const auto took = std::chrono::steady_clock::now() - begin;
-  order.say(absl::StrCat(
+  request.say(absl::StrCat(
       leader == 0 ? "  they serve" : absl::StrCat("  n", leader, " leads"),
       " after ",
       absl::FormatDuration(absl::FromChrono(
           std::chrono::round<std::chrono::milliseconds>(took))),
       "\n"));
-  AwaitRecovery(order, started);
+  AwaitRecovery(request, started);
   return Outcome::kDone;
 }
 
 }  // namespace
 
-Outcome Up(const Order& order) {
-  const Deployment& deployment = order.deployment;
+Outcome Up(const Request& request) {
+  const Deployment& deployment = request.deployment;
   const std::vector<NodeState> states = deployment.LookAtAll();
-  const Plan plan = PlanOf(order, states);
-  if (ComplainAbout(order, plan)) return Outcome::kRefused;
-  absl::Status status = SaveRoster(order.spec.folder, order.roster);
-  if (status.ok()) status = CreateFolders(order, plan, states);
+  const Plan plan = PlanOf(request, states);
+  if (ComplainAbout(request, plan)) return Outcome::kRefused;
+  absl::Status status = SaveRoster(request.spec.folder, request.roster);
+  if (status.ok()) status = CreateFolders(request, plan, states);
   std::vector<std::size_t> started;
   std::string text;
   bool hangs = false;
-  for (const std::size_t i : order.chosen) {
+  for (const std::size_t i : request.chosen) {
     const DeployedNode& node = deployment.nodes[i];
-    if (!status.ok()) return order.Fail(status);
+    if (!status.ok()) return request.Fail(status);
     // Look again, because CreateFolders may have told the node new addresses.
     const bool outdated = plan.steps[i] == Step::kRestart;
     const std::string changed =
         ChangedOptions(node, outdated ? deployment.Look(i) : states[i]);
     if (outdated && !changed.empty()) {
-      absl::StrAppend(
-          &text, "  ", node.name, " runs with other options (", changed,
-          "); to apply those of the file: ", order.CommandFor("restart"), "\n");
+      absl::StrAppend(&text, "  ", node.name, " runs with other options (",
+                      changed, "); to apply those of the file: ",
+                      request.CommandFor("restart"), "\n");
     }
     if (plan.steps[i] == Step::kAway) {
       absl::StrAppend(&text, "  ! ", node.name, ": ", states[i].unreachable,
@@ -164,7 +166,7 @@ Outcome Up(const Order& order) {
       continue;
     }
     if (states[i].hangs) {
-      text += HowToEnd(order, node, states[i].pid);
+      text += HowToEnd(request, node, states[i].pid);
       hangs = true;
     }
     // Start a leaving node too, because the others may need its vote.
@@ -172,8 +174,8 @@ Outcome Up(const Order& order) {
     if (changes) {
       absl::StrAppend(
           &text, "  ", node.name,
-          " is being added or removed; to go on with it: ", order.program,
-          " deploy ", CommandOf(order.roster, order.file), "\n");
+          " is being added or removed; to go on with it: ", request.program,
+          " deploy ", CommandOf(request.roster, request.file), "\n");
     }
     if (states[i].pid != 0 && !states[i].serves() && !changes &&
         !states[i].hangs) {
@@ -188,14 +190,14 @@ Outcome Up(const Order& order) {
                     node.options.listen.clients,
                     changed.empty() ? "" : "   changed: ", changed, "\n");
   }
-  if (!status.ok()) return order.Fail(status);
+  if (!status.ok()) return request.Fail(status);
   if (!started.empty() && !deployment.authority.empty()) {
     absl::StrAppend(&text, "  clients need --tls --cacert ",
                     deployment.authority, "/ca.pem\n");
   }
-  order.say(text.empty() ? "  all nodes run; nothing to do\n" : text);
+  request.say(text.empty() ? "  all nodes run; nothing to do\n" : text);
   const Outcome code =
-      started.empty() ? Outcome::kDone : AwaitService(order, started);
+      started.empty() ? Outcome::kDone : AwaitService(request, started);
   return hangs ? Outcome::kUnhealthy : code;
 }
 

@@ -1,14 +1,14 @@
 // Keeps the visible time range and the selection in the URL, as in
 // "#t=0.4272..2.1602&op=197". So a copied link opens the same view.
 import type { Stage } from './stage';
-import { target } from './scene';
+import { target } from './picture';
 
 export function followAddress(stage: Stage) {
   const asked = new URLSearchParams(location.hash.slice(1));
-  const { ops } = stage.scene;
+  const { ops } = stage.picture;
   if (asked.has('op')) {
     const row = ops.id.indexOf(Number(asked.get('op')));
-    const step = stage.scene.story?.steps.findIndex((s) => s.op === row) ?? -1;
+    const step = stage.picture.story?.steps.findIndex((s) => s.op === row) ?? -1;
     if (row >= 0) stage.select(step >= 0 ? { kind: 'step', at: step } : { kind: 'op', at: row });
   }
   const [from, to] = (asked.get('t') ?? '').split('..').map((t) => parseFloat(t) * 1e6);
@@ -17,12 +17,12 @@ export function followAddress(stage: Stage) {
   stage.listen(() => {
     clearTimeout(timer);
     timer = setTimeout(() => {
-      const { scene } = stage;
+      const { picture } = stage;
       const seconds = (t: number) => (Math.max(0, t) / 1e6).toFixed(4);
-      const thing = target(scene, scene.selected);
+      const thing = target(picture, picture.selected);
       const op = thing?.kind === 'op' ? `&op=${ops.id[thing.at]}` : '';
       try {
-        history.replaceState(null, '', `#t=${seconds(scene.from)}..${seconds(scene.to)}${op}`);
+        history.replaceState(null, '', `#t=${seconds(picture.from)}..${seconds(picture.to)}${op}`);
       } catch { /* some browsers forbid it for files */ }
     }, 250);
   });

@@ -85,7 +85,7 @@ export function App({ doc, ops, messages, logs }: {
     followAddress(made);
     const curves = drawCurves(made);
     new ResizeObserver(() => {
-      if (lanes.current!.clientWidth !== made.scene.width) made.fit();
+      if (lanes.current!.clientWidth !== made.picture.width) made.fit();
     }).observe(lanes.current!);
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => made.fit());
     // For printing, redraw in the light theme and at the width of the paper.
@@ -106,12 +106,12 @@ export function App({ doc, ops, messages, logs }: {
   const s = stage.current;
   // On a phone, a picture that is not too tall stays visible while the steps scroll
   // below it.
-  lanes.current?.parentElement!.classList.toggle('low', !plays && !!s && s.scene.layout.height < 340);
-  const info = s && infoOf(s.scene);
+  lanes.current?.parentElement!.classList.toggle('low', !plays && !!s && s.picture.layout.height < 340);
+  const info = s && infoOf(s.picture);
   const found = s?.found && (s.foundAt < 0 ? `${count(s.found.rows.length)} found`
     : `${count(s.foundAt + 1)} of ${count(s.found.rows.length)}`);
-  const subject = s?.scene.story?.copies.length && s.scene.story.subject >= 0
-    ? version(ops.id[s.scene.story.subject]) : '';
+  const subject = s?.picture.story?.copies.length && s.picture.story.subject >= 0
+    ? version(ops.id[s.picture.story.subject]) : '';
   return (
     <>
       <div class="toolbar">
@@ -122,7 +122,7 @@ export function App({ doc, ops, messages, logs }: {
         <button type="button" onClick={() => s!.everything()}>Whole run<kbd>a</kbd></button>
         <button type="button" class="wide" aria-label="Zoom out" onClick={() => s!.zoom(2)}>−</button>
         <button type="button" class="wide" aria-label="Zoom in" onClick={() => s!.zoom(0.5)}>+</button>
-        <button type="button" class="wide" aria-pressed={s?.scene.showMessages ?? false}
+        <button type="button" class="wide" aria-pressed={s?.picture.showMessages ?? false}
           onClick={() => s!.toggleMessages()}>Messages<kbd>m</kbd></button>
         <span class="gap" />
         <input ref={search} type="search" aria-label="Find operations" placeholder="Find: k2, v197, client 3"
@@ -134,7 +134,7 @@ export function App({ doc, ops, messages, logs }: {
         <span class="found" role="status">{found}</span>
         <button type="button" aria-label="Keys" onClick={() => help.current!.showModal()}>?</button>
       </div>
-      {plays && <Playback key={doc.stories.indexOf(s!.scene.story!)} doc={doc} ops={ops} messages={messages} logs={logs} stage={s!} />}
+      {plays && <Playback key={doc.stories.indexOf(s!.picture.story!)} doc={doc} ops={ops} messages={messages} logs={logs} stage={s!} />}
       <canvas ref={overview} id="overview" height="84" role="img"
         aria-label="Throughput, latency and faults over the whole run. Drag to choose a part." />
       <canvas ref={lanes} id="lanes" tabIndex={0} role="img"

@@ -62,10 +62,10 @@ function plotsOf(doc: Document): Plot[] {
       { name: 'failed or no answer', values: b.failed.map((n, i) => rate(n + b.unknown[i])), colour: 'fault', width: 2 },
     ],
   }, {
-    title: 'Time to answer', log: true, text: duration,
+    title: 'Latency', log: true, text: duration,
     curves: [
       { name: 'median', values: b.p50.map(time), colour: 'op', width: 1.25 },
-      { name: '99 of 100', values: b.p99.map(time), colour: 'lead', width: 1.25 },
+      { name: 'p99', values: b.p99.map(time), colour: 'lead', width: 1.25 },
     ],
   }, ...plotsOfPace(doc), ...plotsOfNodes(doc)];
 }

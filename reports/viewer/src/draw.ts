@@ -7,11 +7,11 @@ import {
   drawAxis, drawClients, drawFaults, drawFaultTitles, drawNames, drawNodes, drawWorks,
 } from './draw_world';
 import { begin, hatch } from './paint';
-import { xOf, type Scene } from './scene';
+import { xOf, type Picture } from './picture';
 import { font } from './theme';
 import { duration } from './words';
 
-export function drawLanes(canvas: HTMLCanvasElement, s: Scene) {
+export function drawLanes(canvas: HTMLCanvasElement, s: Picture) {
   const started = performance.now();
   const g = begin(canvas, s.layout.height);
   s.hits = [];
@@ -41,7 +41,7 @@ export function drawLanes(canvas: HTMLCanvasElement, s: Scene) {
 
 export const overviewHeight = 84;
 
-export function drawOverview(canvas: HTMLCanvasElement, s: Scene) {
+export function drawOverview(canvas: HTMLCanvasElement, s: Picture) {
   const g = begin(canvas, overviewHeight);
   const { doc, colours: c, layout: { gutter, narrow }, width } = s;
   const b = doc.buckets;

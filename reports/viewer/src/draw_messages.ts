@@ -3,7 +3,7 @@
 import { firstClient } from './document';
 import { firstAtLeast } from './lanes';
 import { cross, type Pen } from './paint';
-import { target, xOf, type Scene } from './scene';
+import { target, xOf, type Picture } from './picture';
 
 export const messagesDrawnMost = 400;
 // In µs. Only a message that a fault delays takes longer than this. Such a
@@ -12,7 +12,7 @@ const longestTrip = 20_000;
 
 // Returns the messages in the visible time range. If messages are switched off,
 // returns only those during the selected operation.
-export function messagesInView(s: Scene): number[] {
+export function messagesInView(s: Picture): number[] {
   const { sent, latency, count } = s.messages;
   let { from, to } = s;
   if (!s.showMessages) {
@@ -28,7 +28,7 @@ export function messagesInView(s: Scene): number[] {
   return out;
 }
 
-function heightOf(s: Scene, party: number): number | null {
+function heightOf(s: Picture, party: number): number | null {
   if (party > firstClient) {
     const lane = s.layout.clients.find((l) => l.client === party - firstClient);
     return lane ? lane.y + (lane.tall ? 24 : lane.h / 2) : null;
@@ -37,7 +37,7 @@ function heightOf(s: Scene, party: number): number | null {
   return lane ? lane.y + 10 : null;
 }
 
-export function drawMessages(g: Pen, s: Scene) {
+export function drawMessages(g: Pen, s: Picture) {
   const shown = messagesInView(s);
   if (shown.length > messagesDrawnMost) return;
   const { sent, latency, from, to } = s.messages;

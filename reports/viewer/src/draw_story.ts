@@ -2,17 +2,17 @@
 // which each node had a copy of the write that the explanation is about.
 import { Outcome, type Step } from './document';
 import { badge, cross, haloed, type Pen } from './paint';
-import { isClose, target, xOf, type Scene } from './scene';
+import { isClose, target, xOf, type Picture } from './picture';
 import { font } from './theme';
 import { action, copyPlace, version } from './words';
 
-function note(g: Pen, s: Scene, text: string, x: number, y: number, ink: string) {
+function note(g: Pen, s: Picture, text: string, x: number, y: number, ink: string) {
   g.font = font(11);
   if (x + g.measureText(text).width < s.width) haloed(g, text, x, y + 0.5, ink, s.colours.bg);
 }
 
 // Clips later drawing so that it leaves a gap for `text`, until `g.restore()`.
-function cutOut(g: Pen, s: Scene, text: string, x: number, y: number) {
+function cutOut(g: Pen, s: Picture, text: string, x: number, y: number) {
   g.font = font(11);
   const width = g.measureText(text).width;
   g.save();
@@ -25,7 +25,7 @@ function cutOut(g: Pen, s: Scene, text: string, x: number, y: number) {
 
 // Draws a line below a node for the time during which its disk held the write.
 // If the write was removed, adds a cross and the reason.
-export function drawCopies(g: Pen, s: Scene) {
+export function drawCopies(g: Pen, s: Picture) {
   const { story, colours: c } = s;
   if (!story?.copies.length || story.subject < 0) return;
   const name = version(s.ops.id[story.subject]);
@@ -65,17 +65,17 @@ export function drawCopies(g: Pen, s: Scene) {
   }
 }
 
-const isOn = (s: Scene, at: number) =>
+const isOn = (s: Picture, at: number) =>
   [s.selected, s.hovered].some((thing) => thing?.kind === 'step' && thing.at === at);
 
-function rule(g: Pen, s: Scene, x: number, y: number) {
+function rule(g: Pen, s: Picture, x: number, y: number) {
   g.fillStyle = s.colours.mark;
   g.fillRect(Math.round(x), y, 1, s.layout.height - y);
 }
 
 interface Label { lane: number; from: number; to: number }
 
-function drawOperationStep(g: Pen, s: Scene, step: Step, at: number, taken: Label[]) {
+function drawOperationStep(g: Pen, s: Picture, step: Step, at: number, taken: Label[]) {
   const c = s.colours;
   const lane = s.layout.clients.find((l) => l.client === s.lanes.laneOf(step.op!));
   const x0 = xOf(s, s.ops.call[step.op!]);
@@ -111,7 +111,7 @@ function drawOperationStep(g: Pen, s: Scene, step: Step, at: number, taken: Labe
   });
 }
 
-function drawRoleStep(g: Pen, s: Scene, step: Step, at: number) {
+function drawRoleStep(g: Pen, s: Picture, step: Step, at: number) {
   const c = s.colours;
   const role = s.doc.roles[step.role!];
   const lane = s.layout.nodes.find((l) => l.node === role[0]);
@@ -125,7 +125,7 @@ function drawRoleStep(g: Pen, s: Scene, step: Step, at: number) {
   s.hits.push({ x0: x - 2, x1: x + 20, y: lane.y, h: 20, thing: { kind: 'step', at } });
 }
 
-function drawFaultStep(g: Pen, s: Scene, step: Step, at: number) {
+function drawFaultStep(g: Pen, s: Picture, step: Step, at: number) {
   const c = s.colours;
   const bar = s.layout.faults.find((f) => f.fault === step.fault);
   const fault = s.doc.faults[step.fault!];
@@ -144,7 +144,7 @@ function drawFaultStep(g: Pen, s: Scene, step: Step, at: number) {
 // write that the read should have returned gets its label second.
 const precedence = { wrong: 0, subject: 1, plain: 2 };
 
-export function drawSteps(g: Pen, s: Scene) {
+export function drawSteps(g: Pen, s: Picture) {
   const taken: Label[] = [];
   const steps = (s.story?.steps ?? []).map((step, at) => ({ step, at }))
     .sort((a, b) => precedence[a.step.weight] - precedence[b.step.weight]);
@@ -157,7 +157,7 @@ export function drawSteps(g: Pen, s: Scene) {
 
 // While the wrong answer is selected, draws an arrow to it from the write that
 // it should have returned.
-export function drawDuty(g: Pen, s: Scene) {
+export function drawDuty(g: Pen, s: Picture) {
   const { story, colours: c } = s;
   const on = (story?.steps ?? []).some(
     (step, at) => step.weight === 'wrong' && step.op !== undefined && isOn(s, at));
@@ -186,7 +186,7 @@ export function drawDuty(g: Pen, s: Scene) {
 
 // Marks the selected operation, such as a search result, unless it was selected
 // as a step of the explanation.
-export function drawFound(g: Pen, s: Scene) {
+export function drawFound(g: Pen, s: Picture) {
   const thing = target(s, s.selected);
   if (s.selected?.kind !== 'op' || thing?.kind !== 'op') return;
   const lane = s.layout.clients.find((l) => l.client === s.lanes.laneOf(thing.at));

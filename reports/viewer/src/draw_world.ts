@@ -4,14 +4,14 @@ import { faultyTimes, Kind, Outcome, WorkKind } from './document';
 import { firstAtLeast } from './lanes';
 import { axisHeight, faultHeight, workHeight, type ClientLane } from './layout';
 import { cross, fitted, hatch, haloed, type Pen } from './paint';
-import { isClose, xOf, type Scene } from './scene';
+import { isClose, xOf, type Picture } from './picture';
 import { font } from './theme';
 import { action, client, roleNames, seconds, workNames } from './words';
 
 const bar = (lane: ClientLane) =>
   lane.tall ? { y: lane.y + 21, h: 7 } : { y: lane.y + 2, h: lane.h - 4 };
 
-export function drawAxis(g: Pen, s: Scene) {
+export function drawAxis(g: Pen, s: Picture) {
   const wanted = (s.width - s.layout.gutter) / (s.layout.narrow ? 72 : 100);
   let step = 1;
   while ((s.to - s.from) / step > wanted) step *= String(step)[0] === '2' ? 2.5 : 2;
@@ -30,7 +30,7 @@ export function drawAxis(g: Pen, s: Scene) {
 
 const cutsLinks = (kind: string) => kind === 'partition' || kind === 'link';
 
-export function drawFaults(g: Pen, s: Scene) {
+export function drawFaults(g: Pen, s: Picture) {
   const c = s.colours;
   const below = Math.max(0, ...s.layout.faults.map((f) => f.y + faultHeight - 3));
   g.fillStyle = c.shade;
@@ -58,7 +58,7 @@ export function drawFaults(g: Pen, s: Scene) {
 // Draws operations that are less than a pixel apart as one rectangle, and skips
 // operations that end within a pixel that is already drawn. So the cost depends
 // on the width of the picture and not on the number of operations.
-function drawOperations(g: Pen, s: Scene, lane: ClientLane, colour: string, only: Uint8Array | null) {
+function drawOperations(g: Pen, s: Picture, lane: ClientLane, colour: string, only: Uint8Array | null) {
   const { rows, reach } = s.lanes.byClient[lane.client];
   const { call, end, kind } = s.ops;
   const { y, h } = bar(lane);
@@ -94,7 +94,7 @@ function drawOperations(g: Pen, s: Scene, lane: ClientLane, colour: string, only
 
 // Draws a symbol for each operation that failed or got no answer, at every zoom
 // level, but at most one symbol per 3 pixels.
-function drawOddOnes(g: Pen, s: Scene) {
+function drawOddOnes(g: Pen, s: Picture) {
   const { call, end, outcome } = s.ops;
   const lanes = new Map(s.layout.clients.map((lane) => [lane.client, { lane, last: -9 }]));
   g.strokeStyle = s.colours.ink2;
@@ -128,7 +128,7 @@ function drawOddOnes(g: Pen, s: Scene) {
 
 // Writes the key and the value beside each operation. Called only if a pixel
 // covers less than 60 µs.
-function drawActions(g: Pen, s: Scene, lane: ClientLane, told: Set<number>) {
+function drawActions(g: Pen, s: Picture, lane: ClientLane, told: Set<number>) {
   const { rows, reach } = s.lanes.byClient[lane.client];
   g.font = font(11);
   g.fillStyle = s.colours.ink2;
@@ -141,7 +141,7 @@ function drawActions(g: Pen, s: Scene, lane: ClientLane, told: Set<number>) {
   }
 }
 
-export function drawClients(g: Pen, s: Scene) {
+export function drawClients(g: Pen, s: Picture) {
   const told = new Set((s.story?.steps ?? []).flatMap((step) => step.op ?? []));
   for (const lane of s.layout.clients) {
     drawOperations(g, s, lane, s.matches ? s.colours.line : s.colours.op, null);
@@ -151,7 +151,7 @@ export function drawClients(g: Pen, s: Scene) {
   drawOddOnes(g, s);
 }
 
-function drawRole(g: Pen, s: Scene, at: number, y: number, h: number, numbered: boolean) {
+function drawRole(g: Pen, s: Picture, at: number, y: number, h: number, numbered: boolean) {
   const c = s.colours;
   const role = s.doc.roles[at];
   const x0 = xOf(s, role[1]);
@@ -193,7 +193,7 @@ function drawRole(g: Pen, s: Scene, at: number, y: number, h: number, numbered: 
   g.fillText(text, left, y + h / 2 + 0.5);
 }
 
-export function drawNodes(g: Pen, s: Scene) {
+export function drawNodes(g: Pen, s: Picture) {
   const numbered = new Set((s.story?.steps ?? []).flatMap((step) => step.role ?? []));
   const lanes = new Map(s.layout.nodes.map((lane) => [lane.node, lane]));
   const height = (h: number) => h < 20 ? h - 3 : 17;
@@ -219,7 +219,7 @@ export function drawNodes(g: Pen, s: Scene) {
 
 // Draws the background work of a node below its role, because such work may
 // have delayed clients.
-export function drawWorks(g: Pen, s: Scene) {
+export function drawWorks(g: Pen, s: Picture) {
   const c = s.colours;
   const lanes = new Map(s.layout.nodes.filter((lane) => lane.works > 0).map((lane) => [lane.node, lane]));
   g.font = font(10);
@@ -239,7 +239,7 @@ export function drawWorks(g: Pen, s: Scene) {
   });
 }
 
-export function drawNames(g: Pen, s: Scene) {
+export function drawNames(g: Pen, s: Picture) {
   const { layout: l, colours: c } = s;
   g.fillStyle = c.bg;
   g.fillRect(0, 0, l.gutter - 10, l.height);
@@ -265,7 +265,7 @@ export function drawNames(g: Pen, s: Scene) {
 
 // Draws the titles of the faults. A title that does not fit into its bar is
 // drawn to the right of the bar.
-export function drawFaultTitles(g: Pen, s: Scene) {
+export function drawFaultTitles(g: Pen, s: Picture) {
   const numbers = new Map((s.story?.steps ?? []).flatMap(
     (step, i) => step.fault === undefined ? [] : [[step.fault, i] as const]));
   const c = s.colours;

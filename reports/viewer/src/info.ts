@@ -2,12 +2,12 @@
 // or selected.
 import { Outcome } from './document';
 import { messagesDrawnMost, messagesInView } from './draw_messages';
-import { target, type Scene } from './scene';
+import { target, type Picture } from './picture';
 import { action, client, count, duration, roleName, seconds, version, workNames } from './words';
 
 export interface Info { strong: string; rest: string }
 
-function ofOperation(s: Scene, row: number): Info {
+function ofOperation(s: Picture, row: number): Info {
   const { ops, doc } = s;
   const after = duration(ops.end[row] - ops.call[row]);
   const node = ops.node[row] ? ` by ${doc.nodes[ops.node[row] - 1]}` : '';
@@ -20,7 +20,7 @@ function ofOperation(s: Scene, row: number): Info {
   };
 }
 
-function ofMessages(s: Scene): Info {
+function ofMessages(s: Picture): Info {
   const { scene: [from, to], sent } = s.doc;
   if (!s.messages.count) return { strong: '', rest: `${count(sent)} messages were sent. This page has none of them.` };
   const shown = messagesInView(s).length;
@@ -33,7 +33,7 @@ function ofMessages(s: Scene): Info {
   };
 }
 
-export function infoOf(s: Scene): Info {
+export function infoOf(s: Picture): Info {
   const thing = target(s, s.hovered ?? s.selected);
   switch (thing?.kind) {
     case 'op': return ofOperation(s, thing.at);

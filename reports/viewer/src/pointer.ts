@@ -1,13 +1,13 @@
 // Handles mouse and touch input. Dragging moves the picture. Ctrl + wheel, or a
 // two-finger pinch, zooms. The wheel alone scrolls the page.
 import { firstAtLeast } from './lanes';
-import { timeAt, xOf, type Thing } from './scene';
+import { timeAt, xOf, type Thing } from './picture';
 import type { Stage } from './stage';
 
 const near = 4;  // pixels
 
 function thingAt(stage: Stage, event: PointerEvent, canvas: HTMLCanvasElement): Thing | null {
-  const s = stage.scene;
+  const s = stage.picture;
   const box = canvas.getBoundingClientRect();
   const x = event.clientX - box.left;
   const y = event.clientY - box.top;
@@ -36,14 +36,14 @@ export function followPointer(stage: Stage, canvas: HTMLCanvasElement) {
   let moved = 0;
   const begin = () => {
     const xs = [...fingers.values()];
-    const { from, to } = stage.scene;
+    const { from, to } = stage.picture;
     start = {
       x: xs.reduce((sum, x) => sum + x, 0) / xs.length, from, to,
       apart: xs.length > 1 ? Math.abs(xs[0] - xs[1]) : 0,
     };
   };
   canvas.addEventListener('wheel', (event) => {
-    const s = stage.scene;
+    const s = stage.picture;
     const sideways = event.shiftKey || Math.abs(event.deltaX) > Math.abs(event.deltaY);
     if (event.ctrlKey || event.metaKey) {
       const x = event.clientX - canvas.getBoundingClientRect().left;
@@ -74,7 +74,7 @@ export function followPointer(stage: Stage, canvas: HTMLCanvasElement) {
     const middle = xs.reduce((sum, x) => sum + x, 0) / xs.length;
     moved = Math.max(moved, Math.abs(middle - start.x), fingers.size > 1 ? 9 : 0);
     if (moved <= 3) return;
-    const s = stage.scene;
+    const s = stage.picture;
     const factor = start.apart > 0 ? start.apart / Math.max(10, Math.abs(xs[0] - xs[1])) : 1;
     const pixel = (start.to - start.from) / (s.width - s.layout.gutter);
     const left = canvas.getBoundingClientRect().left + s.layout.gutter;
@@ -92,16 +92,16 @@ export function followPointer(stage: Stage, canvas: HTMLCanvasElement) {
   canvas.addEventListener('pointercancel', end);
   canvas.addEventListener('pointerleave', () => stage.hover(null));
   canvas.addEventListener('dblclick', (event) =>
-    stage.zoom(0.25, timeAt(stage.scene, event.clientX - canvas.getBoundingClientRect().left)));
+    stage.zoom(0.25, timeAt(stage.picture, event.clientX - canvas.getBoundingClientRect().left)));
 }
 
 // Handles input on the overview: dragging selects a time range, and a click
 // moves the view.
 export function choosePart(stage: Stage, canvas: HTMLCanvasElement) {
-  const { doc, scene } = stage;
+  const { doc, picture } = stage;
   const time = (event: PointerEvent) => {
-    const x = event.clientX - canvas.getBoundingClientRect().left - scene.layout.gutter;
-    return Math.max(0, Math.min(doc.end, x / (scene.width - scene.layout.gutter) * doc.end));
+    const x = event.clientX - canvas.getBoundingClientRect().left - picture.layout.gutter;
+    return Math.max(0, Math.min(doc.end, x / (picture.width - picture.layout.gutter) * doc.end));
   };
   let start: number | null = null;
   const wide = (t: number) => start !== null && Math.abs(t - start) > doc.end * 0.004;
@@ -114,7 +114,7 @@ export function choosePart(stage: Stage, canvas: HTMLCanvasElement) {
     if (wide(t)) stage.go(Math.min(start!, t), Math.max(start!, t), true);
   });
   canvas.addEventListener('pointerup', (event) => {
-    const half = (scene.to - scene.from) / 2;
+    const half = (picture.to - picture.from) / 2;
     if (!wide(time(event))) stage.go(time(event) - half, time(event) + half);
     start = null;
   });

@@ -6,7 +6,7 @@ import { drawLanes, drawOverview } from './draw';
 import { find, type Found } from './find';
 import { Lanes } from './lanes';
 import { layOut } from './layout';
-import { same, target, type Scene, type Thing } from './scene';
+import { same, target, type Picture, type Thing } from './picture';
 import { readColours } from './theme';
 
 const shortestView = 200;  // µs
@@ -14,7 +14,7 @@ const shortestHome = 20_000;  // µs; shows the operations around a short failur
 const changeTakes = 180;   // ms
 
 export class Stage {
-  readonly scene: Scene;
+  readonly picture: Picture;
   found: Found | null = null;
   foundAt = -1;
   private listeners: (() => void)[] = [];
@@ -28,7 +28,7 @@ export class Stage {
     const index = new Lanes(doc, ops);
     const story = doc.stories[0] ?? null;
     const width = lanes.clientWidth;
-    this.scene = {
+    this.picture = {
       doc, ops, lanes: index, messages, story, from: 0, to: doc.end,
       selected: null, hovered: null, now: null, showMessages: false, matches: null,
       layout: layOut(doc, index, story, width), width, colours: readColours(), hits: [],
@@ -45,8 +45,8 @@ export class Stage {
   // Draws immediately. Other files call `changed`, which draws at most once per
   // frame.
   draw() {
-    drawLanes(this.lanes, this.scene);
-    drawOverview(this.overview, this.scene);
+    drawLanes(this.lanes, this.picture);
+    drawOverview(this.overview, this.picture);
   }
 
   changed() {
@@ -60,7 +60,7 @@ export class Stage {
 
   // Call this after the width, the theme or the explanation changed.
   fit() {
-    const s = this.scene;
+    const s = this.picture;
     s.width = this.lanes.clientWidth;
     s.colours = readColours();
     s.layout = layOut(this.doc, s.lanes, s.story, s.width);
@@ -69,43 +69,43 @@ export class Stage {
 
   // ---- time ----
   go(from: number, to: number, now = false) {
-    const { scene, doc } = this;
+    const { picture, doc } = this;
     const span = Math.max(shortestView, Math.min(to - from, doc.end * 1.02));
     let start = (from + to - span) / 2;
     start = Math.min(Math.max(start, -doc.end * 0.01), doc.end * 1.01 - span);
     const end = start + span;
     cancelAnimationFrame(this.animation);
     if (now || matchMedia('(prefers-reduced-motion: reduce)').matches) {
-      scene.from = start;
-      scene.to = end;
+      picture.from = start;
+      picture.to = end;
       this.changed();
       return;
     }
-    const old = { from: scene.from, to: scene.to };
+    const old = { from: picture.from, to: picture.to };
     const began = performance.now();
     const step = (time: number) => {
       const part = Math.min(1, Math.max(0, time - began) / changeTakes);
       const eased = 1 - (1 - part) ** 3;
-      scene.from = old.from + (start - old.from) * eased;
-      scene.to = old.to + (end - old.to) * eased;
+      picture.from = old.from + (start - old.from) * eased;
+      picture.to = old.to + (end - old.to) * eased;
       this.draw();
       if (part < 1) this.animation = requestAnimationFrame(step); else this.changed();
     };
     this.animation = requestAnimationFrame(step);
   }
-  zoom(factor: number, around = (this.scene.from + this.scene.to) / 2, now = false) {
-    const { from, to } = this.scene;
+  zoom(factor: number, around = (this.picture.from + this.picture.to) / 2, now = false) {
+    const { from, to } = this.picture;
     this.go(around - (around - from) * factor, around + (to - around) * factor, now);
   }
   move(part: number) {
-    const { from, to } = this.scene;
+    const { from, to } = this.picture;
     this.go(from + (to - from) * part, to + (to - from) * part);
   }
   everything() { this.go(0, this.doc.end); }
   // Shows the time range of the failure. If there is no failure, shows the time
   // range of the load, because little happens after the load.
   home(now = false) {
-    const { story } = this.scene;
+    const { story } = this.picture;
     if (!story) return this.go(0, Math.min(this.doc.end, this.doc.load * 1.04), now);
     const from = Math.max(0, story.from);  // the preload is drawn at time 0
     const span = story.to - from;
@@ -115,45 +115,45 @@ export class Stage {
 
   // ---- selection ----
   tell(story: Story) {
-    if (this.scene.story === story) return;
-    Object.assign(this.scene, { story, selected: null, hovered: null });
+    if (this.picture.story === story) return;
+    Object.assign(this.picture, { story, selected: null, hovered: null });
     this.fit();
     this.home();
   }
   hover(thing: Thing | null) {
-    if (same(thing, this.scene.hovered)) return;
-    this.scene.hovered = thing;
+    if (same(thing, this.picture.hovered)) return;
+    this.picture.hovered = thing;
     this.changed();
   }
   // Selecting the selected object again zooms in on it.
   select(thing: Thing | null) {
-    const again = same(thing, this.scene.selected);
-    this.scene.selected = thing;
+    const again = same(thing, this.picture.selected);
+    this.picture.selected = thing;
     if (thing?.kind === 'evidence') this.go(...this.doc.evidence[thing.at].view);
     else if (thing && again) this.closeUp();
     else if (thing) this.bringIntoView(thing);
     this.changed();
   }
   private extent(thing: Thing | null): [number, number] | null {
-    const at = target(this.scene, thing);
-    const { ops } = this.scene;
+    const at = target(this.picture, thing);
+    const { ops } = this.picture;
     if (at?.kind === 'op') return [ops.call[at.at], ops.end[at.at]];
     if (at?.kind === 'fault') return [this.doc.faults[at.at].from, this.doc.faults[at.at].to];
     if (at?.kind === 'role') {
-      const t = thing?.kind === 'step' ? this.scene.story!.steps[thing.at].t : this.doc.roles[at.at][1];
+      const t = thing?.kind === 'step' ? this.picture.story!.steps[thing.at].t : this.doc.roles[at.at][1];
       return [t - 15_000, t + 15_000];
     }
     return null;
   }
   closeUp() {
-    const extent = this.extent(this.scene.selected);
+    const extent = this.extent(this.picture.selected);
     if (!extent) return;
     const span = Math.max(2000, extent[1] - extent[0]);
     this.go(extent[0] - span * 0.5, extent[1] + span * 0.7);
   }
   private bringIntoView(thing: Thing) {
     const extent = this.extent(thing);
-    const { from, to } = this.scene;
+    const { from, to } = this.picture;
     if (!extent) return;
     const tooClose = to - from < 20_000 && thing.kind === 'step';
     if (!tooClose && extent[0] >= from && extent[0] <= to) return;
@@ -164,9 +164,9 @@ export class Stage {
   // Selects the next step of the explanation. In a run without a failure,
   // selects the next piece of evidence.
   nextStep(by: number) {
-    const kind = this.scene.story ? 'step' : 'evidence';
-    const count = this.scene.story?.steps.length ?? this.doc.evidence.length;
-    const { selected } = this.scene;
+    const kind = this.picture.story ? 'step' : 'evidence';
+    const count = this.picture.story?.steps.length ?? this.doc.evidence.length;
+    const { selected } = this.picture;
     const at = selected?.kind === kind ? selected.at : by > 0 ? -1 : count;
     const next = Math.min(count - 1, Math.max(0, at + by));
     if (count && next !== at) this.select({ kind, at: next });
@@ -175,42 +175,42 @@ export class Stage {
     const faults = this.doc.faults.map((_, i) => i).filter((i) => this.doc.faults[i].fired)
       .sort((a, b) => this.doc.faults[a].from - this.doc.faults[b].from);
     if (!faults.length) return;
-    const now = target(this.scene, this.scene.selected);
+    const now = target(this.picture, this.picture.selected);
     let at = now?.kind === 'fault' ? faults.indexOf(now.at) : by > 0 ? -1 : 0;
     at = (at + by + faults.length) % faults.length;
     this.select({ kind: 'fault', at: faults[at] });
   }
   // Marks the playback position, and keeps it in view.
   showTime(now: number | null) {
-    const { from, to } = this.scene;
-    this.scene.now = now;
+    const { from, to } = this.picture;
+    this.picture.now = now;
     if (now !== null && (now < from || now > to)) this.go(now - (to - from) * 0.1, now + (to - from) * 0.9, true);
     this.redraw();
   }
   toggleMessages() {
-    this.scene.showMessages = !this.scene.showMessages;
+    this.picture.showMessages = !this.picture.showMessages;
     this.changed();
   }
 
   // ---- search ----
   search(query: string) {
-    this.found = find(query, this.doc, this.scene.ops);
+    this.found = find(query, this.doc, this.picture.ops);
     this.foundAt = -1;
-    this.scene.matches = this.found?.mask ?? null;
+    this.picture.matches = this.found?.mask ?? null;
     this.changed();
   }
   nextFound(by: number) {
     const rows = this.found?.rows ?? [];
     if (!rows.length) return;
-    const { ops, from } = this.scene;
+    const { ops, from } = this.picture;
     if (this.foundAt < 0) {
       const first = rows.findIndex((row) => ops.call[row] >= from);
       this.foundAt = (first < 0 ? 0 : first) - (by > 0 ? 1 : 0);
     }
     this.foundAt = (this.foundAt + by + rows.length) % rows.length;
     const row = rows[this.foundAt];
-    this.scene.selected = { kind: 'op', at: row };
-    const span = Math.min(this.scene.to - this.scene.from, 200_000);
+    this.picture.selected = { kind: 'op', at: row };
+    const span = Math.min(this.picture.to - this.picture.from, 200_000);
     this.go(ops.call[row] - span / 2, ops.call[row] + span / 2);
     this.changed();
   }

@@ -1,7 +1,7 @@
 // Connects the text of the page with the picture: a click on a step, a piece of
 // evidence or a fault selects it in the picture. The text itself is plain HTML
 // and needs no script.
-import { same, target, type Thing } from './scene';
+import { same, target, type Thing } from './picture';
 import type { Stage } from './stage';
 
 export async function copyCommand() {
@@ -49,13 +49,13 @@ export function tieText(stage: Stage) {
   }));
   let last: Thing | null = null;
   stage.listen(() => {
-    const { selected, story } = stage.scene;
+    const { selected, story } = stage.picture;
     if (same(selected, last)) return;
     last = selected;
     const told = stage.doc.stories.indexOf(story!);
     for (const { button, thing, story: of } of buttons) {
       const on = (of < 0 || of === told) &&
-        (same(thing, selected) || (thing.kind === 'fault' && same(thing, target(stage.scene, selected))));
+        (same(thing, selected) || (thing.kind === 'fault' && same(thing, target(stage.picture, selected))));
       if (on) button.setAttribute('aria-current', 'true'); else button.removeAttribute('aria-current');
       if (on && thing.kind !== 'fault') button.scrollIntoView({ block: 'nearest' });
     }

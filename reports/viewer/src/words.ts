@@ -40,7 +40,7 @@ export const workNames = ['writes tables', 'merges tables', 'writes a checkpoint
   'installs a snapshot', 'disk queue'];
 
 const roles: Record<string, string> = {
-  candidate: 'asks for votes', paused: 'stands still', peer: 'serves',
+  peer: 'serves',
 };
 // Names for a role, longest first. The caller uses the first that fits.
 export const roleNames = (role: Role) => [roleName(role), ...(role[3] === 'leader' ? ['leads'] : [])];

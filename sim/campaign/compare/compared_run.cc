@@ -159,7 +159,7 @@ std::string DefectOf(const sim::JudgedRun& run) {
     // We do not know what another system guarantees, so we only measure it.
     const bool measured =
         IsOfCheck(broken.result) && !sim::TraitsOf(run.scenario).transparent;
-    if (!broken.excused && !no_bug && !measured) return TextOf(run, broken);
+    if (!broken.waived && !no_bug && !measured) return TextOf(run, broken);
   }
   if (run.result.end == sim::RunEnd::kEventLimit) {
     return "the run passed its limit of events";
@@ -179,7 +179,7 @@ void NoteUnmet(const sim::JudgedRun& run, ComparedRun* compared) {
     const bool limit =
         Info(broken.result.rule).kind == sim::RuleKind::kExpectation;
     const bool told = !compared->defect.empty() || !compared->dead.empty();
-    if (broken.excused || (told && !limit)) continue;
+    if (broken.waived || (told && !limit)) continue;
     compared->unmet = limit ? SummaryOf(run, broken) : TextOf(run, broken);
     return;
   }

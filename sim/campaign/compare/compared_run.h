@@ -13,7 +13,7 @@
 
 namespace wringer::cli {
 
-// Checks the same guarantees for every design, whether the design promises
+// Checks the same guarantees for every design, whether the design guarantees
 // them or not. For example, reads at a weak level are also checked for
 // linearizability.
 reports::ComparedRun MeasureDesign(const sim::Scenario& scenario,

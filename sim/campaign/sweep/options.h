@@ -19,12 +19,12 @@ struct SwarmFlags {
 };
 
 // How a campaign (the runs of a sweep or a comparison) is spread over processes
-// and machines. Here a shard is one such process, not a range of keys.
-struct ShardFlags {
-  std::string runner;        // --runner: local, slurm or parallel
-  std::uint64_t shards = 0;  // --shards; 0: this process makes all runs
-  std::string hosts;         // --sshlogin: a file of hosts for parallel
-  std::string shard;         // --shard K/N: make only these runs
+// and machines.
+struct PartFlags {
+  std::string runner;       // --runner: local, slurm or parallel
+  std::uint64_t parts = 0;  // --parts; 0: this process makes all runs
+  std::string hosts;        // --sshlogin: a file of hosts for parallel
+  std::string part;         // --part K/N: make only these runs
 };
 
 struct CompareOptions {
@@ -40,7 +40,7 @@ struct CompareOptions {
   int workers = 0;                     // 0: one for each core
   std::string format = "text";         // text | json | csv | md
   std::string html;                    // write the HTML page here
-  ShardFlags shards;
+  PartFlags parts;
   std::string resume;  // reuse the runs of this results directory
 };
 

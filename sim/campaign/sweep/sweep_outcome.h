@@ -23,8 +23,8 @@ struct SweepOutcome {
   std::uint64_t torn = 0;
   // Runs without a record; see Campaign::lost.
   std::vector<sim::PlannedRun> lost;
-  // Parts of the campaign (shards) that did not finish their runs.
-  std::vector<sim::Shard> missing;
+  // Parts of the campaign that did not finish their runs.
+  std::vector<sim::Part> missing;
   std::int64_t real_ns = 0;  // elapsed real time of this process
   int workers = 1;
   bool interrupted = false;
@@ -35,7 +35,7 @@ struct SweepOutcome {
   std::string command;   // repeats the sweep
   std::string folder;    // results folder; empty: nothing was saved
   std::string baseline;  // the results compared with; empty: none
-  // True if the user gave the baseline. Then the kinds of failure in the
+  // True if the user gave the baseline. Then the failure buckets in the
   // baseline do not fail this sweep.
   bool baseline_asked = false;
   std::vector<sim::ComparedKind> kinds;
@@ -47,7 +47,7 @@ struct SweepOutcome {
 
   // Paths of the HTML pages about failures, by ComparedKind::Id().
   std::map<std::string, std::string> pages;
-  // Kinds of failure whose repeated run had another digest or fingerprint.
+  // Failure buckets whose repeated run had another digest or fingerprint.
   std::vector<std::string> unstable;
 
   // Kinds of fault that never had an effect; see kFiredOften.

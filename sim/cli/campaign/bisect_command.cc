@@ -55,7 +55,7 @@ std::string CommitLine(const std::string& folder) {
 // Returns the violations in the output of `run --json`. Returns an empty list
 // for any other text.
 std::vector<std::string> ViolationsIn(const std::string& document,
-                                      bool with_excused = true) {
+                                      bool with_waived = true) {
   std::vector<std::string> ids;
   const auto run = reports::ParseJson(document);
   const reports::Json* verdict = run.ok() ? run->Find("verdict") : nullptr;
@@ -63,8 +63,9 @@ std::vector<std::string> ViolationsIn(const std::string& document,
       verdict != nullptr ? verdict->Find("violations") : nullptr;
   if (all == nullptr) return ids;
   for (const reports::Json& one : all->items) {
-    const reports::Json* excused = one.Find("excused");
-    if (!with_excused && excused != nullptr && excused->boolean) continue;
+    const reports::Json* waived = one.Find("waived");
+    if (waived == nullptr) waived = one.Find("excused");  // before 0.2.0
+    if (!with_waived && waived != nullptr && waived->boolean) continue;
     const reports::Json* id = one.Find("id");
     if (id != nullptr) ids.push_back(id->text);
   }
@@ -112,7 +113,7 @@ int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
     if (died && expected != "engine/crash") {
       return Skip(absl::StrCat("crashes instead of showing ", expected));
     }
-    const auto others = ViolationsIn(ended.out, /*with_excused=*/false);
+    const auto others = ViolationsIn(ended.out, /*with_waived=*/false);
     if (!shown && !others.empty()) {
       return Skip(absl::StrCat("shows ", others[0], " instead of ", expected));
     }

@@ -126,7 +126,7 @@ int Doctor(const CommonOptions& common, const DoctorOptions& options) {
   examination.Begin("stored digests");
   examination.Add(CheckStoredDigests());
   examination.Begin("every kind of fault, active and disabled");
-  examination.Add(CheckBites());
+  examination.Add(CheckFaultKinds());
   examination.Begin("a planted bug, and the same runs without it");
   examination.Add(CheckCanary());
   examination.Begin("workers that crash, hang or use too much memory");

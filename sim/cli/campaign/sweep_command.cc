@@ -1,5 +1,5 @@
 // wringer sweep: runs many seeds of many scenarios in worker processes and
-// reports the kinds of failure. The results are recorded, so a sweep can be
+// reports the failure buckets. The results are recorded, so a sweep can be
 // killed and resumed.
 
 #include <algorithm>
@@ -18,7 +18,7 @@
 #include "sim/campaign/campaign.h"
 #include "sim/campaign/sweep/build_id.h"
 #include "sim/campaign/sweep/host.h"
-#include "sim/cli/campaign/shards.h"
+#include "sim/cli/campaign/parts.h"
 #include "sim/cli/campaign/sweep_files.h"
 #include "sim/cli/campaign/sweep_plan.h"
 #include "sim/cli/campaign/sweep_report.h"
@@ -32,7 +32,7 @@
 namespace wringer::cli {
 namespace {
 
-// For at most this many kinds of failure, one run is repeated to verify the
+// For at most this many failure buckets, one run is repeated to verify the
 // printed replay command.
 constexpr std::size_t kVerifiedKinds = 16;
 constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
@@ -57,7 +57,7 @@ int ExitCodeOf(const absl::Status& status) {
 
 bool CanBeGuided(const SweepOptions& sweep) {
   return (sweep.runs || sweep.real_ns) && !sweep.last_seed &&
-         sweep.shards.shards == 0 && sweep.shards.shard.empty() &&
+         sweep.parts.parts == 0 && sweep.parts.part.empty() &&
          sweep.corpus.empty() && sweep.scenarios.size() <= 1;
 }
 
@@ -67,7 +67,7 @@ class Sweep {
       : common_(common), options_(std::move(options)) {}
 
   int Run() {
-    // --runs 0 only creates the results folder. Other processes (shards of the
+    // --runs 0 only creates the results folder. Other processes (parts of the
     // campaign) execute the runs later.
     const bool only_prepare = options_.runs == 0u && options_.resume.empty();
     if (only_prepare) options_.runs.reset();
@@ -87,8 +87,8 @@ class Sweep {
         [this](const sim::PlannedScenario& s, std::uint64_t seed) {
           return Judged(s, seed);
         });
-    const bool sharded = options_.shards.shards > 0;
-    if (!options_.resume.empty() || sharded) {
+    const bool divided = options_.parts.parts > 0;
+    if (!options_.resume.empty() || divided) {
       const absl::Status resumed = campaign_->Resume(
           options_.force, [this](const sim::RunRecord& record, bool) {
             Sample(record);
@@ -98,8 +98,8 @@ class Sweep {
           });
       if (!resumed.ok()) return ExitCodeOf(resumed);
     }
-    if (ShardOf(options_.shards)) {
-      return RunOneShard(common_, options_.shards, campaign_.get());
+    if (PartOf(options_.parts)) {
+      return RunOnePart(common_, options_.parts, campaign_.get());
     }
     FirstLine();
     SweepScreen screen(common_, &campaign_->tally(), campaign_->resumed(),
@@ -109,7 +109,7 @@ class Sweep {
       screen.OnRecord(record, new_kind);
       Sample(record);
     };
-    const absl::Status ran = sharded ? RunAllShards(on_record, &screen)
+    const absl::Status ran = divided ? RunAllParts(on_record, &screen)
                                      : campaign_->Run(on_record, [&] {
                                          screen.Tick();
                                          return interrupted == 0;
@@ -118,21 +118,21 @@ class Sweep {
     if (!ran.ok()) return ExitCodeOf(ran);
     if (OnlyCollects() && campaign_->tally().runs != plan_->size()) FindGaps();
     const int code = Conclude(screen.real_ns());
-    if (interrupted == 0) ComplainOfMissing(missing_, Sharded());
+    if (interrupted == 0) ComplainOfMissing(missing_, Divided());
     return code;
   }
 
  private:
   bool OnlyCollects() const {
-    return options_.shards.shards == 0 &&
+    return options_.parts.parts == 0 &&
            (options_.real_ns == 0 || options_.runs == 0u);
   }
 
   // For a process that only collects: finds the runs that should have a record.
   void FindGaps() {
-    missing_ = UnendedShards(*results_);
-    const std::vector<sim::Shard> ended = EndedShards(*results_);
-    for (const sim::Shard& shard : ended) campaign_->FindLostOf(shard);
+    missing_ = UnendedParts(*results_);
+    const std::vector<sim::Part> ended = EndedParts(*results_);
+    for (const sim::Part& part : ended) campaign_->FindLostOf(part);
     unfinished_ = ended.empty() && !options_.began_with_budget && LacksRuns();
   }
 
@@ -183,41 +183,41 @@ class Sweep {
     }
   }
 
-  ShardedCampaign Sharded() const {
-    ShardedCampaign sharded;
-    sharded.campaign = campaign_.get();
-    sharded.results = &*results_;
-    sharded.workers = options_.workers;
-    sharded.words = {"sweep", "--resume", results_->path()};
-    sharded.collect = ResumeLine();
+  DividedCampaign Divided() const {
+    DividedCampaign divided;
+    divided.campaign = campaign_.get();
+    divided.results = &*results_;
+    divided.workers = options_.workers;
+    divided.words = {"sweep", "--resume", results_->path()};
+    divided.collect = ResumeLine();
     const auto add = [&](const char* flag, const std::string& value) {
-      sharded.words.insert(sharded.words.end(), {flag, value});
+      divided.words.insert(divided.words.end(), {flag, value});
     };
     if (options_.worker_bytes) {
       add("--worker-memory", absl::StrCat(*options_.worker_bytes, "B"));
     }
     if (options_.run_ns)
       add("--run-limit", absl::StrCat(*options_.run_ns, "ns"));
-    if (options_.force) sharded.words.push_back("--force");
-    // If this process only collects, a missing shard uses the stored budget.
+    if (options_.force) divided.words.push_back("--force");
+    // If this process only collects, a missing part uses the stored budget.
     if (OnlyCollects()) {
-      sharded.collect += " --for 0s";
-      return sharded;
+      divided.collect += " --for 0s";
+      return divided;
     }
     if (options_.real_ns) {
-      // Local shards run one after another, so they share the time.
-      const ShardFlags& flags = options_.shards;
+      // Local parts run one after another, so they share the time.
+      const PartFlags& flags = options_.parts;
       const bool local = flags.runner.empty() || flags.runner == "local";
       const auto turns =
-          local && flags.shards > 0 ? std::int64_t(flags.shards) : 1;
+          local && flags.parts > 0 ? std::int64_t(flags.parts) : 1;
       add("--for", absl::StrCat(*options_.real_ns / turns, "ns"));
-      absl::StrAppend(&sharded.collect, " --for 0s");
+      absl::StrAppend(&divided.collect, " --for 0s");
     }
     if (options_.runs) {
       add("--runs", absl::StrCat(*options_.runs));
-      absl::StrAppend(&sharded.collect, " --runs ", *options_.runs);
+      absl::StrAppend(&divided.collect, " --runs ", *options_.runs);
     }
-    return sharded;
+    return divided;
   }
 
   std::string ResumeLine() const {
@@ -225,28 +225,27 @@ class Sweep {
                         ShellQuoted(results_->path()));
   }
 
-  absl::Status RunAllShards(const sim::Campaign::OnRecord& on_record,
-                            SweepScreen* screen) {
-    const std::uint64_t count = options_.shards.shards;
+  absl::Status RunAllParts(const sim::Campaign::OnRecord& on_record,
+                           SweepScreen* screen) {
+    const std::uint64_t count = options_.parts.parts;
     WR_ASSIGN_OR_RETURN(
-        missing_, RunShards(options_.shards, Sharded(), on_record,
-                            [&](std::uint64_t ended) {
-                              screen->SetNote(absl::StrCat(ended, " of ", count,
-                                                           " shards complete"));
-                              screen->Tick();
-                            }));
+        missing_, RunParts(options_.parts, Divided(), on_record,
+                           [&](std::uint64_t ended) {
+                             screen->SetNote(absl::StrCat(ended, " of ", count,
+                                                          " parts complete"));
+                             screen->Tick();
+                           }));
     return absl::OkStatus();
   }
 
   // Checks the arguments, makes the plan, and opens or creates the results
   // directory.
   int Prepare() {
-    const int flags =
-        CheckShardFlags(options_.shards, !options_.resume.empty());
+    const int flags = CheckPartFlags(options_.parts, !options_.resume.empty());
     if (flags != kHeld) return flags;
     if (!options_.resume.empty()) {
       absl::StatusOr<sim::ResultsDir> results =
-          OpenResults(options_.resume, options_.shards);
+          OpenResults(options_.resume, options_.parts);
       if (!results.ok()) return Complain(results.status().message());
       results_.emplace(std::move(*results));
       const absl::Status read =
@@ -256,7 +255,7 @@ class Sweep {
     if (options_.guided && !CanBeGuided(options_)) {
       return Complain(
           "--guided chooses the seeds itself: give --runs or --for, at most "
-          "one scenario, and neither --seeds, --shards nor --corpus");
+          "one scenario, and neither --seeds, --parts nor --corpus");
     }
     if (options_.seeds_from_commit) {
       const auto seed = SeedOfCommit();
@@ -282,7 +281,7 @@ class Sweep {
       };
       if (results_ && (own("") || own("findings.json"))) {
         return Complain(
-            "--baseline is the resumed sweep itself, so it would excuse every "
+            "--baseline is the resumed sweep itself, so it would accept every "
             "failure",
             "omit --baseline: --resume uses that of the first start");
       }
@@ -335,16 +334,16 @@ class Sweep {
     if (options_.run_ns) limits.pool.job_real_ns = *options_.run_ns;
     limits.real_ns = options_.real_ns;
     limits.runs = options_.runs;
-    limits.shard = ShardOf(options_.shards);
+    limits.part = PartOf(options_.parts);
     limits.build = BuildId();
     limits.guide = guide_.get();
     return limits;
   }
 
-  // Returns the number of workers. With shards that number is not known, so
+  // Returns the number of workers. With parts that number is not known, so
   // returns how many runs executed in parallel on average.
   int UsedWorkers(std::int64_t real_ns) const {
-    if (options_.shards.shards == 0) return Workers();
+    if (options_.parts.parts == 0) return Workers();
     return static_cast<int>(std::max<std::int64_t>(
         1, campaign_->tally().real_ns / std::max<std::int64_t>(1, real_ns)));
   }
@@ -374,10 +373,10 @@ class Sweep {
     std::string line = absl::StrCat(
         BuildLine(), "   ", Counted(plan_->scenarios().size(), "scenario"),
         "   seeds from ", SeedText(options_.first_seed), "   ");
-    const std::uint64_t shards = options_.shards.shards;
-    const std::uint64_t parts = shards > 0 ? shards : std::uint64_t(Workers());
-    absl::StrAppend(&line, parts, shards > 0 ? " shard" : " worker",
-                    parts == 1 ? "\n" : "s\n");
+    const std::uint64_t parts = options_.parts.parts;
+    const std::uint64_t count = parts > 0 ? parts : std::uint64_t(Workers());
+    absl::StrAppend(&line, count, parts > 0 ? " part" : " worker",
+                    count == 1 ? "\n" : "s\n");
     if (campaign_->resumed() > 0) {
       absl::StrAppend(&line, "  continues after ",
                       CountText(campaign_->resumed()), " completed runs in ",
@@ -457,8 +456,7 @@ class Sweep {
     } else if (!options_.jsonl) {
       Out(SweepText(outcome, StyleFor(common_, 1)));
       if (outcome.interrupted) {
-        Out(absl::StrCat("  ", ResumeLine(), ShardWords(options_.shards),
-                         "\n"));
+        Out(absl::StrCat("  ", ResumeLine(), PartWords(options_.parts), "\n"));
       }
     }
     if (options_.github) {
@@ -474,7 +472,7 @@ class Sweep {
         outcome->baseline_asked ? baseline_ : FormerSweep(outcome->folder);
     outcome->baseline = baseline.place;
     outcome->kinds = sim::CompareKinds(outcome->tally->kinds, baseline.kinds);
-    // A kind of failure is "gone" if only the baseline has it. An incomplete
+    // A failure bucket is "gone" if only the baseline has it. An incomplete
     // sweep reports no kind as gone, because a missing run might show it.
     const bool complete = !outcome->interrupted && missing_.empty() &&
                           outcome->lost.empty() && outcome->NeverRan() == 0 &&
@@ -483,8 +481,8 @@ class Sweep {
       return listed.status == sim::KindStatus::kGone && !complete;
     });
     WR_RETURN_IF_ERROR(KeepFindings(options_, *results_, outcome));
-    // The corpus seeds are part of the plan. Do not change them while shards
-    // are missing, because those shards still need the same plan.
+    // The corpus seeds are part of the plan. Do not change them while parts
+    // are missing, because those parts still need the same plan.
     if (!options_.corpus.empty() && missing_.empty()) {
       WR_RETURN_IF_ERROR(UpdateCorpus(options_, *outcome));
     }
@@ -498,9 +496,9 @@ class Sweep {
   SweepBaseline baseline_;                 // given by --baseline
   std::unique_ptr<sim::SeedGuide> guide_;  // --guided
   std::unique_ptr<sim::Campaign> campaign_;
-  std::vector<sim::Shard> missing_;  // shards that did not end
-  bool unfinished_ = false;          // see SweepOutcome
-  fiber::StackReserve stacks_;       // used in workers
+  std::vector<sim::Part> missing_;  // parts that did not end
+  bool unfinished_ = false;         // see SweepOutcome
+  fiber::StackReserve stacks_;      // used in workers
   std::set<std::pair<std::uint64_t, std::string>> sample_;    // seed and path
   std::set<std::pair<std::uint64_t, std::string>> outdated_;  // see IsOutdated
 };

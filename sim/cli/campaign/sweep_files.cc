@@ -27,7 +27,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A capsule is saved for at most this many kinds of failure, because each
+// A capsule is saved for at most this many failure buckets, because each
 // capsule takes two runs.
 constexpr std::size_t kCapsulesMost = 16;
 
@@ -64,14 +64,14 @@ std::string SubjectOf(const std::string& folder) {
   return subject;
 }
 
-// False if the sweep in `folder` was interrupted, or has lost runs or shards.
+// False if the sweep in `folder` was interrupted, or has lost runs or parts.
 bool IsComplete(const std::string& folder) {
   const auto json =
       reports::ParseJson(ReadFile(folder + "/summary.json").value_or(""));
   if (!json.ok()) return false;
   const reports::Json* code = json->Find("exit_code");
   const reports::Json* lost = json->Find("lost");
-  const reports::Json* missing = json->Find("missing_shards");
+  const reports::Json* missing = json->Find("missing_parts");
   return code != nullptr && code->magnitude != kInterrupted &&
          lost != nullptr && lost->magnitude == 0 && missing != nullptr &&
          missing->items.empty();

@@ -29,7 +29,7 @@ absl::StatusOr<SweepBaseline> ReadBaseline(const std::string& path);
 SweepBaseline FormerSweep(const std::string& folder);
 
 // Saves what a user needs to repeat the failures of a sweep. Many runs can fail
-// in the same way, so one run is the example for each kind of failure. Each
+// in the same way, so one run is the example for each failure bucket. Each
 // kind gets a folder in `results`, with the resolved scenario of this run. The
 // first 16 kinds also get a capsule, the history and a trace, if their run can
 // be repeated and the sweep was not interrupted. The number is limited because
@@ -50,7 +50,7 @@ absl::Status WriteSummaries(const SweepOptions& options,
 std::string ReplayBySeed(const SweepOptions& options, const std::string& path,
                          std::uint64_t seed);
 
-// Adds the seed of each kind of failure to the corpus.
+// Adds the seed of each failure bucket to the corpus.
 absl::Status UpdateCorpus(const SweepOptions& options,
                           const SweepOutcome& outcome);
 

@@ -86,7 +86,7 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
   json->End();
 }
 
-// Returns the first kind of failure that makes the scenario at `path` fail,
+// Returns the first failure bucket that makes the scenario at `path` fail,
 // with a run of this scenario as its example.
 std::optional<ComparedKind> BlamedKind(const SweepOutcome& o,
                                        const std::string& path) {
@@ -159,8 +159,8 @@ reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
   if (!o.lost.empty()) {
     absl::StrAppend(&c.failure_text, Plural(o.lost.size(), "run"), " lost\n");
   }
-  for (const sim::Shard& shard : o.missing) {
-    absl::StrAppend(&c.failure_text, "shard ", shard.number, " is missing\n");
+  for (const sim::Part& part : o.missing) {
+    absl::StrAppend(&c.failure_text, "part ", part.number, " is missing\n");
   }
   if (o.tally->runs == 0) c.failure_text += "0 runs prove nothing\n";
   // CI systems show skipped cases as a success, but such a sweep is none.
@@ -200,8 +200,8 @@ std::string SweepJson(const SweepOutcome& o) {
   json.Field("never_fired", o.never_fired);
   json.Field("not_deterministic", o.unstable);
   json.Field("lost", std::uint64_t{o.lost.size()});
-  json.Key("missing_shards").Array();
-  for (const sim::Shard& shard : o.missing) json.Uint(shard.number);
+  json.Key("missing_parts").Array();
+  for (const sim::Part& part : o.missing) json.Uint(part.number);
   json.End();
   json.Key("environment").Object().Field("real_ns", o.real_ns);
   json.Field("runs_real_ns", t.real_ns).Field("runs_cpu_ns", t.cpu_ns);

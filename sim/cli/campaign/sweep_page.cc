@@ -1,4 +1,4 @@
-// Writes the result of a sweep as an HTML page: the kinds of failure, how many
+// Writes the result of a sweep as an HTML page: the failure buckets, how many
 // runs it takes to find each, and which faults and marks the runs reached.
 #include <algorithm>
 #include <filesystem>
@@ -61,7 +61,7 @@ std::string PageHeader(const SweepOutcome& o) {
   const sim::Tally& t = *o.tally;
   const std::vector<std::string> never = t.NeverChecked();
   const std::string verdict = SweepVerdict(o);
-  // In "FAIL   2 kinds of failure", skip the first word: `flag` already shows
+  // In "FAIL   2 failure buckets", skip the first word: `flag` already shows
   // it.
   const std::size_t rest = verdict.find("   ");
   const std::string head =
@@ -115,7 +115,7 @@ std::string KindRow(const SweepOutcome& o, const ComparedKind& listed,
 std::string Kinds(const SweepOutcome& o, const std::string& folder) {
   if (o.kinds.empty()) return "";
   std::string out =
-      "<section class=\"kinds\"><h2 id=\"kinds\">Kinds of failure</h2>\n"
+      "<section class=\"kinds\"><h2 id=\"kinds\">Failure buckets</h2>\n"
       "<table aria-labelledby=\"kinds\"><thead><tr><th>since the last sweep"
       "</th><th>what happened, and how to repeat it</th><th>runs</th>"
       "<th>seeds until found</th></tr></thead><tbody>\n";
@@ -192,8 +192,8 @@ std::string RarePaths(const SweepOutcome& o) {
     marks.emplace_back(runs, mark);
   absl::c_sort(marks);
   std::string out =
-      "<section><h2 id=\"marks\">Rare paths of the code</h2>\n<table "
-      "aria-labelledby=\"marks\"><thead><tr><th>path</th><th>reached in</th>"
+      "<section><h2 id=\"marks\">Coverage probes</h2>\n<table "
+      "aria-labelledby=\"marks\"><thead><tr><th>probe</th><th>reached in</th>"
       "</tr></thead><tbody>\n";
   for (const auto& [runs, mark] : marks) {
     absl::StrAppend(&out, "<tr>", InTag("th", mark),

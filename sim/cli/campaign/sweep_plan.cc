@@ -268,8 +268,8 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   fill("model", &options->swarm.model);
   fill("feature", &options->swarm.feature);
   fill("corpus", &options->corpus);
-  // The remaining options are for the summary, which a shard does not write.
-  if (!options->shards.shard.empty()) return absl::OkStatus();
+  // The remaining options are for the summary, which a part does not write.
+  if (!options->parts.part.empty()) return absl::OkStatus();
   for (const auto& [name, file] : {std::pair("baseline", &options->baseline),
                                    std::pair("junit", &options->junit),
                                    std::pair("html", &options->html)}) {

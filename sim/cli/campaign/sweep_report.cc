@@ -58,15 +58,15 @@ std::string SpeedLines(const SweepOutcome& o) {
 
 std::string FaultsLine(const SweepOutcome& o) {
   std::size_t fired = 0;
-  std::size_t bit = 0;
+  std::size_t effective = 0;
   std::vector<std::string> quiet;
   for (const auto& [kind, n] : o.tally->faults) {
     if (n.fired > 0) ++fired;
-    if (n.effective > 0) ++bit;
+    if (n.effective > 0) ++effective;
     if (n.fired > 0 && n.effective == 0) quiet.push_back(kind);
   }
   std::string line = absl::StrCat(" faults   ", Plural(fired, "kind"),
-                                  " fired, ", bit, " had an effect");
+                                  " fired, ", effective, " had an effect");
   if (!quiet.empty()) absl::StrAppend(&line, "   no effect: ", SomeOf(quiet));
   return line + "\n";
 }
@@ -76,7 +76,7 @@ std::string MarksLine(const SweepOutcome& o) {
   const std::vector<std::string> missing =
       MarksNotReached(*o.plan, *o.tally, &possible);
   if (possible == 0) return "";
-  std::string line = absl::StrCat(" marks    ", possible - missing.size(),
+  std::string line = absl::StrCat(" probes   ", possible - missing.size(),
                                   " of ", possible, " reached");
   if (!missing.empty()) {
     absl::StrAppend(&line, "   not: ", SomeOf(missing));
@@ -120,16 +120,17 @@ std::string ChecksLine(const SweepOutcome& o) {
 }
 
 // Shows the share of answers that would have failed the run if they were wrong.
-// For the other answers, a fault would have excused the mistake.
+// For the other answers, a fault would have waived the mistake.
 std::string JudgedLine(const SweepOutcome& o) {
   std::string line;
   for (const auto& [model, judged] : o.tally->judged) {
-    absl::StrAppend(&line, line.empty() ? " judged   " : ", ", model, " ",
+    absl::StrAppend(&line, line.empty() ? " checked  " : ", ", model, " ",
                     reports::ShareText(judged.share()));
   }
   return line.empty()
              ? line
-             : line + " of the answers; the others are excused by faults\n";
+             : line +
+                   " of the answers; the others are waived because of faults\n";
 }
 
 std::string ResultsLine(const SweepOutcome& o) {
@@ -235,7 +236,7 @@ std::string SelfTestText(const SweepOutcome& o, const Style& style) {
                     "x and never had an effect\n");
   }
   for (const std::string& mark : o.marks_missed) {
-    absl::StrAppend(&text, "  ", sign, " mark     ", mark,
+    absl::StrAppend(&text, "  ", sign, " probe    ", mark,
                     " was expected, but no run reached it\n");
   }
   for (const std::string& fault : o.never_fired) {
@@ -254,10 +255,9 @@ std::string SelfTestText(const SweepOutcome& o, const Style& style) {
                     "outside twice (out of "
                     "memory?); --resume tries again\n");
   }
-  for (const sim::Shard& shard : o.missing) {
-    absl::StrAppend(&text, "  ", sign, " shard    ", shard.number, "/",
-                    shard.count,
-                    " did not end: some of its runs are missing\n");
+  for (const sim::Part& part : o.missing) {
+    absl::StrAppend(&text, "  ", sign, " part    ", part.number, "/",
+                    part.count, " did not end: some of its runs are missing\n");
   }
   return text;
 }
@@ -269,7 +269,7 @@ std::string SweepCounts(const SweepOutcome& o) {
   std::string text = absl::StrCat(CountText(t.passed()), " passed, ",
                                   CountText(t.failed), " failed");
   if (!t.kinds.empty()) {
-    absl::StrAppend(&text, " = ", Plural(t.kinds.size(), "kind"));
+    absl::StrAppend(&text, " in ", Plural(t.kinds.size(), "bucket"));
   }
   absl::StrAppend(&text, ", ", CountText(t.inconclusive), " inconclusive");
   if (t.untested > 0) {
@@ -318,7 +318,7 @@ std::string SweepVerdict(const SweepOutcome& o) {
       return "FAIL   not deterministic";
     case kFinding: {
       std::string text =
-          absl::StrCat("FAIL   ", Plural(kinds, "kind"), " of failure");
+          absl::StrCat("FAIL   ", Plural(kinds, "failure bucket"));
       if (!o.baseline.empty()) {
         absl::StrAppend(&text, ", ", o.Count(KindStatus::kNew), " new");
       }
@@ -326,7 +326,7 @@ std::string SweepVerdict(const SweepOutcome& o) {
     }
     case kToolFailed:
       if (!o.missing.empty()) {
-        return absl::StrCat("FAIL   ", Plural(o.missing.size(), "shard"),
+        return absl::StrCat("FAIL   ", Plural(o.missing.size(), "part"),
                             " missing");
       }
       return absl::StrCat("FAIL   ", Plural(o.lost.size(), "run"), " lost");
@@ -347,9 +347,8 @@ std::string SweepVerdict(const SweepOutcome& o) {
       break;
   }
   if (kinds == 0) return "PASS";
-  return absl::StrCat("PASS   nothing new; ", Plural(kinds, "kind"),
-                      " of failure ", kinds == 1 ? "was" : "were",
-                      " in the baseline, too");
+  return absl::StrCat("PASS   nothing new; ", Plural(kinds, "failure bucket"),
+                      kinds == 1 ? " was" : " were", " in the baseline, too");
 }
 
 std::string SweepText(const SweepOutcome& o, const Style& style) {

@@ -10,7 +10,7 @@
 
 namespace wringer::cli {
 
-// The statistics, the kinds of failure and, as the last line, the verdict.
+// The statistics, the failure buckets and, as the last line, the verdict.
 std::string SweepText(const SweepOutcome& outcome, const reports::Style& style);
 // One document (format wringer-sweep-1).
 std::string SweepJson(const SweepOutcome& outcome);
@@ -21,7 +21,7 @@ std::string SweepMarkdown(const SweepOutcome& outcome);
 std::string SweepPage(const SweepOutcome& outcome, const std::string& folder);
 // JUnit XML with one test case per scenario, not per seed.
 std::string SweepJUnit(const SweepOutcome& outcome);
-// Annotations for GitHub Actions: one per kind of failure that was seen, and
+// Annotations for GitHub Actions: one per failure bucket that was seen, and
 // one for a failed self-test.
 std::string SweepAnnotations(const SweepOutcome& outcome);
 
@@ -36,7 +36,7 @@ std::string SweepCounts(const SweepOutcome& outcome);
 // swarm changed.
 std::vector<std::string> NotTested(const SweepOutcome& outcome);
 
-// "FAIL   2 kinds of failure, 1 new".
+// "FAIL   2 failure buckets, 1 new".
 std::string SweepVerdict(const SweepOutcome& outcome);
 // A full description of one kind, for its KIND.txt, JUnit and annotations.
 std::string KindStory(const SweepOutcome& outcome,

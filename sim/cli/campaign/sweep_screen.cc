@@ -49,12 +49,13 @@ std::string SweepScreen::Line() const {
   std::string line = absl::StrCat(
       " ", Progress(), "   ", PerSecond(tally_.runs - resumed_, real), "/s   ",
       CountText(static_cast<std::uint64_t>(simulated / real)), "x real time");
-  absl::StrAppend(&line, "   no new mark for ", ClockText(real - new_mark_ns_));
+  absl::StrAppend(&line, "   no new probe for ",
+                  ClockText(real - new_mark_ns_));
   if (!note_.empty()) absl::StrAppend(&line, "   ", note_);
   const std::size_t kinds = tally_.kinds.size();
   if (kinds > 0) {
-    absl::StrAppend(&line, "   ", CountText(tally_.failed),
-                    " failed = ", Counted(kinds, "kind"));
+    absl::StrAppend(&line, "   ", CountText(tally_.failed), " failed in ",
+                    Counted(kinds, "bucket"));
   }
   if (tally_.inconclusive > 0) {
     absl::StrAppend(&line, "   ", tally_.inconclusive, " inconclusive");

@@ -1,5 +1,5 @@
 // Shows the progress of a sweep. On a terminal it redraws one line; in a log
-// it prints that line every half minute. Each new kind of failure gets its own
+// it prints that line every half minute. Each new failure bucket gets its own
 // line.
 #ifndef WR_SIM_CLI_CAMPAIGN_SWEEP_SCREEN_H_
 #define WR_SIM_CLI_CAMPAIGN_SWEEP_SCREEN_H_

@@ -214,7 +214,7 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
     check.checks = {reports::Check::kLinearizable};
   } else if (!history->scans().empty()) {
     check.checks.push_back(reports::Check::kScans);
-    check.promised.push_back(reports::Check::kScans);
+    check.guaranteed.push_back(reports::Check::kScans);
   }
   std::vector<CheckResult> results = reports::CheckHistory(*history, check);
   reports::AddTransactionChecks(*history, *TxnLevelOf(options), &results);

@@ -25,7 +25,7 @@ std::string FindingTitle(const reports::Finding& finding) {
 std::string CheckHeadline(const std::vector<CheckResult>& results) {
   const CheckStatus overall = reports::Overall(results);
   for (const CheckResult& result : results) {
-    if (!result.promised || result.status != overall) continue;
+    if (!result.guaranteed || result.status != overall) continue;
     if (overall == CheckStatus::kViolated) {
       return absl::StrCat("The history fails the check “", result.name, "”");
     }

@@ -26,7 +26,7 @@
 #include "sim/campaign/compare/tested.h"
 #include "sim/campaign/sweep/build_id.h"
 #include "sim/campaign/sweep/host.h"
-#include "sim/cli/campaign/shards.h"
+#include "sim/cli/campaign/parts.h"
 #include "sim/cli/compare/compare_screen.h"
 #include "sim/cli/compare_designs.h"
 #include "sim/cli/load.h"
@@ -151,10 +151,10 @@ class Compare {
   int Run() {
     if (const int code = Prepare(); code != kHeld) return code;
     const bool text = options_.format == "text" && !common_.json;
-    if (text && options_.shards.shard.empty()) FirstLine();
+    if (text && options_.parts.part.empty()) FirstLine();
     CatchInterrupts();
     const int ran = RunAll();
-    if (ran != kHeld || !options_.shards.shard.empty()) return ran;
+    if (ran != kHeld || !options_.parts.part.empty()) return ran;
     const int incomplete = interrupted != 0    ? kInterrupted
                            : !missing_.empty() ? kToolFailed
                                                : kHeld;
@@ -182,8 +182,7 @@ class Compare {
 
  private:
   int Prepare() {
-    const int flags =
-        CheckShardFlags(options_.shards, !options_.resume.empty());
+    const int flags = CheckPartFlags(options_.parts, !options_.resume.empty());
     if (flags != kHeld) return flags;
     if (common_.json && (options_.format == "csv" || options_.format == "md")) {
       return Complain(absl::StrCat("--json and --format ", options_.format,
@@ -431,18 +430,18 @@ class Compare {
       limits.pool.job_real_ns = std::max<std::int64_t>(
           limits.pool.job_real_ns, cell.scenario.run.limits.wall);
     }
-    limits.shard = ShardOf(options_.shards);
+    limits.part = PartOf(options_.parts);
     limits.build = BuildId();
     return limits;
   }
 
-  // Opens the results folder. Only --resume and --shards need it.
+  // Opens the results folder. Only --resume and --parts need it.
   absl::Status OpenFolder() {
     if (!options_.resume.empty()) {
       WR_ASSIGN_OR_RETURN(sim::ResultsDir results,
-                          OpenResults(options_.resume, options_.shards));
+                          OpenResults(options_.resume, options_.parts));
       results_.emplace(std::move(results));
-    } else if (options_.shards.shards > 0) {
+    } else if (options_.parts.parts > 0) {
       WR_ASSIGN_OR_RETURN(
           sim::ResultsDir results,
           sim::ResultsDir::Create(common_.out,
@@ -453,19 +452,19 @@ class Compare {
     return absl::OkStatus();
   }
 
-  ShardedCampaign Sharded(sim::Campaign* campaign) const {
-    ShardedCampaign sharded;
-    sharded.campaign = campaign;
-    sharded.results = &*results_;
-    sharded.workers = options_.workers;
-    sharded.words = CompareWords();
-    sharded.words.insert(sharded.words.end(), {"--resume", results_->path()});
-    sharded.collect = absl::StrCat(CompareLine(), " --resume ",
+  DividedCampaign Divided(sim::Campaign* campaign) const {
+    DividedCampaign divided;
+    divided.campaign = campaign;
+    divided.results = &*results_;
+    divided.workers = options_.workers;
+    divided.words = CompareWords();
+    divided.words.insert(divided.words.end(), {"--resume", results_->path()});
+    divided.collect = absl::StrCat(CompareLine(), " --resume ",
                                    ShellQuoted(results_->path()));
-    return sharded;
+    return divided;
   }
 
-  // Makes all runs, or those of one shard.
+  // Makes all runs, or those of one part.
   int RunAll() {
     const absl::Status opened = OpenFolder();
     if (!opened.ok()) return Complain(opened.message());
@@ -484,10 +483,10 @@ class Compare {
       numbers_[NumberedName(i)] = i;
     }
     done_.assign(seeds_, 0);
-    if (ShardOf(options_.shards)) {
+    if (PartOf(options_.parts)) {
       const absl::Status resumed = campaign.Resume(false);
       if (!resumed.ok()) return FailTool(resumed);
-      return RunOneShard(common_, options_.shards, &campaign);
+      return RunOnePart(common_, options_.parts, &campaign);
     }
     const absl::Status ran = RunCampaign(&campaign);
     if (!ran.ok()) return FailTool(ran);
@@ -497,12 +496,12 @@ class Compare {
     return kHeld;
   }
 
-  // Returns the number of parallel runs, assuming that all shards start at
+  // Returns the number of parallel runs, assuming that all parts start at
   // once.
   int AtATime() const {
-    const std::string& runner = options_.shards.runner;
+    const std::string& runner = options_.parts.runner;
     if (runner != "slurm" && runner != "parallel") return Limits().pool.workers;
-    return static_cast<int>(options_.shards.shards) *
+    return static_cast<int>(options_.parts.parts) *
            std::max(1, options_.workers);
   }
 
@@ -516,14 +515,14 @@ class Compare {
     };
     if (results_) WR_RETURN_IF_ERROR(campaign->Resume(false, on_record));
     absl::Status ran;
-    if (options_.shards.shards > 0) {
-      const ShardedCampaign sharded = Sharded(campaign);
-      auto missing = RunShards(options_.shards, sharded, on_record,
-                               [&](std::uint64_t) { screen.Tick(); });
+    if (options_.parts.parts > 0) {
+      const DividedCampaign divided = Divided(campaign);
+      auto missing = RunParts(options_.parts, divided, on_record,
+                              [&](std::uint64_t) { screen.Tick(); });
       if (!missing.ok()) return missing.status();
       missing_ = *std::move(missing);
       screen.Clear();
-      if (interrupted == 0) ComplainOfMissing(missing_, sharded);
+      if (interrupted == 0) ComplainOfMissing(missing_, divided);
     } else {
       ran = campaign->Run(on_record, [&] {
         screen.Tick();
@@ -616,8 +615,8 @@ class Compare {
   std::vector<std::size_t> done_;   // number of designs that have run, by seed
   std::map<std::string, std::size_t> numbers_;  // index, by NumberedName
   std::optional<sim::ResultsDir> results_;
-  std::vector<sim::Shard> missing_;  // shards that did not end
-  fiber::StackReserve stacks_;       // used in workers
+  std::vector<sim::Part> missing_;  // parts that did not end
+  fiber::StackReserve stacks_;      // used in workers
 };
 
 }  // namespace

@@ -35,13 +35,13 @@ namespace {
 
 struct Verb {
   Slice name;
-  deploy::Outcome (*run)(const deploy::Order&);
+  deploy::Outcome (*run)(const deploy::Request&);
 };
 constexpr Verb kVerbs[] = {
     {"plan", ShowPlan},
     {"up", deploy::Up},
     {"status",
-     [](const deploy::Order& order) { return ShowStatus(order, false); }},
+     [](const deploy::Request& request) { return ShowStatus(request, false); }},
     {"restart", deploy::Restart},
     {"add", deploy::ChangeNodes},
     {"replace", deploy::ChangeNodes},
@@ -148,29 +148,29 @@ std::vector<std::string> ChangeIn(const DeployOptions& options) {
   return changes ? words : std::vector<std::string>{};
 }
 
-// Adds the indexes of the named nodes to `order->chosen`; no names means all
+// Adds the indexes of the named nodes to `request->chosen`; no names means all
 // nodes. Returns the first unknown name, or "".
 std::string Choose(const std::vector<std::string>& names,
-                   deploy::Order* order) {
-  const std::vector<deploy::DeployedNode>& nodes = order->deployment.nodes;
+                   deploy::Request* request) {
+  const std::vector<deploy::DeployedNode>& nodes = request->deployment.nodes;
   if (names.empty()) {
-    order->chosen.resize(nodes.size());
-    std::iota(order->chosen.begin(), order->chosen.end(), std::size_t{0});
+    request->chosen.resize(nodes.size());
+    std::iota(request->chosen.begin(), request->chosen.end(), std::size_t{0});
   }
   for (const std::string& name : names) {
     const auto node = absl::c_find_if(
         nodes,
         [&name](const deploy::DeployedNode& one) { return one.name == name; });
     if (node == nodes.end()) return name;
-    order->chosen.push_back(std::size_t(node - nodes.begin()));
+    request->chosen.push_back(std::size_t(node - nodes.begin()));
   }
   return "";
 }
 
-deploy::Order OrderOf(const sim::Scenario& scenario,
-                      const DeployOptions& options,
-                      const deploy::Roster& roster) {
-  deploy::Order order{
+deploy::Request RequestOf(const sim::Scenario& scenario,
+                          const DeployOptions& options,
+                          const deploy::Roster& roster) {
+  deploy::Request request{
       .name = scenario.name,
       .spec = *sim::Kv(scenario).deployment,
       .first_nodes = scenario.cluster.nodes,
@@ -190,26 +190,27 @@ deploy::Order OrderOf(const sim::Scenario& scenario,
       .warn = Err,
       .report = [](Slice what, Slice remedy) { Complain(what, remedy); }};
   // Remove a final slash, because names like FOLDER.rescued are built from it.
-  while (order.spec.folder.ends_with('/')) order.spec.folder.pop_back();
-  if (!order.spec.hosts.empty() && order.spec.certificates.empty()) {
-    order.deployment.authority = order.spec.folder + "/authority";
+  while (request.spec.folder.ends_with('/')) request.spec.folder.pop_back();
+  if (!request.spec.hosts.empty() && request.spec.certificates.empty()) {
+    request.deployment.authority = request.spec.folder + "/authority";
   }
-  order.deployment.nodes =
-      deploy::NodesOf(order.spec, order.settings, order.roster);
-  return order;
+  request.deployment.nodes =
+      deploy::NodesOf(request.spec, request.settings, request.roster);
+  return request;
 }
 
 // Runs `backup` or `restore`, whose arguments are backup folders, not nodes.
 int RunWithFolder(const Verb& verb, const DeployOptions& options,
-                  deploy::Order* order) {
+                  deploy::Request* request) {
   const bool writes = verb.run == deploy::BackUp;
   if (options.nodes.empty() || (writes && options.nodes.size() > 2)) {
-    return Complain(absl::StrCat("deploy ", verb.name, " needs a folder"),
-                    absl::StrCat("for example: ", order->CommandFor(verb.name),
-                                 " saved-monday"));
+    return Complain(
+        absl::StrCat("deploy ", verb.name, " needs a folder"),
+        absl::StrCat("for example: ", request->CommandFor(verb.name),
+                     " saved-monday"));
   }
-  order->backups = options.nodes;
-  return ExitCodeOf(verb.run(*order));
+  request->backups = options.nodes;
+  return ExitCodeOf(verb.run(*request));
 }
 
 // `wringer deploy task WORDS`: runs a task that another machine has requested.
@@ -246,16 +247,16 @@ bool NeedsWholeData(const Verb& verb) {
 
 // Checks the order, and hashes its passwords. Complains and returns false if
 // the command cannot begin.
-bool Prepare(const Verb& verb, deploy::Order& order) {
-  if (NeedsWholeData(verb) && ComplainAboutUnfinished(order)) return false;
-  const std::string& binary = order.deployment.binary;
+bool Prepare(const Verb& verb, deploy::Request& request) {
+  if (NeedsWholeData(verb) && ComplainAboutUnfinished(request)) return false;
+  const std::string& binary = request.deployment.binary;
   if (binary.empty()) {
-    order.Complain("there is no wringerd beside this program",
-                   "build it (ninja wringerd), or name it with --binary");
+    request.Complain("there is no wringerd beside this program",
+                     "build it (ninja wringerd), or name it with --binary");
     return false;
   }
   if (::access(binary.c_str(), X_OK) != 0) {
-    order.Complain(
+    request.Complain(
         absl::StrCat("cannot run ", binary, ": ", std::strerror(errno)),
         "--binary names the program wringerd, with its folder");
     return false;
@@ -264,15 +265,15 @@ bool Prepare(const Verb& verb, deploy::Order& order) {
   if (verb.name == "status" || verb.name == "down" || verb.name == "backup" ||
       verb.name == "rotate")
     return true;
-  for (const deploy::DeployedNode& node : order.deployment.nodes) {
+  for (const deploy::DeployedNode& node : request.deployment.nodes) {
     if (const auto refusal = deploy::CheckSettings(node)) {
-      order.Complain(refusal->what, refusal->remedy);
+      request.Complain(refusal->what, refusal->remedy);
       return false;
     }
   }
-  const absl::Status hashed = deploy::HashPasswords(&order);
+  const absl::Status hashed = deploy::HashPasswords(&request);
   if (!hashed.ok())
-    order.Complain(hashed.message(), "use wringerd of this version");
+    request.Complain(hashed.message(), "use wringerd of this version");
   return hashed.ok();
 }
 
@@ -327,36 +328,37 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
     return Complain(roster.status().message(),
                     "correct the file: it says which nodes exist");
   }
-  deploy::Order order = OrderOf(*scenario, options, *roster);
-  order.plans = verb->name == "plan";
-  if (!Prepare(*verb, order)) return kUsage;
+  deploy::Request request = RequestOf(*scenario, options, *roster);
+  request.plans = verb->name == "plan";
+  if (!Prepare(*verb, request)) return kUsage;
   if (verb->run == deploy::Rotate) {
-    order.rotates = absl::StrJoin(options.nodes, " ");
-    return ExitCodeOf(verb->run(order));
+    request.rotates = absl::StrJoin(options.nodes, " ");
+    return ExitCodeOf(verb->run(request));
   }
   const std::vector<std::string> change = ChangeIn(options);
   if (!change.empty()) {
-    if (ReadChange(change, &order.change)) return ExitCodeOf(verb->run(order));
+    if (ReadChange(change, &request.change))
+      return ExitCodeOf(verb->run(request));
     return Complain(absl::StrCat("`", absl::StrJoin(change, " "),
                                  "` names no change of one node"),
                     "write add FILE, replace FILE n3, or remove FILE n3");
   }
   if (verb->run == deploy::BackUp || verb->run == deploy::Restore) {
-    return RunWithFolder(*verb, options, &order);
+    return RunWithFolder(*verb, options, &request);
   }
-  const std::string unknown = Choose(options.nodes, &order);
+  const std::string unknown = Choose(options.nodes, &request);
   if (!unknown.empty()) {
     return Complain(
         absl::StrCat("there is no node \"", unknown, "\""),
         absl::StrCat("the nodes are ",
-                     absl::StrJoin(order.deployment.nodes, ", ",
+                     absl::StrJoin(request.deployment.nodes, ", ",
                                    [](std::string* out,
                                       const deploy::DeployedNode& node) {
                                      *out += node.name;
                                    })));
   }
-  if (common.json) return ExitCodeOf(ShowStatus(order, true));
-  return ExitCodeOf(verb->run(order));
+  if (common.json) return ExitCodeOf(ShowStatus(request, true));
+  return ExitCodeOf(verb->run(request));
 }
 
 }  // namespace wringer::cli

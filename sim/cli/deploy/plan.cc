@@ -41,32 +41,32 @@ std::string TextOf(Step step, const DeployedNode& node,
 
 }  // namespace
 
-Outcome ShowPlan(const Order& order) {
-  if (order.change) return ChangeNodes(order);
-  const std::vector<DeployedNode>& nodes = order.deployment.nodes;
-  const std::vector<NodeState> states = order.deployment.LookAtAll();
-  const std::size_t spare = Spare(order, nodes.size());
-  const Plan plan = PlanOf(order, states);
+Outcome ShowPlan(const Request& request) {
+  if (request.change) return ChangeNodes(request);
+  const std::vector<DeployedNode>& nodes = request.deployment.nodes;
+  const std::vector<NodeState> states = request.deployment.LookAtAll();
+  const std::size_t spare = Spare(request, nodes.size());
+  const Plan plan = PlanOf(request, states);
   // Do not list steps that `up` would refuse.
-  if (ComplainAbout(order, plan)) return Outcome::kRefused;
+  if (ComplainAbout(request, plan)) return Outcome::kRefused;
   std::string text = absl::StrCat(
-      order.name, "   ", Counted(nodes.size(), "node"), ", ",
-      nodes.front().options.model(), ", ", order.settings.storage.engine,
+      request.name, "   ", Counted(nodes.size(), "node"), ", ",
+      nodes.front().options.model(), ", ", request.settings.storage.engine,
       ", wal.sync ", settings::NameOf(nodes.front().options.wal.sync),
       "   survives the failure of ",
       spare == 0 ? "no node" : Counted(spare, "node"), "\n");
-  for (const std::size_t i : order.chosen) {
+  for (const std::size_t i : request.chosen) {
     absl::StrAppend(&text, "  ", reports::PadRight(nodes[i].name, 5),
                     reports::PadRight(nodes[i].options.listen.clients, 18),
                     TextOf(plan.steps[i], nodes[i], states[i]), "\n");
   }
-  if (nodes.size() != order.first_nodes) {
-    absl::StrAppend(&text, "  ! the scenario has ", order.first_nodes,
+  if (nodes.size() != request.first_nodes) {
+    absl::StrAppend(&text, "  ! the scenario has ", request.first_nodes,
                     " nodes: `add` and `remove` change those that run; set "
                     "cluster.nodes = ",
                     nodes.size(), " to simulate them\n");
   }
-  if (nodes.size() > 1 && order.spec.hosts.empty()) {
+  if (nodes.size() > 1 && request.spec.hosts.empty()) {
     absl::StrAppend(&text,
                     "  ! all nodes are on this machine: they fail together if "
                     "it loses power or its disk\n");
@@ -76,11 +76,11 @@ Outcome ShowPlan(const Order& order) {
                     "  ! wal.sync = \"none\": a power loss may take writes "
                     "that were answered\n");
   }
-  for (const std::size_t i : order.chosen) {
-    if (states[i].hangs) text += HowToEnd(order, nodes[i], states[i].pid);
+  for (const std::size_t i : request.chosen) {
+    if (states[i].hangs) text += HowToEnd(request, nodes[i], states[i].pid);
   }
-  order.say(text);
-  return ComplainAboutChange(order) ? Outcome::kUnhealthy : Outcome::kDone;
+  request.say(text);
+  return ComplainAboutChange(request) ? Outcome::kUnhealthy : Outcome::kDone;
 }
 
 }  // namespace wringer::cli

@@ -2,12 +2,12 @@
 #ifndef WR_SIM_CLI_DEPLOY_SHOW_H_
 #define WR_SIM_CLI_DEPLOY_SHOW_H_
 
-#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/request.h"
 
 namespace wringer::cli {
 
-deploy::Outcome ShowPlan(const deploy::Order& order);
-deploy::Outcome ShowStatus(const deploy::Order& order, bool as_json);
+deploy::Outcome ShowPlan(const deploy::Request& request);
+deploy::Outcome ShowStatus(const deploy::Request& request, bool as_json);
 
 }  // namespace wringer::cli
 

@@ -45,10 +45,10 @@ Health HealthOf(const std::vector<NodeState>& states) {
 
 // A leader learns a moment later that a node serves again. So if all nodes
 // serve, this waits a little for the leaders to agree.
-std::vector<NodeState> LookAtNodes(const Order& order) {
+std::vector<NodeState> LookAtNodes(const Request& request) {
   std::vector<NodeState> states;
   WaitUntil(3, [&] {
-    states = order.deployment.LookAtAll();
+    states = request.deployment.LookAtAll();
     return HealthOf(states).problems.empty() ||
            !absl::c_all_of(
                states, [](const NodeState& state) { return state.serves(); });
@@ -88,21 +88,21 @@ Slice ClientsOf(const DeployedNode& node, const NodeState& state) {
                         : state.options.listen.clients;
 }
 
-void WriteJson(const Order& order, const std::vector<NodeState>& states,
+void WriteJson(const Request& request, const std::vector<NodeState>& states,
                const NodeState* leader, const Health& health, bool well) {
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-deploy-status-1");
   json.Key("nodes").Array();
-  for (const std::size_t i : order.chosen) {
+  for (const std::size_t i : request.chosen) {
     const NodeState& state = states[i];
-    json.Object().Field("node", order.deployment.nodes[i].name);
-    json.Field("state", WordOf(order.deployment.nodes[i], state, health))
+    json.Object().Field("node", request.deployment.nodes[i].name);
+    json.Field("state", WordOf(request.deployment.nodes[i], state, health))
         .Field("leads", state.leads());
-    json.Field("role", RoleOf(order.deployment.nodes[i], state, leader));
+    json.Field("role", RoleOf(request.deployment.nodes[i], state, leader));
     json.Field("pid", std::uint64_t(state.pid));
-    json.Field("clients", ClientsOf(order.deployment.nodes[i], state));
-    json.Field("folder", order.deployment.nodes[i].folder);
+    json.Field("clients", ClientsOf(request.deployment.nodes[i], state));
+    json.Field("folder", request.deployment.nodes[i].folder);
     json.Field("applied", state.applied()).End();
   }
   json.End().Key("groups").Array();
@@ -111,10 +111,10 @@ void WriteJson(const Order& order, const std::vector<NodeState>& states,
     json.Field("failure_tolerance", tolerance).End();
   }
   json.End().Field("well", well).End();
-  order.say(out + "\n");
+  request.say(out + "\n");
 }
 
-std::string LineOf(const Order& order, const DeployedNode& node,
+std::string LineOf(const Request& request, const DeployedNode& node,
                    const NodeState& state, const Health& health, Slice role,
                    std::uint64_t newest) {
   std::string line =
@@ -128,7 +128,7 @@ std::string LineOf(const Order& order, const DeployedNode& node,
       return absl::StrCat(line, state.unreachable, "\n");
     }
     const std::string log =
-        state.formatted ? WhyItEnded(order.deployment, node) : "";
+        state.formatted ? WhyItEnded(request.deployment, node) : "";
     if (!log.empty()) absl::StrAppend(&line, "last log line: ", log);
     return absl::StrCat(absl::StripTrailingAsciiWhitespace(line), "\n");
   }
@@ -147,8 +147,9 @@ std::string LineOf(const Order& order, const DeployedNode& node,
 }
 
 // Describes what needs a decision of the operator, even if all nodes serve.
-std::string Alarms(const Order& order, const std::vector<NodeState>& states) {
-  const std::vector<DeployedNode>& nodes = order.deployment.nodes;
+std::string Alarms(const Request& request,
+                   const std::vector<NodeState>& states) {
+  const std::vector<DeployedNode>& nodes = request.deployment.nodes;
   std::string text;
   if (const std::optional<Refusal> wrong = CheckIdentities(nodes, states)) {
     absl::StrAppend(&text, "  ! ", wrong->what, "\n    ", wrong->remedy, "\n");
@@ -158,7 +159,7 @@ std::string Alarms(const Order& order, const std::vector<NodeState>& states) {
       absl::StrAppend(
           &text, "  ! ", nodes[i].name,
           " refuses clients because of an import. If that has ended: ",
-          order.CommandFor("up"), "\n");
+          request.CommandFor("up"), "\n");
     }
     for (const Slice group :
          absl::StrSplit(states[i].diverged, ' ', absl::SkipEmpty())) {
@@ -188,7 +189,8 @@ std::string ToleranceLines(const Health& health) {
 }
 
 // Describes the problems of the cluster, and the commands that fix them.
-std::string Remarks(const Order& order, const std::vector<NodeState>& states,
+std::string Remarks(const Request& request,
+                    const std::vector<NodeState>& states,
                     const Service& service, const Health& health) {
   std::string text;
   if (service.serving < service.voters) {
@@ -200,36 +202,37 @@ std::string Remarks(const Order& order, const std::vector<NodeState>& states,
   const bool down = absl::c_any_of(states, [](const NodeState& state) {
     return state.pid == 0 && state.unreachable.empty();
   });
-  if (down && !order.roster.changing()) {
+  if (down && !request.roster.changing()) {
     absl::StrAppend(
-        &text, "  ! to start what is down: ", order.CommandFor("up"), "\n");
+        &text, "  ! to start what is down: ", request.CommandFor("up"), "\n");
   }
-  for (const std::size_t i : order.chosen) {
+  for (const std::size_t i : request.chosen) {
     if (!states[i].hangs) continue;
-    text += HowToEnd(order, order.deployment.nodes[i], states[i].pid);
+    text += HowToEnd(request, request.deployment.nodes[i], states[i].pid);
   }
-  for (const std::size_t i : order.chosen) {
-    const std::string& name = order.deployment.nodes[i].name;
+  for (const std::size_t i : request.chosen) {
+    const std::string& name = request.deployment.nodes[i].name;
     if (!states[i].restored()) continue;
     absl::StrAppend(&text, "  ! ", name,
                     " started with a copy of its folder, which may be old, and "
                     "gets what it lacks from the others.\n    Was no folder "
                     "restored? Then look at its disk. To end this remark: ",
-                    order.CommandFor("restart"), " ", name, "\n");
+                    request.CommandFor("restart"), " ", name, "\n");
   }
-  if (order.roster.changing()) {
-    absl::StrAppend(
-        &text, "  ! a node is being added or removed; to go on with it: ",
-        order.program, " deploy ", CommandOf(order.roster, order.file), "\n");
+  if (request.roster.changing()) {
+    absl::StrAppend(&text,
+                    "  ! a node is being added or removed; to go on with it: ",
+                    request.program, " deploy ",
+                    CommandOf(request.roster, request.file), "\n");
   }
   return text;
 }
 
 }  // namespace
 
-Outcome ShowStatus(const Order& order, bool as_json) {
-  const std::vector<DeployedNode>& nodes = order.deployment.nodes;
-  const std::vector<NodeState> states = LookAtNodes(order);
+Outcome ShowStatus(const Request& request, bool as_json) {
+  const std::vector<DeployedNode>& nodes = request.deployment.nodes;
+  const std::vector<NodeState> states = LookAtNodes(request);
   const Health health = HealthOf(states);
   std::uint64_t newest = 0;
   const NodeState* leader = nullptr;
@@ -238,31 +241,31 @@ Outcome ShowStatus(const Order& order, bool as_json) {
     if (state.leads()) leader = &state;
   }
   Service service = ServiceOf(
-      nodes, states, [&order](std::size_t n) { return Spare(order, n); });
+      nodes, states, [&request](std::size_t n) { return Spare(request, n); });
   // Spare also protects stored data, so a leaderless cluster may work with
   // fewer nodes. Such a node serves only if it reaches enough of the others.
-  service.works |= order.settings.model() != "raft" && service.serving > 0;
+  service.works |= request.settings.model() != "raft" && service.serving > 0;
   // Report that a node was started with an old copy of its data, even if the
   // other nodes have brought it up to date since.
   const bool restored = absl::c_any_of(
       states, [](const NodeState& state) { return state.restored(); });
-  const std::string alarms = Alarms(order, states);
-  const bool well = !ComplainAboutUnfinished(order) && alarms.empty() &&
+  const std::string alarms = Alarms(request, states);
+  const bool well = !ComplainAboutUnfinished(request) && alarms.empty() &&
                     health.problems.empty() &&
                     service.serving == nodes.size() && !restored &&
-                    !order.roster.changing();
+                    !request.roster.changing();
   if (as_json) {
-    WriteJson(order, states, leader, health, well);
+    WriteJson(request, states, leader, health, well);
     return well ? Outcome::kDone : Outcome::kUnhealthy;
   }
   std::string text =
       "  node  state      role       applied  behind      data        up   "
       "clients\n";
-  for (const std::size_t i : order.chosen) {
-    text += LineOf(order, nodes[i], states[i], health,
+  for (const std::size_t i : request.chosen) {
+    text += LineOf(request, nodes[i], states[i], health,
                    RoleOf(nodes[i], states[i], leader), newest);
   }
-  order.say(text + Remarks(order, states, service, health) + alarms);
+  request.say(text + Remarks(request, states, service, health) + alarms);
   return well ? Outcome::kDone : Outcome::kUnhealthy;
 }
 

@@ -245,8 +245,9 @@ std::string SummaryText(const sim::ProgramCheckOptions& options,
   std::string out = absl::StrCat(options.run, ": ",
                                  Plural(result.operations, "file operation"),
                                  ", ", Plural(result.syncs, "sync"));
-  if (result.promises > 0) {
-    absl::StrAppend(&out, ", ", Plural(result.promises, "acknowledgement"));
+  if (result.acknowledgements > 0) {
+    absl::StrAppend(&out, ", ",
+                    Plural(result.acknowledgements, "acknowledgement"));
   }
   return absl::StrCat(out, "; the power may fail at ",
                       Plural(result.coverage.moments, "moment"), ".\nChecked ",
@@ -282,8 +283,9 @@ std::string ClosingText(const Style& style,
   const bool all = result.coverage.sampled == 0 && result.further_states == 0;
   return absl::StrCat(
       out, style.Paint(Color::kGood, style.Sign("✓", "ok")), " ",
-      result.promises > 0 ? "no acknowledged line was lost, and the check"
-                          : "the check",
+      result.acknowledgements > 0
+          ? "no acknowledged line was lost, and the check"
+          : "the check",
       " succeeded in ", all ? "all " : "these ",
       Plural(result.checked + result.further_states, "crash state"), "\n",
       options.score ? ScoreText(result) : "");
@@ -378,7 +380,7 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
   json.Field("passed", verdict == sim::ProgramVerdict::kPass);
   json.Field("doubts", result.doubts).Field("cut_short", result.cut_short);
   json.Field("operations", result.operations).Field("syncs", result.syncs);
-  json.Field("acknowledgements", result.promises);
+  json.Field("acknowledgements", result.acknowledgements);
   json.Field("stage", kStages[int(result.coverage.stage)].first);
   json.Field("moments", result.coverage.moments);
   json.Field("moments_sampled", result.coverage.sampled);

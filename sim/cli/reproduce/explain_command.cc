@@ -423,7 +423,7 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   }
   if (!failure.happened()) {
     if (verdict.undecided()) explanation.undecided = WhyUndecided(judged);
-    explanation.excused = WaivedViolations(judged);
+    explanation.waived = WaivedViolations(judged);
     return Print(common, explanation);
   }
   explanation.violation = failure.id;

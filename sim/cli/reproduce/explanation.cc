@@ -208,7 +208,7 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
       Part(style, "Repeated snapshots", Lines(e.snapshots));
   if (e.violation.empty()) {
     const std::string slow = Part(style, "Why it was slow", SlowText(e));
-    if (e.excused.empty()) {
+    if (e.waived.empty()) {
       return absl::StrCat(
           "\nNothing is broken in this run.\n",
           slow.empty() ? "  Clients were served evenly.\n" : slow, snapshots);
@@ -216,7 +216,7 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
     return absl::StrCat(
         "\nThis run passes, because its design or its scenario allows what "
         "went wrong.\n",
-        Part(style, "What went wrong", Lines(e.excused)), slow, snapshots);
+        Part(style, "What went wrong", Lines(e.waived)), slow, snapshots);
   }
   return absl::StrCat(
       "\n", style.Paint(Color::kBad, e.violation), ": ", e.summary, "\n",
@@ -243,7 +243,7 @@ std::string ExplanationJson(const Explanation& e) {
   json.Field("fingerprint", e.fingerprint);
   json.Field("summary", e.summary);
   json.Field("inconclusive", e.undecided);
-  json.Field("excused", e.excused);
+  json.Field("waived", e.waived);
   WriteSteps("slow", e.slow, "what", "why", &json);
   json.Field("slow_left_out", std::uint64_t{e.slow_left_out});
   json.Field("snapshots", e.snapshots);

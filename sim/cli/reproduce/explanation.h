@@ -47,8 +47,8 @@ struct Explanation {
   std::string undecided;  // why the run is inconclusive; "" if it is not
   std::string fingerprint;
   std::string summary;
-  std::vector<std::string> excused;  // violations that do not fail the run
-  std::vector<ExplainedStep> slow;   // when clients waited, and why
+  std::vector<std::string> waived;  // violations that do not fail the run
+  std::vector<ExplainedStep> slow;  // when clients waited, and why
   std::size_t slow_left_out = 0;
   std::vector<std::string> snapshots;  // replicas that needed many of them
   std::string story;                   // the clients' operations, as text

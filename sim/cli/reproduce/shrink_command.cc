@@ -205,7 +205,7 @@ class ShrinkSession {
   // Runs the shrunk scenario, adapts its expectations to that run, and returns
   // the story of the failure.
   std::string Examine(sim::ShrinkResult* shrunk);
-  // Stores in `besides_` the run's unexcused violations other than `failure_`.
+  // Stores in `besides_` the run's unwaived violations other than `failure_`.
   // Returns the verdict that the saved file will get.
   sim::Verdict FindBesides(const sim::ShrinkResult& shrunk,
                            const sim::RunResult& result);
@@ -363,7 +363,7 @@ sim::Verdict ShrinkSession::FindBesides(const sim::ShrinkResult& shrunk,
   for (const sim::Violation& violation : judge().violations) {
     const bool known = violation.id == failure_.id ||
                        absl::c_linear_search(besides_, violation.id);
-    if (!violation.excused && !known) besides_.push_back(violation.id);
+    if (!violation.waived && !known) besides_.push_back(violation.id);
   }
   return judge();
 }
@@ -438,7 +438,7 @@ int ShrinkSession::Verify(const std::string& path) {
                                sim::WhyUndecided({*saved, *result, verdict})));
   }
   const auto fails = [&](const sim::Violation& violation) {
-    return violation.id == failure_.id && !violation.excused;
+    return violation.id == failure_.id && !violation.waived;
   };
   const bool shown = verdict.expected == failure_.id
                          ? verdict.passed()

@@ -237,11 +237,11 @@ struct ScoreVerdict {
   std::string why;
 };
 
-ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& excused) {
+ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& waived) {
   const ScoreBoard& board = score.board();
   bool all = true;
   for (std::size_t i = 0; i < board.mutants().size(); ++i) {
-    const bool required = !absl::c_linear_search(excused, board.mutants()[i]);
+    const bool required = !absl::c_linear_search(waived, board.mutants()[i]);
     all &= !required || board.Detected(i);
   }
   if (interrupted != 0) {
@@ -275,8 +275,8 @@ ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& excused) {
 int ScoreMutants(const CommonOptions& common, const ScoreOptions& options) {
   if (options.runs == 0) return Complain("a score needs at least one run");
   auto mutants = Asked(options.mutants, /*all_if_empty=*/true);
-  const auto excused = Asked(options.may_miss, /*all_if_empty=*/false);
-  if (!mutants || !excused) return kUsage;
+  const auto waived = Asked(options.may_miss, /*all_if_empty=*/false);
+  if (!mutants || !waived) return kUsage;
   const auto base = LoadSwarmBase(common, "", options.settings);
   if (!base) return kUsage;
   if (!common.json) {
@@ -287,7 +287,7 @@ int ScoreMutants(const CommonOptions& common, const ScoreOptions& options) {
   Score score(common, options, *base, std::move(*mutants));
   score.Run();
   const ScoreBoard& board = score.board();
-  const ScoreVerdict verdict = VerdictOf(score, *excused);
+  const ScoreVerdict verdict = VerdictOf(score, *waived);
   if (common.json) {
     Out(ScoreJson(board, verdict.code == kHeld, score.complete()) + "\n");
   } else {

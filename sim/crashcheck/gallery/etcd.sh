@@ -24,7 +24,7 @@ run)
 verify)
   start
   while read -r key; do
-    [ -n "$(etcdctl get "$key")" ] || { echo "a promised key is lost"; exit 1; }
+    [ -n "$(etcdctl get "$key")" ] || { echo "an acknowledged key is lost"; exit 1; }
   done < "$WRINGER_ACKS" ;;
 esac
 exit 0

@@ -11,13 +11,13 @@ import sys
 
 def check():
     with open(os.environ["WRINGER_ACKS"], encoding="utf-8") as acks:
-        promised = len(acks.readlines())
+        acknowledged = len(acks.readlines())
     with dbm.gnu.open("data", "r") as data:
         count = int(data.get(b"count", b"0"))
         if any(data.get(b"key%d" % i) != b"v" * 300 for i in range(1, count + 1)):
             sys.exit("keys are missing")
-        if count < promised:
-            sys.exit("a promised key is lost")
+        if count < acknowledged:
+            sys.exit("an acknowledged key is lost")
 
 def change():
     with dbm.gnu.open("data", "w") as data:

@@ -19,6 +19,6 @@ if sys.argv[1] == "run":
 elif sys.argv[1] == "verify":
     with open(ACKS, encoding="utf-8") as acks:
         if any(data.get(line.strip().encode()) is None for line in acks):
-            sys.exit("a promised key is lost")
+            sys.exit("an acknowledged key is lost")
 data.close()
 P

@@ -23,5 +23,5 @@ with lmdb.open("data", map_size=1 << 24) as data:
         with open(os.environ["WRINGER_ACKS"], encoding="utf-8") as acks:
             with data.begin() as look:
                 if any(look.get(line.strip().encode()) is None for line in acks):
-                    sys.exit("a promised key is lost")
+                    sys.exit("an acknowledged key is lost")
 P

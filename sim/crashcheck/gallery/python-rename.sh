@@ -33,11 +33,11 @@ elif sys.argv[1] == "run":
             acks.write(f"{i}\n")
 else:
     with open(os.environ["WRINGER_ACKS"], encoding="utf-8") as acks:
-        promised = int((acks.read().split() or [0])[-1])
+        acknowledged = int((acks.read().split() or [0])[-1])
     with open("state", encoding="utf-8") as file:
         saved = file.read().strip()
     if not saved:
         sys.exit("the file is empty")
-    if int(saved) < promised:
+    if int(saved) < acknowledged:
         sys.exit("the old version returns")
 P

@@ -2,6 +2,6 @@
 # Redis with `appendfsync everysec` may lose the last second. This is documented.
 # On ext4 it also fails for the reason in redis.sh.
 # package: redis-server redis-tools
-# result: fails, a promised key is lost or Redis does not start
+# result: fails, an acknowledged key is lost or Redis does not start
 # portable: fails
 FSYNC=everysec exec sh "$(dirname "$0")/redis.sh" "$1"

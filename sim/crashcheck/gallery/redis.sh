@@ -28,6 +28,6 @@ run)
 verify)
   start
   while read -r key; do
-    [ "$(redis-cli exists "$key")" = 1 ] || { echo "a promised key is lost"; exit 1; }
+    [ "$(redis-cli exists "$key")" = 1 ] || { echo "an acknowledged key is lost"; exit 1; }
   done < "$WRINGER_ACKS" ;;
 esac

@@ -13,6 +13,6 @@ run)
 verify)
   [ "$(sqlite3 data.db 'PRAGMA integrity_check')" = ok ] || { echo "damaged"; exit 1; }
   rows=$(sqlite3 data.db 'SELECT count(*) FROM t')
-  promised=$(wc -l < "$WRINGER_ACKS")
-  [ "$rows" -ge "$promised" ] || { echo "a transaction is lost"; exit 1; } ;;
+  acknowledged=$(wc -l < "$WRINGER_ACKS")
+  [ "$rows" -ge "$acknowledged" ] || { echo "a transaction is lost"; exit 1; } ;;
 esac

@@ -13,6 +13,6 @@ run)
       fs.appendFileSync(process.env.WRINGER_ACKS, i + "\n");
     }' ;;
 verify)
-  promised=$(tail -n 1 "$WRINGER_ACKS")
-  [ "$(cat state)" -ge "${promised:-0}" ] || { echo "the old version returns"; exit 1; } ;;
+  acknowledged=$(tail -n 1 "$WRINGER_ACKS")
+  [ "$(cat state)" -ge "${acknowledged:-0}" ] || { echo "the old version returns"; exit 1; } ;;
 esac

@@ -39,7 +39,8 @@ class StateChecker {
 
   // Starts the check of a state, unless a limit forbids it. Blocks while too
   // many checks run.
-  void Submit(std::size_t crash, DurableImage state, std::string promises) {
+  void Submit(std::size_t crash, DurableImage state,
+              std::string acknowledgements) {
     if (limits_.states > 0 && submitted_ == limits_.states) cut_ = true;
     while (!IsOver() && running_.size() >= verifier_.limit()) Collect();
     if (IsOver()) {
@@ -47,11 +48,12 @@ class StateChecker {
       return;
     }
     ++submitted_;
-    if (const CheckOutcome* known = verifier_.Known(state, promises)) {
+    if (const CheckOutcome* known = verifier_.Known(state, acknowledgements)) {
       return Note(crash, *known);
     }
-    status_.Update(verifier_.Start(crash, state, promises));
-    running_[crash] = {std::move(state), std::move(promises), std::nullopt};
+    status_.Update(verifier_.Start(crash, state, acknowledgements));
+    running_[crash] = {std::move(state), std::move(acknowledgements),
+                       std::nullopt};
     if (one_at_a_time_) Drain().IgnoreError();  // `status_` keeps it
   }
 
@@ -77,7 +79,7 @@ class StateChecker {
  private:
   struct Running {
     DurableImage state;
-    std::string promises;
+    std::string acknowledgements;
     std::optional<CheckOutcome> first;  // set during the second check
   };
 
@@ -95,14 +97,14 @@ class StateChecker {
     } else if (!verdict.good && !run.first) {
       // Unwatched, so that the watcher can never cause a finding.
       run.first = verdict;
-      status_.Update(
-          verifier_.Start(crash, run.state, run.promises, /*watched=*/false));
+      status_.Update(verifier_.Start(crash, run.state, run.acknowledgements,
+                                     /*watched=*/false));
       return true;
     } else if (verdict.good && run.first) {
       ++(run.first->late ? result_.slow : result_.flaky);
       Note(crash, verdict);
     } else {
-      verifier_.Remember(run.state, run.promises, verdict);
+      verifier_.Remember(run.state, run.acknowledgements, verdict);
       Note(crash, verdict);
     }
     running_.erase(crash);
@@ -145,7 +147,7 @@ std::string KindOfMessage(const std::string& message) {
 }
 
 absl::StatusOr<CheckedStates> SearchAndCheck(
-    const Recording& recording, const Promises& promises,
+    const Recording& recording, const Acks& acknowledgements,
     const CrashSearchOptions& options, const CheckLimits& limits,
     Verifier* verifier,
     const std::function<void(const CheckedStates&)>& progress) {
@@ -155,7 +157,7 @@ absl::StatusOr<CheckedStates> SearchAndCheck(
     const ProgramCrash& crash = search.crashes()[index];
     checker.Submit(index,
                    WithTimes(recording, crash.operation, std::move(state)),
-                   promises[crash.promises]);
+                   acknowledgements[crash.acknowledgements]);
   };
   const ReadSet all = ReadSet::Everything();
   const ReadSet& reads = limits.all_files ? all : verifier->reads();
@@ -181,7 +183,7 @@ absl::StatusOr<CheckedStates> SearchAndCheck(
 }
 
 absl::StatusOr<CheckedStates> CheckStates(const Recording& recording,
-                                          const Promises& promises,
+                                          const Acks& acknowledgements,
                                           const CrashSearchOptions& options,
                                           std::vector<ProgramCrash> crashes,
                                           Budget budget, Verifier* verifier) {
@@ -195,7 +197,8 @@ absl::StatusOr<CheckedStates> CheckStates(const Recording& recording,
   std::size_t next = 0;
   for (; next < crashes.size() && !checker.IsOver(); ++next) {
     WR_ASSIGN_OR_RETURN(DurableImage state, replay.StateOf(crashes[next]));
-    checker.Submit(next, std::move(state), promises[crashes[next].promises]);
+    checker.Submit(next, std::move(state),
+                   acknowledgements[crashes[next].acknowledgements]);
   }
   WR_ASSIGN_OR_RETURN(const bool drained, checker.Drain());
   const bool complete = drained && next == crashes.size();

@@ -46,14 +46,14 @@ struct CheckLimits {
 // file that no check has read before, the search is repeated with that file.
 // `progress` is called after each state, without `crashes`, and may be empty.
 absl::StatusOr<CheckedStates> SearchAndCheck(
-    const Recording& recording, const Promises& promises,
+    const Recording& recording, const Acks& acknowledgements,
     const CrashSearchOptions& options, const CheckLimits& limits,
     Verifier* verifier,
     const std::function<void(const CheckedStates&)>& progress = {});
 
 // Checks `crashes`, which were found in `recording` with `options`.
 absl::StatusOr<CheckedStates> CheckStates(const Recording& recording,
-                                          const Promises& promises,
+                                          const Acks& acknowledgements,
                                           const CrashSearchOptions& options,
                                           std::vector<ProgramCrash> crashes,
                                           Budget budget, Verifier* verifier);

@@ -69,7 +69,7 @@ class CrashSearch::Round {
     coverage = {.moments = moments_.size(), .unread = CountUnread()};
     preview_ = moments_.size() > kMomentsWithoutPreview;
     if (preview_) {
-      WR_RETURN_IF_ERROR(Pass(SearchStage::kPromises));
+      WR_RETURN_IF_ERROR(Pass(SearchStage::kAcks));
       WR_RETURN_IF_ERROR(Pass(SearchStage::kKills));
       WR_RETURN_IF_ERROR(Pass(SearchStage::kPeakLosses));
       preview_ = false;
@@ -102,8 +102,8 @@ class CrashSearch::Round {
   bool Belongs(const Moment& moment, SearchStage stage) const {
     if (preview_ && !moment.typical) return false;
     switch (stage) {
-      case SearchStage::kPromises:
-        return moment.after_promise;
+      case SearchStage::kAcks:
+        return moment.after_ack;
       case SearchStage::kKills:
         return true;
       case SearchStage::kOtherLosses:
@@ -140,8 +140,9 @@ class CrashSearch::Round {
   // On btrfs, a file's new name can become durable when another file is synced.
   // This does not happen if btrfs made everything durable (a "commit", every 30
   // s) just before the name was created. This function replays the program with
-  // such a commit, and cuts the power at the first promise after the new name.
-  // It does nothing if that promise comes before the sync of the other file.
+  // such a commit, and cuts the power at the first acknowledgement after the
+  // new name. It does nothing if that acknowledgement comes before the sync of
+  // the other file.
   absl::Status SearchAfterCommits() {
     WR_ASSIGN_OR_RETURN(const Replay* whole,
                         replays_.At(crash_, recording_.operations.size()));
@@ -149,7 +150,7 @@ class CrashSearch::Round {
     absl::flat_hash_set<std::string> patterns;
     for (const Replay::LoggedName& name : names) {
       const auto moment = absl::c_find_if(moments_, [&](const Moment& m) {
-        return m.after_promise && m.done > name.named;
+        return m.after_ack && m.done > name.named;
       });
       if (moment == moments_.end() || moment->done <= name.written ||
           !patterns.insert(PatternOf(recording_.operations[name.named]))
@@ -168,7 +169,7 @@ class CrashSearch::Round {
   absl::Status GoTo(const Moment& moment) {
     WR_ASSIGN_OR_RETURN(replay_, replays_.At(crash_, moment.done));
     crash_.operation = moment.done;
-    crash_.promises = moment.promises;
+    crash_.acknowledgements = moment.acknowledgements;
     units_ = replay_->disk().PendingUnits();
     relevant_.clear();
     for (std::size_t i = 0; i < units_.size(); ++i) {
@@ -190,10 +191,10 @@ class CrashSearch::Round {
       return Offer(/*has_new_time=*/ChangedBytesLast());
     }
     if (stage == SearchStage::kCombinations) return LoseCombinations();
-    if (relevant_.empty() && stage != SearchStage::kPromises) return;
+    if (relevant_.empty() && stage != SearchStage::kAcks) return;
     Keep([](std::size_t) { return false; });
     Offer();
-    if (stage == SearchStage::kPromises) return;
+    if (stage == SearchStage::kAcks) return;
     // All changes of a file, all its bytes, all of one call, one unit.
     using Piece = CrashUnit::Kind;
     LoseEach([this](std::size_t i) -> std::size_t {
@@ -257,12 +258,13 @@ class CrashSearch::Round {
   void Offer(bool has_new_time = false) {
     DurableImage state = replay_->disk().ImageKeeping(units_);
     const std::uint64_t read =
-        Mixed(DigestOfRead(state, reads_), crash_.promises);
+        Mixed(DigestOfRead(state, reads_), crash_.acknowledgements);
     const std::uint64_t time = has_new_time ? crash_.operation : 0;
     std::vector<ProgramCrash>& crashes = search_.crashes_;
     const auto [alike, is_new] = seen_.try_emplace(Mixed(read, time));
     if (is_new) {
-      const std::uint64_t whole = Mixed(state.Digest(), crash_.promises);
+      const std::uint64_t whole =
+          Mixed(state.Digest(), crash_.acknowledgements);
       alike->second =
           search_.visited_.try_emplace(Mixed(whole, time), crashes.size())
               .first->second;

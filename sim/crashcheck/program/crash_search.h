@@ -1,6 +1,6 @@
 // Makes the crash states of a recorded program one by one, in the order in
 // which they are checked. A *crash state* is the folder as a power loss leaves
-// it; a *promise* is an acknowledgement of the program.
+// it.
 //
 // The order and the set of states depend only on the recording, the options and
 // the files that the check reads. So time decides only how far a search gets.
@@ -29,7 +29,7 @@ namespace wringer::sim {
 // "peak".
 enum class SearchStage : std::uint8_t {
   kPreview,       // a long run: some of the next three, at typical moments
-  kPromises,      // after each promise, all unsynced changes are lost
+  kAcks,          // after each acknowledgement, all unsynced changes are lost
   kKills,         // at each moment, nothing is lost
   kPeakLosses,    // at each peak: all, one file, one call or one unit is lost
   kOtherLosses,   // the same at all other moments
@@ -44,7 +44,8 @@ struct ProgramCrash {
   std::size_t file_system = 0;
   std::uint32_t file_systems = 0;
   std::size_t operation = 0;  // the power fails after this many operations
-  std::size_t promises = 0;   // promises made before the power loss
+  std::size_t acknowledgements =
+      0;  // acknowledgements made before the power loss
   // The files have the modification times that they had after this many
   // operations, if that is not `operation`.
   std::optional<std::size_t> times;
@@ -96,7 +97,8 @@ class CrashSearch {
   const Recording& recording_;
   const CrashSearchOptions options_;
   std::vector<ProgramCrash> crashes_;
-  // Indexes of `crashes_`, by the digest of the whole state and the promises.
+  // Indexes of `crashes_`, by the digest of the whole state and the
+  // acknowledgements.
   absl::flat_hash_map<std::uint64_t, std::size_t> visited_;
   SearchCoverage coverage_;
 };

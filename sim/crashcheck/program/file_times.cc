@@ -53,7 +53,7 @@ std::optional<ProgramCrash> WithNextTime(const Recording& recording,
   if (crash.lost > 0) return std::nullopt;
   const auto& all = recording.operations;
   std::size_t next = crash.operation;
-  while (next < all.size() && all[next].kind != Kind::kPromise &&
+  while (next < all.size() && all[next].kind != Kind::kAck &&
          !relevance.OfOperation(next)) {
     ++next;
   }
@@ -90,7 +90,7 @@ OldTimes::OldTimes(const Recording& recording,
     const std::uint64_t end = op.offset + op.data.size();
     const bool is_setup = i < recording.setup;
     const bool skips_journal =
-        op.kind == Kind::kPromise ||
+        op.kind == Kind::kAck ||
         (op.kind == Kind::kWrite && end <= file.written) ||
         (op.kind == Kind::kDataSync && !file.needs_commit);
     if (!skips_journal) file.needs_commit = !op.is_sync() && !is_setup;

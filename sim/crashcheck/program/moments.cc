@@ -78,7 +78,7 @@ bool Relevance::OfOperation(std::size_t index) const {
   const FileOperation& op = recording_.operations[index];
   if (op.kind == Kind::kFailedSync) return true;
   if (op.is_sync() || op.early || op.kind == Kind::kCreate ||
-      op.kind == Kind::kClose || op.kind == Kind::kPromise) {
+      op.kind == Kind::kClose || op.kind == Kind::kAck) {
     return false;
   }
   return SeesChange(op, index + 1);
@@ -98,18 +98,19 @@ std::vector<Moment> FindMoments(const Recording& recording,
   std::size_t typical = 0;
   for (std::size_t i = recording.setup; i < recording.operations.size(); ++i) {
     const FileOperation& op = recording.operations[i];
-    const bool promise = op.kind == Kind::kPromise;
-    if (promise || op.is_sync() || op.kind == Kind::kFailedSync) {
+    const bool ack = op.kind == Kind::kAck;
+    if (ack || op.is_sync() || op.kind == Kind::kFailedSync) {
       moments.back().peak = true;
     }
-    if (!promise && !relevance.OfOperation(i)) continue;
+    if (!ack && !relevance.OfOperation(i)) continue;
     const bool is_typical =
         typical < kTypicalMax && ++patterns[PatternOf(op)] <= kTypicalOfPattern;
     typical += is_typical;
-    moments.push_back({.done = i + 1,
-                       .promises = moments.back().promises + promise,
-                       .after_promise = promise,
-                       .typical = is_typical});
+    moments.push_back(
+        {.done = i + 1,
+         .acknowledgements = moments.back().acknowledgements + ack,
+         .after_ack = ack,
+         .typical = is_typical});
   }
   moments.back().peak = moments.back().typical = true;
   return moments;

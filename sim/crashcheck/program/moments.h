@@ -50,9 +50,9 @@ class Relevance {
 };
 
 struct Moment {
-  std::size_t done = 0;      // operations before it
-  std::size_t promises = 0;  // acknowledgements before it
-  bool after_promise = false;
+  std::size_t done = 0;              // operations before it
+  std::size_t acknowledgements = 0;  // acknowledgements before it
+  bool after_ack = false;
   // It is the last moment before a sync, an acknowledgement or the end. Its
   // crash states include those of all moments since the previous such event.
   bool peak = false;

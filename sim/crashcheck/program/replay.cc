@@ -176,7 +176,7 @@ absl::Status Replay::Apply(const FileOperation& op) {
       return files_->Exchange(op.path, op.to);
     case Kind::kRemove:
       return files_->Remove(op.path);
-    case Kind::kPromise:
+    case Kind::kAck:
       return absl::OkStatus();
     case Kind::kAttributes:
       if (file == nullptr) return files_->SetAttributes(op.path, op.data);

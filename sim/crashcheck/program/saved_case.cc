@@ -40,7 +40,7 @@ absl::Status SaveCase(const SavedCase& saved, Slice readme,
     return absl::UnavailableError(absl::StrCat("cannot make ", state));
   }
   WR_RETURN_IF_ERROR(WriteState(saved.state, state));
-  WR_RETURN_IF_ERROR(WriteText(folder + "/acks", saved.promises));
+  WR_RETURN_IF_ERROR(WriteText(folder + "/acks", saved.acknowledgements));
   WR_RETURN_IF_ERROR(WriteText(folder + "/verify", saved.verify));
   WR_RETURN_IF_ERROR(WriteText(folder + "/from", saved.from));
   WR_RETURN_IF_ERROR(
@@ -82,13 +82,13 @@ absl::StatusOr<CheckOutcome> RunCase(const SavedCase& saved) {
   options.environment = home->Environment(saved.from);
   options.seconds_max = saved.seconds_max;
   options.host_network = saved.host_network;
-  return Verifier(options).Check(saved.state, saved.promises);
+  return Verifier(options).Check(saved.state, saved.acknowledgements);
 }
 
 absl::StatusOr<int> OpenCase(const SavedCase& saved) {
   WR_ASSIGN_OR_RETURN(const std::unique_ptr<Home> home, Home::Make());
   WR_RETURN_IF_ERROR(WriteState(saved.state, home->folder()));
-  WR_RETURN_IF_ERROR(WriteText(home->acks(), saved.promises));
+  WR_RETURN_IF_ERROR(WriteText(home->acks(), saved.acknowledgements));
   const char* shell = std::getenv("SHELL");
   const pid_t child = ::fork();
   if (child == 0) {

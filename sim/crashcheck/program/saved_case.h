@@ -22,7 +22,7 @@ namespace wringer::sim {
 
 struct SavedCase {
   DurableImage state;
-  std::string promises;
+  std::string acknowledgements;
   std::string verify;
   std::string from;
   int seconds_max = VerifierOptions().seconds_max;

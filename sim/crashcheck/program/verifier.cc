@@ -80,11 +80,12 @@ void MakeOwnTmp(const std::string& home) {
   ::close(here);
 }
 
-// Writes `state` and `promises` into `home`; returns an error message, or "".
-// Runs in the process of the check. If namespaces are available, it first
-// mounts an empty tmpfs over `home`. The tmpfs disappears with the process.
+// Writes `state` and `acknowledgements` into `home`; returns an error message,
+// or "". Runs in the process of the check. If namespaces are available, it
+// first mounts an empty tmpfs over `home`. The tmpfs disappears with the
+// process.
 std::string FillHome(const VerifierOptions& options, const DurableImage& state,
-                     const std::string& promises) {
+                     const std::string& acknowledgements) {
   const std::string& home = options.home;
   const std::string folder = home + "/folder";
   if (HasNamespaces()) {
@@ -99,13 +100,14 @@ std::string FillHome(const VerifierOptions& options, const DurableImage& state,
       state, folder,
       MountOverlay(home, options.base_folder) ? options.base : DurableImage());
   if (!written.ok()) return std::string(written.message());
-  const absl::Status promised = WriteText(home + "/acks", promises);
+  const absl::Status acknowledged = WriteText(home + "/acks", acknowledgements);
   if (HasNamespaces()) MakeOwnTmp(home);
-  return std::string(promised.message());
+  return std::string(acknowledged.message());
 }
 
-std::uint64_t KeyOf(const DurableImage& state, const std::string& promises) {
-  return Hash64(promises, state.Digest());
+std::uint64_t KeyOf(const DurableImage& state,
+                    const std::string& acknowledgements) {
+  return Hash64(acknowledgements, state.Digest());
 }
 
 std::string ReadAt(int file, off_t offset) {
@@ -145,7 +147,8 @@ std::size_t Verifier::limit() const {
 }
 
 absl::Status Verifier::Start(std::size_t id, const DurableImage& state,
-                             const std::string& promises, bool watched) {
+                             const std::string& acknowledgements,
+                             bool watched) {
   WR_CHECK(running() < limit());
   Run run;
   run.id = id;
@@ -159,7 +162,7 @@ absl::Status Verifier::Start(std::size_t id, const DurableImage& state,
     // LeakSanitizer fails in a process that has a tracer.
     sandbox.environment.emplace_back("LSAN_OPTIONS", "detect_leaks=0");
   }
-  sandbox.prepare = [&] { return FillHome(options_, state, promises); };
+  sandbox.prepare = [&] { return FillHome(options_, state, acknowledgements); };
   WR_ASSIGN_OR_RETURN(run.process, StartInSandbox(sandbox));
   run.handle = int(::syscall(SYS_pidfd_open, run.process, 0));
   running_.push_back(run);
@@ -218,20 +221,21 @@ CheckOutcome Verifier::Finish(const Run& run, bool late) {
 }
 
 const CheckOutcome* Verifier::Known(const DurableImage& state,
-                                    const std::string& promises) const {
-  const auto found = known_.find(KeyOf(state, promises));
+                                    const std::string& acknowledgements) const {
+  const auto found = known_.find(KeyOf(state, acknowledgements));
   return found == known_.end() ? nullptr : &found->second;
 }
 
-void Verifier::Remember(const DurableImage& state, const std::string& promises,
+void Verifier::Remember(const DurableImage& state,
+                        const std::string& acknowledgements,
                         const CheckOutcome& verdict) {
-  known_[KeyOf(state, promises)] = verdict;
+  known_[KeyOf(state, acknowledgements)] = verdict;
 }
 
-absl::StatusOr<CheckOutcome> Verifier::Check(const DurableImage& state,
-                                             const std::string& promises,
-                                             Budget budget) {
-  WR_RETURN_IF_ERROR(Start(0, state, promises));
+absl::StatusOr<CheckOutcome> Verifier::Check(
+    const DurableImage& state, const std::string& acknowledgements,
+    Budget budget) {
+  WR_RETURN_IF_ERROR(Start(0, state, acknowledgements));
   if (const auto ended = Wait(budget)) return ended->second;
   Abandon();
   return absl::DeadlineExceededError("the time is over");

@@ -23,10 +23,11 @@
 namespace wringer::sim {
 
 // The contents of the file $WRINGER_ACKS at each moment of a run. The tested
-// program appends a line (a "promise") to it to say that some data is durable.
-class Promises {
+// program appends a line (an "acknowledgement") to it to say that some data is
+// durable.
+class Acks {
  public:
-  explicit Promises(std::string before = "")
+  explicit Acks(std::string before = "")
       : text_(std::move(before)), ends_{text_.size()} {}
 
   void Add(const std::string& line) {
@@ -34,7 +35,7 @@ class Promises {
     ends_.push_back(text_.size());
   }
   std::size_t count() const { return ends_.size() - 1; }
-  // The contents after `n` promises. REQUIRES: n <= count().
+  // The contents after `n` acknowledgements. REQUIRES: n <= count().
   std::string operator[](std::size_t n) const {
     return text_.substr(0, ends_[n]);
   }
@@ -46,8 +47,8 @@ class Promises {
 
 struct VerifierOptions {
   std::string command;  // for /bin/sh; exit code 0 means the check passed
-  // `home`/folder has the state, `home`/acks the promises. The check sees both
-  // under the same paths as the program did.
+  // `home`/folder has the state, `home`/acks the acknowledgements. The check
+  // sees both under the same paths as the program did.
   std::string home;
   std::vector<std::pair<std::string, std::string>> environment;
   // For large folders. If not empty, this folder holds the files of `base`, and
@@ -73,11 +74,11 @@ class Verifier {
   Verifier(const Verifier&) = delete;
   Verifier& operator=(const Verifier&) = delete;
 
-  // Starts a check and returns at once. `promises` are lines with their
+  // Starts a check and returns at once. `acknowledgements` are lines with their
   // newlines. If it is `watched`, reads() gets what it reads. REQUIRES:
   // running() < limit().
   absl::Status Start(std::size_t id, const DurableImage& state,
-                     const std::string& promises, bool watched = true);
+                     const std::string& acknowledgements, bool watched = true);
   // Sets the timeout of later checks.
   void set_seconds_max(int seconds) { options_.seconds_max = seconds; }
   int seconds_max() const { return options_.seconds_max; }
@@ -94,7 +95,7 @@ class Verifier {
   // Calls Start and then Wait. kDeadlineExceeded: `budget` ended first.
   // REQUIRES: running() == 0.
   absl::StatusOr<CheckOutcome> Check(const DurableImage& state,
-                                     const std::string& promises,
+                                     const std::string& acknowledgements,
                                      Budget budget = Budget());
 
   // All that the watched checks have read so far.
@@ -103,8 +104,8 @@ class Verifier {
   // A cache of verdicts, because repeated searches find the same states again.
   // Known returns null if the state is not in the cache.
   const CheckOutcome* Known(const DurableImage& state,
-                            const std::string& promises) const;
-  void Remember(const DurableImage& state, const std::string& promises,
+                            const std::string& acknowledgements) const;
+  void Remember(const DurableImage& state, const std::string& acknowledgements,
                 const CheckOutcome& verdict);
 
  private:

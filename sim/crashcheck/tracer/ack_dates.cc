@@ -160,7 +160,7 @@ void AckDates::NoteOperations(pid_t thread) {
     if (kind == FileOperation::Kind::kClose) continue;
     const std::size_t program = ProgramOf(thread);
     if (program == writer_) continue;
-    if (kind != FileOperation::Kind::kPromise) {
+    if (kind != FileOperation::Kind::kAck) {
       writer_ = program;
       writer_since_ = noted_;
       continue;
@@ -180,7 +180,7 @@ void AckDates::Apply() {
   std::size_t earliest = 0;  // the lines keep their order
   auto cause = causes_.begin();
   for (std::size_t i = 0; cause != causes_.end(); ++i) {
-    if (all[i].kind != FileOperation::Kind::kPromise) continue;
+    if (all[i].kind != FileOperation::Kind::kAck) continue;
     const Cause* const own = cause->line == i ? &*cause++ : nullptr;
     if (own == nullptr ||
         (own->asked_again && own->sends == programs_[own->program].sends)) {

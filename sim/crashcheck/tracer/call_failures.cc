@@ -89,9 +89,9 @@ void LostWrites::NoteClose(const OpenFile& closed) {
 
 std::optional<long> CallFailures::ResultOf(const TracedCall& call,
                                            const std::set<pid_t>& processes) {
-  // The tested program lists in a separate file what it promises to be durable.
-  // Calls on this file do not fail, because it is outside the tested folder.
-  // The exception is syncfs, which syncs the tested folder too.
+  // The tested program lists in a separate file what it acknowledges as
+  // durable. Calls on this file do not fail, because it is outside the tested
+  // folder. The exception is syncfs, which syncs the tested folder too.
   if (call.acknowledges && call.number != SYS_syncfs) return std::nullopt;
   if (reader_.IsSync(call)) {
     const std::optional<long> result = ResultOfSync(call, processes);

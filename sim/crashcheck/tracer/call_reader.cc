@@ -90,7 +90,7 @@ CallReader::~CallReader() { ::close(acks_); }
 
 void CallReader::ReadAcks() {
   if (printed_ != nullptr) printed_->Copy();
-  const std::size_t before = promises_;
+  const std::size_t before = acknowledgements_;
   char buffer[4096];
   ssize_t n = 0;
   while ((n = ::pread(acks_, buffer, sizeof buffer, off_t(acks_read_))) > 0) {
@@ -101,17 +101,17 @@ void CallReader::ReadAcks() {
         continue;
       }
       mirror_->RecordMappedWrites(true);
-      mirror_->NotePromise(std::move(line_));
-      ++promises_;
+      mirror_->NoteAck(std::move(line_));
+      ++acknowledgements_;
       line_.clear();
     }
   }
-  if (promises_ > before + 1) buffered_ = true;
+  if (acknowledgements_ > before + 1) buffered_ = true;
 }
 
-// The program writes a line (a "promise") to $WRINGER_ACKS to say that its data
-// is durable. If it truncates that file (">" instead of ">>"), reading must
-// continue at the new end.
+// The program writes a line (an "acknowledgement") to $WRINGER_ACKS to say that
+// its data is durable. If it truncates that file (">" instead of ">>"), reading
+// must continue at the new end.
 void CallReader::NoteSizeOfAcks() {
   if (printed_ != nullptr) printed_->NoteSize();
   struct stat stat;
@@ -128,24 +128,26 @@ void CallReader::EndOfAck(std::uint64_t n) {
   if (bytes_read() - before < n) overwritten_ = true;
 }
 
-std::string CallReader::ProblemOfPromises() const {
+std::string CallReader::ProblemOfAcks() const {
   struct stat stat;
   if (overwritten_ || (::fstat(acks_, &stat) == 0 && stat.st_nlink == 0)) {
-    return "the file with the promises was overwritten or replaced. Append to "
+    return "the file with the acknowledgements was overwritten or replaced. "
+           "Append to "
            "it, for instance with >>";
   }
-  if (!line_.empty() || (printed_ != nullptr && printed_->EndsInPromise())) {
-    return "the last promise does not end with a newline";
+  if (!line_.empty() || (printed_ != nullptr && printed_->EndsInAck())) {
+    return "the last acknowledgement does not end with a newline";
   }
   if (printed_ != nullptr && printed_->buffered()) {
     return "many lines were printed at once, so the output is probably "
-           "buffered. Flush after each line. If the lines are one promise, let "
+           "buffered. Flush after each line. If the lines are one "
+           "acknowledgement, let "
            "--ack match only the last line";
   }
   if (!buffered_) return "";
   return "many lines were written to $WRINGER_ACKS at once, so the file is "
          "probably buffered. Flush after each line. If the lines are one "
-         "promise, write them as one line";
+         "acknowledgement, write them as one line";
 }
 
 // ------------------------------------------------------------------- paths

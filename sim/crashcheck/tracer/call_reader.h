@@ -1,8 +1,8 @@
 // Finds out what one system call of the traced program changed. It asks the
 // kernel, through /proc/PID, and never keeps tables of descriptors or paths.
 //
-// A "promise" here is a line that the program appends to the acks file, to say
-// that some data is now durable.
+// An "acknowledgement" here is a line that the program appends to the acks
+// file, to say that some data is now durable.
 #ifndef WR_SIM_CRASHCHECK_TRACER_CALL_READER_H_
 #define WR_SIM_CRASHCHECK_TRACER_CALL_READER_H_
 
@@ -27,7 +27,7 @@ struct TracedCall {
   // The file of the call's descriptor (for msync: of its address). Null if
   // there is none, or if the file is outside the tested folder.
   MirrorFile* file = nullptr;
-  bool acknowledges = false;  // the descriptor is the file of promises
+  bool acknowledges = false;  // the descriptor is the file of acknowledgements
   std::size_t covers = 0;     // operations completed before the call
   ByteRange synced;           // the range that msync syncs
   bool shortened = false;     // the tracer has lowered the count of this write
@@ -35,8 +35,8 @@ struct TracedCall {
 
 class CallReader {
  public:
-  // `acks`: the file whose lines are promises. REQUIRES: it exists. `printed`
-  // may be null.
+  // `acks`: the file whose lines are acknowledgements. REQUIRES: it exists.
+  // `printed` may be null.
   CallReader(FolderMirror* mirror, const std::string& acks,
              PrintedAcks* printed);
   ~CallReader();
@@ -64,12 +64,12 @@ class CallReader {
   // Call it if the thread was killed during `call`. Any part of the call may
   // have taken effect.
   void EndOfKilled(const TracedCall& call);
-  // Reads the promises that were written since the last ReadAcks.
+  // Reads the acknowledgements that were written since the last ReadAcks.
   void ReadAcks();
-  std::size_t promises() const { return promises_; }
-  // Call it after the last ReadAcks. Returns why promises were missed or seen
-  // too late, or "" if they were not.
-  std::string ProblemOfPromises() const;
+  std::size_t acknowledgements() const { return acknowledgements_; }
+  // Call it after the last ReadAcks. Returns why acknowledgements were missed
+  // or seen too late, or "" if they were not.
+  std::string ProblemOfAcks() const;
   // The source line that a script reported (script_lines.h) just before this
   // call.
   std::string TakeLine(const TracedCall& call);
@@ -130,9 +130,9 @@ class CallReader {
   FileKey acks_key_;
   std::uint64_t acks_read_ = 0;
   std::string line_;  // the last, incomplete line of the acks file
-  std::size_t promises_ = 0;
-  bool buffered_ = false;     // several promises arrived at once
-  bool overwritten_ = false;  // a promise was not appended at the end
+  std::size_t acknowledgements_ = 0;
+  bool buffered_ = false;     // several acknowledgements arrived at once
+  bool overwritten_ = false;  // an acknowledgement was not appended at the end
 };
 
 }  // namespace wringer::sim

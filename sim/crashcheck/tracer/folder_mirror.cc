@@ -489,8 +489,8 @@ void FolderMirror::NoteSync(MirrorFile* file, Kind kind, std::size_t covers,
                PagesFor(bytes.high) * kPageBytes};
 }
 
-void FolderMirror::NotePromise(std::string line) {
-  Record(Kind::kPromise, nullptr).data = std::move(line);
+void FolderMirror::NoteAck(std::string line) {
+  Record(Kind::kAck, nullptr).data = std::move(line);
 }
 
 // --------------------------------------------------------------- mappings

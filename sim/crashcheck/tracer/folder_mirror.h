@@ -107,7 +107,7 @@ class FolderMirror {
   // `file` is null for a sync of all files.
   void NoteSync(MirrorFile* file, FileOperation::Kind kind, std::size_t covers,
                 ByteRange bytes = {});
-  void NotePromise(std::string line);
+  void NoteAck(std::string line);
 
   // The program can change the bytes of this file without a call; if not
   // `writable`, only after mprotect.

@@ -42,7 +42,7 @@ void PrintedAcks::NoteSize() {
 void PrintedAcks::Copy() {
   constexpr std::uint64_t kStdioBuffer = 4096;
   const std::uint64_t from = read_;
-  int promises = 0;
+  int acknowledgements = 0;
   char buffer[4096];
   ssize_t n = 0;
   while ((n = ::pread(output_, buffer, sizeof buffer, off_t(read_))) > 0) {
@@ -52,24 +52,25 @@ void PrintedAcks::Copy() {
         line_ += c;
         continue;
       }
-      promises += Judge(line_);
+      acknowledgements += Judge(line_);
       line_.clear();
     }
   }
   const bool full_buffer = read_ - from >= kStdioBuffer && !line_.empty();
-  if (promises > 1 || (promises == 1 && full_buffer)) buffered_ = true;
+  if (acknowledgements > 1 || (acknowledgements == 1 && full_buffer))
+    buffered_ = true;
 }
 
 bool PrintedAcks::Judge(const std::string& line) {
   regmatch_t found[2];
   if (::regexec(&pattern_, line.c_str(), 2, found, 0) != 0) return false;
   const regmatch_t& group = found[1];
-  const std::string promise = absl::StrCat(
+  const std::string ack = absl::StrCat(
       group.rm_so < 0 ? line
                       : line.substr(std::size_t(group.rm_so),
                                     std::size_t(group.rm_eo - group.rm_so)),
       "\n");
-  WriteText(acks_, promise, O_APPEND).IgnoreError();
+  WriteText(acks_, ack, O_APPEND).IgnoreError();
   return true;
 }
 

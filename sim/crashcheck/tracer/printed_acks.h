@@ -1,6 +1,6 @@
-// A promise is a line in which the tested program says what must not be lost.
-// This class collects the promises of a program that prints them instead of
-// writing them to the file $WRINGER_ACKS.
+// An acknowledgement is a line in which the tested program says what must not
+// be lost. This class collects the acknowledgements of a program that prints
+// them instead of writing them to the file $WRINGER_ACKS.
 #ifndef WR_SIM_CRASHCHECK_TRACER_PRINTED_ACKS_H_
 #define WR_SIM_CRASHCHECK_TRACER_PRINTED_ACKS_H_
 
@@ -35,20 +35,21 @@ class PrintedAcks {
   // Call it after the output may have been truncated ("> /dev/stdout").
   void NoteSize();
   std::uint64_t bytes_read() const { return read_; }
-  // True if the last line is a promise, but has no newline.
-  bool EndsInPromise() const {
+  // True if the last line is an acknowledgement, but has no newline.
+  bool EndsInAck() const {
     return !line_.empty() &&
            ::regexec(&pattern_, line_.c_str(), 0, nullptr, 0) == 0;
   }
   // True if the program seems to buffer its output, so that the tracer sees
-  // promises too late. The signs are several promises in one write, or one
-  // promise in a large write that ends in the middle of a line.
+  // acknowledgements too late. The signs are several acknowledgements in one
+  // write, or one acknowledgement in a large write that ends in the middle of a
+  // line.
   bool buffered() const { return buffered_; }
 
  private:
   PrintedAcks(int output, std::string acks)
       : output_(output), acks_(std::move(acks)) {}
-  // Copies the line and returns true if it is a promise.
+  // Copies the line and returns true if it is an acknowledgement.
   bool Judge(const std::string& line);
 
   const int output_;

@@ -150,7 +150,7 @@ std::string Describe(const FileOperation& op) {
     case Kind::kFailedSync:
       return op.file == 0 ? "failed sync"
                           : absl::StrCat("failed fsync of ", path);
-    case Kind::kPromise:
+    case Kind::kAck:
       return absl::StrCat(op.answered ? "answer that led to the " : "",
                           "acknowledgement of \"", op.data, "\"");
   }

@@ -65,7 +65,7 @@ struct FileOperation {
     kSyncAll,
     kFailedSync,  // loses the unsynced data of `file`. If `file` is 0, all
                   // files lose theirs, but changes of names become durable
-    kPromise,     // `data`: a line that the program wrote to $WRINGER_ACKS
+    kAck,         // `data`: a line that the program wrote to $WRINGER_ACKS
   };
 
   Kind kind = Kind::kWrite;
@@ -89,7 +89,7 @@ struct FileOperation {
   // folder and then moved in. Its contents are already durable, so the replay
   // applies the operation with the setup (Recording::setup).
   bool early = false;
-  // kPromise: it has the date of the answer that caused it (ack_dates.h).
+  // kAck: it has the date of the answer that caused it (ack_dates.h).
   bool answered = false;
   // kWrite, kResize: the modification time afterwards, in ns since 1970.
   std::int64_t modified = 0;

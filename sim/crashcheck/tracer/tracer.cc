@@ -189,8 +189,9 @@ class Tracer {
     mirror_.RecordMappedWrites(true);
     reader_.ReadAcks();
     dates_.Apply();
-    if (const std::string why = reader_.ProblemOfPromises(); !why.empty()) {
-      NoteUnfollowed(absl::StrCat("the moments of the promises: ", why));
+    if (const std::string why = reader_.ProblemOfAcks(); !why.empty()) {
+      NoteUnfollowed(
+          absl::StrCat("the moments of the acknowledgements: ", why));
     }
     if (mirror_.mismatch().empty()) return absl::OkStatus();
     return absl::DataLossError(mirror_.mismatch());
@@ -378,12 +379,12 @@ class Tracer {
     }
     mirror_.set_origin(OriginOf(thread));
     mirror_.set_place(call.place);
-    const std::size_t promises = reader_.promises();
+    const std::size_t acknowledgements = reader_.acknowledgements();
     reader_.End(call, info.exit.rval, under_way_.empty());
     mirror_.set_place({});
     dates_.NoteOperations(thread);
-    if (reader_.promises() == promises) return;
-    if (options_.on_promise) options_.on_promise();
+    if (reader_.acknowledgements() == acknowledgements) return;
+    if (options_.on_ack) options_.on_ack();
   }
 
   std::uint32_t OriginOf(pid_t thread) {

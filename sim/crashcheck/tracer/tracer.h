@@ -18,18 +18,18 @@ namespace wringer::sim {
 
 // The tracer records the changes in the folder of the command.
 struct TraceOptions : ShellCommand {
-  // Each line that the program writes to this file is a "promise": it claims
-  // that some data is now durable.
+  // Each line that the program writes to this file is an "acknowledgement": it
+  // claims that some data is now durable.
   std::string acks{};
   // A regular expression; empty: none. Lines of `output` that match it are
-  // promises too (see PrintedAcks::Make). Needs `output`.
+  // acknowledgements too (see PrintedAcks::Make). Needs `output`.
   std::string printed_acks{};
   int output = -1;  // descriptor for stdout and stderr of the command
   FailingCalls failing{};
   int seconds_max = 0;  // timeout for the command; 0: none
-  // Called after each promise, while the process that made it is stopped. May
-  // be empty.
-  std::function<void()> on_promise{};
+  // Called after each acknowledgement, while the process that made it is
+  // stopped. May be empty.
+  std::function<void()> on_ack{};
   // Called before each sync and each rename, in the same way.
   std::function<void()> on_sync{};
   std::function<void()> on_rename{};

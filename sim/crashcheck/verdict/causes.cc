@@ -94,7 +94,8 @@ class CauseFinder {
   using Groups = std::map<std::string, std::vector<std::size_t>>;
 
   // The kind of message, the first operation that was lost (or else the last
-  // one), and whether a promise followed it. It is the same after a cure.
+  // one), and whether an acknowledgement followed it. It is the same after a
+  // cure.
   std::string KeyOf(const ProgramCrash& crash,
                     const std::string& message) const {
     if (!run_.advice.empty() || crash.operation == 0)
@@ -102,15 +103,15 @@ class CauseFinder {
     const auto& all = run_.recording.operations;
     const std::size_t first =
         crash.lost > 0 ? crash.first_lost : crash.operation - 1;
-    const bool promised =
+    const bool acknowledged =
         std::any_of(all.begin() + std::ptrdiff_t(first),
                     all.begin() + std::ptrdiff_t(crash.operation),
                     [](const FileOperation& op) {
-                      return op.kind == FileOperation::Kind::kPromise;
+                      return op.kind == FileOperation::Kind::kAck;
                     });
     return absl::StrCat(KindOfMessage(message), "\n", PatternOf(all[first]),
                         crash.lost > 0 ? " lost" : "",
-                        promised ? " promised" : "");
+                        acknowledged ? " acknowledged" : "");
   }
 
   Groups OpenGroups() const {
@@ -154,7 +155,7 @@ class CauseFinder {
 
   absl::Status Explain(const std::string& key,
                        const std::vector<std::size_t>& failed) {
-    LossReducer reducer(run_.recording, run_.promises, runner_.search(),
+    LossReducer reducer(run_.recording, run_.acknowledgements, runner_.search(),
                         &runner_.verifier(), budget_.Part(50));
     ProgramFinding finding = Count(failed);
     WR_ASSIGN_OR_RETURN(
@@ -197,8 +198,8 @@ class CauseFinder {
     finding->lost = loss.story.lost;
     finding->kept = loss.story.kept;
     finding->steps = StepsBefore(recording, loss);
-    finding->saved =
-        runner_.CaseOf(std::move(loss.state), run_.promises[loss.promises]);
+    finding->saved = runner_.CaseOf(
+        std::move(loss.state), run_.acknowledgements[loss.acknowledgements]);
   }
 
   // Syncs that are missing at the same place, and with the same message, are
@@ -241,7 +242,7 @@ class CauseFinder {
     ApplyEdit(std::move(syncs), &run_.recording);
     WR_ASSIGN_OR_RETURN(
         run_.states,
-        SearchAndCheck(run_.recording, run_.promises, runner_.search(),
+        SearchAndCheck(run_.recording, run_.acknowledgements, runner_.search(),
                        {.budget = budget_.Part(70),
                         .states = runner_.options().states_max},
                        &runner_.verifier()));

@@ -43,7 +43,7 @@ std::string EventOf(const Op& trigger, FileNumber file) {
   const bool same = trigger.file == file;
   const std::string name = same ? "it" : ShownPath(trigger.path);
   switch (trigger.kind) {
-    case Op::Kind::kPromise:
+    case Op::Kind::kAck:
       return trigger.answered         ? "the answer is sent"
              : trigger.data == "done" ? "the program ends"
                                       : "the acknowledgement";
@@ -83,7 +83,7 @@ std::string AdviceFor(const Recording& recording, const SmallestLoss& loss) {
   const std::string name = ShownPath(trigger.path);
   const std::string replace = absl::StrCat(
       "write a new file, sync it, rename it to ", name, " and sync the folder");
-  if (trigger.kind == Op::Kind::kPromise) {
+  if (trigger.kind == Op::Kind::kAck) {
     return absl::StrCat(
         trigger.answered ? "the answer was sent" : "the acknowledgement came",
         " before the data was written. Write and sync it first");
@@ -186,11 +186,11 @@ class SyncWriter {
                         Describe(lost), ", before ", EventOf(trigger_, 0));
   }
 
-  // Mentions it if the program has the sync, but right after its promise.
+  // Mentions it if the program has the sync, but right after its
+  // acknowledgement.
   std::string LateSync(const Op& lost) const {
     const auto& all = recording_.operations;
-    if (trigger_.kind != Op::Kind::kPromise || index_ + 1 == all.size())
-      return "";
+    if (trigger_.kind != Op::Kind::kAck || index_ + 1 == all.size()) return "";
     const Op& next = all[index_ + 1];
     if (!next.is_sync() || next.file != lost.file) return "";
     return absl::StrCat(

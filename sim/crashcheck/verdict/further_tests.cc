@@ -108,7 +108,7 @@ class FurtherTests {
     }
     WR_ASSIGN_OR_RETURN(
         const CheckedStates states,
-        CheckStates(run_.recording, run_.promises, runner_.search(),
+        CheckStates(run_.recording, run_.acknowledgements, runner_.search(),
                     std::move(crashes), budget_, &runner_.verifier()));
     result_.time_states += states.checked();
     result_.flaky += states.flaky;
@@ -138,8 +138,8 @@ class FurtherTests {
     WR_ASSIGN_OR_RETURN(
         DurableImage state,
         CrashReplay(run_.recording, runner_.search()).StateOf(crash));
-    finding.saved =
-        runner_.CaseOf(std::move(state), run_.promises[crash.promises]);
+    finding.saved = runner_.CaseOf(
+        std::move(state), run_.acknowledgements[crash.acknowledgements]);
     result_.findings.push_back(std::move(finding));
     return absl::OkStatus();
   }
@@ -167,12 +167,14 @@ class FurtherTests {
          EachKindFirst(names.size(), [&](std::size_t n) { return names[n]; })) {
       if (done == kRecoveries) break;
       const ProgramCrash& crash = search.crashes()[i];
-      const std::string promises = run_.promises[crash.promises];
+      const std::string acknowledgements =
+          run_.acknowledgements[crash.acknowledgements];
       WR_ASSIGN_OR_RETURN(const DurableImage state, replay.StateOf(crash));
-      WR_ASSIGN_OR_RETURN(const CheckOutcome verdict,
-                          runner_.verifier().Check(state, promises, budget_));
+      WR_ASSIGN_OR_RETURN(
+          const CheckOutcome verdict,
+          runner_.verifier().Check(state, acknowledgements, budget_));
       if (!verdict.good) continue;
-      WR_RETURN_IF_ERROR(runner_.Restore(state, promises));
+      WR_RETURN_IF_ERROR(runner_.Restore(state, acknowledgements));
       WR_ASSIGN_OR_RETURN(const bool counts, (this->*test)(crash, state));
       done += counts;
     }
@@ -191,9 +193,9 @@ class FurtherTests {
     if (recovery.recording.operations.size() == recovery.recording.setup)
       return false;
     ++result_.recoveries;
-    // The verify command may write more data and append its own promises to the
-    // earlier ones.
-    recovery.CollectPromises(false, run_.promises[crash.promises]);
+    // The verify command may write more data and append its own
+    // acknowledgements to the earlier ones.
+    recovery.CollectAcks(false, run_.acknowledgements[crash.acknowledgements]);
     WR_RETURN_IF_ERROR(CheckRun(&recovery));
     return true;
   }
@@ -207,7 +209,7 @@ class FurtherTests {
     WR_ASSIGN_OR_RETURN(Replay* const replay, replays.At({}, end));
     WR_RETURN_IF_ERROR(runner_.Restore(
         WithTimes(run_.recording, end, replay->disk().VisibleImage()),
-        run_.promises[run_.promises.count()]));
+        run_.acknowledgements[run_.acknowledgements.count()]));
     const absl::Status again =
         runner_.RunPlainly("the second --run", options_.run, budget_);
     if (again.ok()) return ForEachGood(&FurtherTests::CheckRepeat);
@@ -236,7 +238,7 @@ class FurtherTests {
       return repeat.recording.timed_out;
     }
     ++result_.repeats;
-    repeat.CollectPromises(result_.promises == 0);
+    repeat.CollectAcks(result_.acknowledgements == 0);
     WR_RETURN_IF_ERROR(CheckRun(&repeat));
     return true;
   }
@@ -257,7 +259,8 @@ class FurtherTests {
     finding.advice =
         "let the program remove or reuse what an interrupted run leaves, such "
         "as lock files and temporary files";
-    finding.saved = runner_.CaseOf(state, run_.promises[crash.promises]);
+    finding.saved =
+        runner_.CaseOf(state, run_.acknowledgements[crash.acknowledgements]);
     finding.saved.verify =
         absl::StrCat("(", options_.verify, ") && (", options_.run, ")");
     finding.saved.seconds_max = runner_.seconds_max();
@@ -292,7 +295,7 @@ class FurtherTests {
   }
 
   // Reruns the program with a disk that becomes full, or with one failing sync.
-  // All promised data must still be there afterwards.
+  // All acknowledged data must still be there afterwards.
   absl::Status CheckFailing(FailingCalls::Kind kind) {
     const bool full = kind == FailingCalls::Kind::kDiskFull;
     const std::size_t calls =
@@ -324,10 +327,10 @@ class FurtherTests {
       WR_RETURN_IF_ERROR(runner_.Trace(options_.run, {kind, from},
                                        runner_.seconds_max(), budget_, &run));
       ++result_.failing_runs;
-      // If the program makes no explicit promises, exit code 0 counts as a
-      // promise.
-      run.CollectPromises(run.recording.exit_code == 0 &&
-                          result_.promises == 0);
+      // If the program makes no explicit acknowledgements, exit code 0 counts
+      // as a acknowledgement.
+      run.CollectAcks(run.recording.exit_code == 0 &&
+                      result_.acknowledgements == 0);
       WR_RETURN_IF_ERROR(CheckRun(&run));
     }
     return absl::OkStatus();
@@ -341,7 +344,7 @@ class FurtherTests {
     const std::size_t states = fewer ? options_.states_max : kFurtherStates;
     WR_ASSIGN_OR_RETURN(
         run->states,
-        SearchAndCheck(run->recording, run->promises, runner_.search(),
+        SearchAndCheck(run->recording, run->acknowledgements, runner_.search(),
                        {.budget = budget_, .states = states},
                        &runner_.verifier()));
     if (fewer && !run->states.complete)
@@ -372,9 +375,9 @@ class FurtherTests {
     WR_RETURN_IF_ERROR(crashes.status());
     RealResult& noted = result_.real.emplace_back(std::move(real));
     for (const RealCrash& crash : *crashes) {
-      WR_ASSIGN_OR_RETURN(
-          const CheckOutcome verdict,
-          runner_.verifier().Check(crash.state, crash.promises, budget_));
+      WR_ASSIGN_OR_RETURN(const CheckOutcome verdict,
+                          runner_.verifier().Check(
+                              crash.state, crash.acknowledgements, budget_));
       ++noted.crashes;
       if (verdict.good) continue;
       if (noted.failed++ == 0) noted.message = verdict.message;

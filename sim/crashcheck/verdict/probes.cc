@@ -22,8 +22,9 @@ bool MayBeData(const ProgramRunner& runner, const std::string& path) {
 // A timeout says nothing about a check: the machine may be busy.
 absl::StatusOr<CheckOutcome> Probe(Verifier* verifier,
                                    const DurableImage& state,
-                                   const std::string& promises, Budget budget) {
-  auto verdict = verifier->Check(state, promises, budget);
+                                   const std::string& acknowledgements,
+                                   Budget budget) {
+  auto verdict = verifier->Check(state, acknowledgements, budget);
   if (!verdict.ok() || !verdict->late) return verdict;
   return absl::DeadlineExceededError(verdict->message);
 }
@@ -37,9 +38,11 @@ absl::Status ProbeGoodFolders(ProgramRunner* runner, const TestedRun& run,
   int seconds = runner->options().verify_seconds;
   // A short limit is meant for checks that hang after a crash.
   verifier.set_seconds_max(std::max(seconds, VerifierOptions().seconds_max));
-  const auto check = [&](const DurableImage& state, std::size_t promises) {
+  const auto check = [&](const DurableImage& state,
+                         std::size_t acknowledgements) {
     const std::int64_t start = Budget::NowMs();
-    auto verdict = Probe(&verifier, state, run.promises[promises], budget);
+    auto verdict =
+        Probe(&verifier, state, run.acknowledgements[acknowledgements], budget);
     seconds = std::max(seconds, TimeoutAfter(Budget::NowMs() - start));
     runner->AllowTimeOf(Budget::NowMs() - start);
     return verdict;
@@ -47,7 +50,7 @@ absl::Status ProbeGoodFolders(ProgramRunner* runner, const TestedRun& run,
   // The last state of a program that was killed is a crash state.
   for (int i = 0; i < 2 && !run.recording.timed_out; ++i) {
     WR_ASSIGN_OR_RETURN(const CheckOutcome verdict,
-                        check(last, run.promises.count()));
+                        check(last, run.acknowledgements.count()));
     if (verdict.good) continue;
     return absl::FailedPreconditionError(absl::StrCat(
         "--verify fails although no power was lost: ", verdict.message));
@@ -65,11 +68,12 @@ absl::Status ProbeBadFolders(ProgramRunner* runner, const TestedRun& run,
                              const DurableImage& first, Budget budget,
                              ProgramCheckResult* result) {
   Verifier& verifier = runner->verifier();
-  const std::string promises = run.promises[run.promises.count()];
+  const std::string acknowledgements =
+      run.acknowledgements[run.acknowledgements.count()];
   DurableImage nothing;
   nothing.SetAttributes("/", first.Attributes("/"));
   WR_ASSIGN_OR_RETURN(const CheckOutcome empty,
-                      Probe(&verifier, nothing, promises, budget));
+                      Probe(&verifier, nothing, acknowledgements, budget));
   if (empty.good) {
     result->doubts.push_back(
         "the check also passes on an empty folder. It must exit with an error "
@@ -80,9 +84,9 @@ absl::Status ProbeBadFolders(ProgramRunner* runner, const TestedRun& run,
     return absl::OkStatus();
   }
   WR_ASSIGN_OR_RETURN(const CheckOutcome stale,
-                      Probe(&verifier, first, promises, budget));
+                      Probe(&verifier, first, acknowledgements, budget));
   if (!stale.good) return absl::OkStatus();
-  if (result->promises == 0) {
+  if (result->acknowledgements == 0) {
     result->accepts_old = true;
     return absl::OkStatus();
   }

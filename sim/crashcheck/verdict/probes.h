@@ -14,8 +14,8 @@ absl::Status ProbeGoodFolders(ProgramRunner* runner, const TestedRun& run,
                               const DurableImage& first,
                               const DurableImage& last, Budget budget);
 
-// Runs the check with all promises of `run` on an empty folder, and on the
-// stale folder `first`. Notes in `result` if it succeeds there.
+// Runs the check with all acknowledgements of `run` on an empty folder, and on
+// the stale folder `first`. Notes in `result` if it succeeds there.
 absl::Status ProbeBadFolders(ProgramRunner* runner, const TestedRun& run,
                              const DurableImage& first, Budget budget,
                              ProgramCheckResult* result);

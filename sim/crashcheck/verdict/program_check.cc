@@ -103,15 +103,15 @@ class ProgramCheck {
     runner_.AllowTimeOf(Budget::NowMs() - start);
     const auto& all = recording.operations;
     for (std::size_t i = recording.setup; i < all.size(); ++i) {
-      result_.promises += all[i].kind == FileOperation::Kind::kPromise;
+      result_.acknowledgements += all[i].kind == FileOperation::Kind::kAck;
       result_.syncs += all[i].is_sync();
     }
     result_.operations =
-        all.size() - recording.setup - result_.promises - result_.syncs;
+        all.size() - recording.setup - result_.acknowledgements - result_.syncs;
     result_.asynchronous = recording.asynchronous;
     result_.mapped_writes = recording.mapped_writes;
     result_.outside = WrittenOutside(runner_, recording);
-    run_.CollectPromises(result_.promises == 0 && !recording.timed_out);
+    run_.CollectAcks(result_.acknowledgements == 0 && !recording.timed_out);
     if (!recording.timed_out) return CheckEnd();
     result_.cut_short.push_back(absl::StrCat(
         "--run did not end within ", limit,
@@ -141,7 +141,7 @@ class ProgramCheck {
                              ". Make it use the folder, for instance with "
                              "HOME=$WRINGER_DIR")));
     }
-    if (result_.promises == 0 && !options_.printed_acks.empty()) {
+    if (result_.acknowledgements == 0 && !options_.printed_acks.empty()) {
       return absl::FailedPreconditionError(
           "--ack matches no complete line that --run printed");
     }
@@ -160,7 +160,7 @@ class ProgramCheck {
     };
     WR_ASSIGN_OR_RETURN(
         run_.states,
-        SearchAndCheck(run_.recording, run_.promises, runner_.search(),
+        SearchAndCheck(run_.recording, run_.acknowledgements, runner_.search(),
                        {.budget = budget,
                         .percent_after_failure = kPercentAfterFailure,
                         .states = options_.states_max},

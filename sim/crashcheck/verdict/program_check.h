@@ -5,10 +5,11 @@
 //   options.verify = "python3 load.py";
 //   absl::StatusOr<ProgramCheckResult> result = CheckProgram(options, {});
 //
-// A *promise* is a line that the program appends to the file $WRINGER_ACKS to
-// say what must not be lost. If the program makes no promise, its successful
-// exit counts as the promise "done". The *check* is the command `verify`. A
-// *state* is the contents of the folder after a power loss.
+// An *acknowledgement* is a line that the program appends to the file
+// $WRINGER_ACKS to say what must not be lost. If the program makes no
+// acknowledgement, its successful exit counts as the acknowledgement "done".
+// The *check* is the command `verify`. A *state* is the contents of the folder
+// after a power loss.
 //
 // The program runs once, under a tracer. Its file operations are repeated on
 // the virtual disk, and the check runs on the states that a power loss may
@@ -21,7 +22,7 @@
 //   4. a sync is called the cure only after a counter-test (causes.h);
 //   5. on request, power is cut on real file systems as well.
 // These prevent false passes:
-//   6. a promise is dated by its cause (tracer/ack_dates.h);
+//   6. an acknowledgement is dated by its cause (tracer/ack_dates.h);
 //   7. the check must fail on an empty and on a stale folder (probes.h);
 //   8. the search must reach its end, which does not depend on time
 //      (program/crash_search.h).
@@ -43,9 +44,9 @@ namespace wringer::sim {
 struct ProgramCheckOptions {
   std::string setup;   // runs first; its result counts as synced
   std::string run;     // the program
-  std::string verify;  // must exit with 0 if all promised data is there
-  // Promises that `run` prints: see PrintedAcks. Empty: it writes them to
-  // $WRINGER_ACKS.
+  std::string verify;  // must exit with 0 if all acknowledged data is there
+  // Acknowledgements that `run` prints: see PrintedAcks. Empty: it writes them
+  // to $WRINGER_ACKS.
   std::string printed_acks;
   // Where a command may find scripts of the user: $WRINGER_FROM.
   std::string from;
@@ -122,7 +123,7 @@ struct SyncChange {
 struct ProgramCheckResult {
   std::size_t operations = 0;
   std::size_t syncs = 0;
-  std::size_t promises = 0;
+  std::size_t acknowledgements = 0;
   // ---- the search of the first run ----
   SearchCoverage coverage;
   bool complete = false;
@@ -135,8 +136,8 @@ struct ProgramCheckResult {
   std::vector<std::string> doubts;
   // What a limit of time or of states did not allow to finish.
   std::vector<std::string> cut_short;
-  // The program made no promise, and the check accepts the folder as it was
-  // before. So only atomicity was tested, and not durability.
+  // The program made no acknowledgement, and the check accepts the folder as it
+  // was before. So only atomicity was tested, and not durability.
   bool accepts_old = false;
   bool explains = false;  // checks are done; causes are being searched
   // Actions of the program that could not be recorded or replayed exactly.

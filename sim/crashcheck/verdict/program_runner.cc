@@ -60,16 +60,16 @@ bool EndsWithin(pid_t process, int seconds) {
 
 }  // namespace
 
-void TestedRun::CollectPromises(bool ended_well, const std::string& before) {
-  constexpr auto kPromise = FileOperation::Kind::kPromise;
+void TestedRun::CollectAcks(bool ended_well, const std::string& before) {
+  constexpr auto kAck = FileOperation::Kind::kAck;
   if (ended_well) {
     FileOperation& done = recording.operations.emplace_back();
-    done.kind = kPromise;
+    done.kind = kAck;
     done.data = "done";
   }
-  promises = Promises(before);
+  acknowledgements = Acks(before);
   for (const FileOperation& op : recording.operations) {
-    if (op.kind == kPromise) promises.Add(op.data);
+    if (op.kind == kAck) acknowledgements.Add(op.data);
   }
 }
 
@@ -102,19 +102,19 @@ absl::Status ProgramRunner::SetUp(Budget budget) {
   if (options_.setup.empty()) return absl::OkStatus();
   const absl::Status done =
       Run("--setup", options_.setup, std::numeric_limits<int>::max(), budget);
-  WriteAcks("");  // discard the promises that the setup command wrote
+  WriteAcks("");  // discard the acknowledgements that the setup command wrote
   return done;
 }
 
 absl::Status ProgramRunner::Restore(const DurableImage& state,
-                                    const std::string& promises) {
+                                    const std::string& acknowledgements) {
   EmptyFolder(home_->folder());
-  WriteAcks(promises);
+  WriteAcks(acknowledgements);
   return WriteState(state, home_->folder());
 }
 
-void ProgramRunner::WriteAcks(const std::string& promises) {
-  WriteText(home_->acks(), promises, O_TRUNC).IgnoreError();
+void ProgramRunner::WriteAcks(const std::string& acknowledgements) {
+  WriteText(home_->acks(), acknowledgements, O_TRUNC).IgnoreError();
 }
 
 absl::Status ProgramRunner::RunPlainly(Slice option, const std::string& command,
@@ -216,9 +216,9 @@ void ProgramRunner::AllowTimeOf(std::int64_t milliseconds) {
 }
 
 SavedCase ProgramRunner::CaseOf(DurableImage state,
-                                std::string promises) const {
-  return {std::move(state), std::move(promises),      options_.verify,
-          options_.from,    verifier_->seconds_max(), options_.host_network};
+                                std::string acknowledgements) const {
+  return {std::move(state), std::move(acknowledgements), options_.verify,
+          options_.from,    verifier_->seconds_max(),    options_.host_network};
 }
 
 }  // namespace wringer::sim

@@ -1,5 +1,5 @@
 // Runs the user's commands in the tested folder, and keeps what all parts of a
-// test share. program_check.h explains "check", "state" and "promise".
+// test share. program_check.h explains "check", "state" and "acknowledgement".
 //
 // Each function that takes a budget returns kDeadlineExceeded if it ends first.
 #ifndef WR_SIM_CRASHCHECK_VERDICT_PROGRAM_RUNNER_H_
@@ -21,14 +21,15 @@ namespace wringer::sim {
 struct TestedRun {
   Recording recording;
   std::string said;  // its last line of output
-  Promises promises;
+  Acks acknowledgements;
   CheckedStates states;
   std::string during;  // ProgramFinding::during
   std::string advice;  // for all its findings, instead of a search for a cure
 
-  // Sets `promises` to `before` and those of the recording. If `ended_well`,
-  // first adds the program's exit to the recording as the promise "done".
-  void CollectPromises(bool ended_well, const std::string& before = "");
+  // Sets `acknowledgements` to `before` and those of the recording. If
+  // `ended_well`, first adds the program's exit to the recording as the
+  // acknowledgement "done".
+  void CollectAcks(bool ended_well, const std::string& before = "");
 };
 
 // kFailedPrecondition unless `code` is 0. `option` names the command.
@@ -48,9 +49,10 @@ class ProgramRunner {
 
   // Empties the folder and runs the setup command.
   absl::Status SetUp(Budget budget);
-  // Puts a crash state and its promises into the folder.
-  absl::Status Restore(const DurableImage& state, const std::string& promises);
-  void WriteAcks(const std::string& promises);
+  // Puts a crash state and its acknowledgements into the folder.
+  absl::Status Restore(const DurableImage& state,
+                       const std::string& acknowledgements);
+  void WriteAcks(const std::string& acknowledgements);
 
   // Runs `command` without the tracer. It fails after seconds_max().
   absl::Status RunPlainly(Slice option, const std::string& command,
@@ -72,7 +74,7 @@ class ProgramRunner {
   // Raises it for a command that took so long without a crash.
   void AllowTimeOf(std::int64_t milliseconds);
 
-  SavedCase CaseOf(DurableImage state, std::string promises) const;
+  SavedCase CaseOf(DurableImage state, std::string acknowledgements) const;
 
  private:
   absl::Status Run(Slice option, const std::string& command, int seconds,

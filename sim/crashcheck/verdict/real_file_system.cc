@@ -168,14 +168,14 @@ class RealDevice {
   absl::StatusOr<std::vector<RealCrash>> Recover() {
     WR_RETURN_IF_ERROR(Unmount());
     std::vector<RealCrash> crashes;
-    for (const auto& [copy, promises] : copies_) {
+    for (const auto& [copy, acknowledgements] : copies_) {
       WR_RETURN_IF_ERROR(Mount(copy));
       auto state = ReadState(mounted_ + "/tested");
       const absl::Status left = Command("umount", {mounted_});
       ::unlink(copy.c_str());
       WR_RETURN_IF_ERROR(left);
       if (!state.ok()) return state.status();
-      crashes.push_back({*std::move(state), promises});
+      crashes.push_back({*std::move(state), acknowledgements});
     }
     ::unlink(device_.c_str());
     return crashes;
@@ -224,7 +224,8 @@ class RealDevice {
   const std::string device_;
   const std::string mounted_;
   std::unique_ptr<LateDisk> late_;  // null: the disk keeps the order
-  std::vector<std::pair<std::string, std::string>> copies_;  // with promises
+  std::vector<std::pair<std::string, std::string>>
+      copies_;  // with acknowledgements
 };
 
 absl::Status RunSetup(const std::string& setup, const ShellCommand& run) {
@@ -262,7 +263,7 @@ absl::StatusOr<std::vector<RealCrash>> CutRealPower(
   TraceOptions trace = run;
   trace.output = ::memfd_create("output", MFD_CLOEXEC);
   trace.seconds_max = budget.Limit(std::numeric_limits<int>::max());
-  trace.on_promise = [&] { device.CutPower(); };
+  trace.on_ack = [&] { device.CutPower(); };
   if (late) {
     // Leave room for the end of the program.
     trace.on_sync = [&] {
@@ -275,7 +276,8 @@ absl::StatusOr<std::vector<RealCrash>> CutRealPower(
   ::close(trace.output);
   WR_RETURN_IF_ERROR(traced);
   if (recording.timed_out) return absl::DeadlineExceededError("--run");
-  if (ReadText(run.acks).empty()) {  // the exit counts as the only promise
+  if (ReadText(run.acks)
+          .empty()) {  // the exit counts as the only acknowledgement
     WR_RETURN_IF_ERROR(WriteText(run.acks, "done\n", O_APPEND));
     device.CutPower();
   }

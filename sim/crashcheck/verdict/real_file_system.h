@@ -2,13 +2,14 @@
 // simulated. It shows that a finding is not a mistake of our model.
 //
 // The file system is stored in an image file. The image is copied after each
-// "promise": a line in which the program says that some data is durable. The
-// copy equals the disk after a power loss. Then an unrelated file is synced,
-// which makes the journal commit, and the image is copied again.
+// "acknowledgement": a line in which the program says that some data is
+// durable. The copy equals the disk after a power loss. Then an unrelated file
+// is synced, which makes the journal commit, and the image is copied again.
 //
 // On a *late* disk (late_disk.h), the write-back of all files starts before
-// each rename, sync and promise, but the disk does not finish these writes. At
-// each sync and promise, the journal commits and the image is copied.
+// each rename, sync and acknowledgement, but the disk does not finish these
+// writes. At each sync and acknowledgement, the journal commits and the image
+// is copied.
 #ifndef WR_SIM_CRASHCHECK_VERDICT_REAL_FILE_SYSTEM_H_
 #define WR_SIM_CRASHCHECK_VERDICT_REAL_FILE_SYSTEM_H_
 
@@ -26,14 +27,14 @@ namespace wringer::sim {
 // One power loss on a real file system.
 struct RealCrash {
   DurableImage state;
-  std::string promises;
+  std::string acknowledgements;
 };
 
 // "ext4", "xfs" or "btrfs".
 bool IsRealFileSystem(const std::string& name);
 
 // Runs `setup` and then `run`, whose folder must be empty. Returns at most 16
-// states. If the program makes no promises, its exit counts as one.
+// states. If the program makes no acknowledgements, its exit counts as one.
 // kFailedPrecondition: `setup` fails, or root, loop devices or the program mkfs
 // are missing. kUnavailable: the disk is `late`, and FUSE is missing.
 // kDeadlineExceeded: `budget` ended before the program did.

@@ -29,7 +29,7 @@ std::optional<std::size_t> DelayOf(const Recording& recording,
     }
     const bool writes =
         op.kind == Op::Kind::kWrite || op.kind == Op::Kind::kResize;
-    if (op.kind == Op::Kind::kPromise || op.changes_name() ||
+    if (op.kind == Op::Kind::kAck || op.changes_name() ||
         (writes && op.file != sync.file)) {
       return i;
     }
@@ -51,8 +51,8 @@ absl::StatusOr<SyncChange> TestChange(ProgramRunner* runner,
                         .until_failure = true};
   for (const Outcome if_failed : {Outcome::kFound, Outcome::kMissed}) {
     WR_ASSIGN_OR_RETURN(const CheckedStates states,
-                        SearchAndCheck(changed, run.promises, search, limits,
-                                       &runner->verifier()));
+                        SearchAndCheck(changed, run.acknowledgements, search,
+                                       limits, &runner->verifier()));
     if (!states.failed.empty()) {
       change.outcome = if_failed;
       change.states = states.failed.begin()->first + 1;

@@ -14,8 +14,8 @@
 
 namespace wringer::sim {
 
-// A sync is delayed until after the next promise, change of a name, or change
-// of another file. Changes after the end of `budget` stay undecided.
+// A sync is delayed until after the next acknowledgement, change of a name, or
+// change of another file. Changes after the end of `budget` stay undecided.
 absl::StatusOr<std::vector<SyncChange>> ScoreSyncs(ProgramRunner* runner,
                                                    const TestedRun& run,
                                                    Budget budget);

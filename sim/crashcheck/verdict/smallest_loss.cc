@@ -86,7 +86,7 @@ absl::StatusOr<SmallestLoss> LossReducer::Reduce(const ProgramCrash& crash,
   WR_RETURN_IF_ERROR(GiveBack(&lost));
   units = Without(lost);
   out.zeros = LeavesZeros(units);
-  out.promises = PromisesBefore(out.operation);
+  out.acknowledgements = AcksBefore(out.operation);
   out.message = message_;
   out.state = StateOf(units);
   DropConsequences(replay_->disk().options().profile, &units);
@@ -118,30 +118,31 @@ std::vector<CrashUnit> LossReducer::Without(const Lost& lost) {
   return units;
 }
 
-std::size_t LossReducer::PromisesBefore(std::size_t operation) const {
+std::size_t LossReducer::AcksBefore(std::size_t operation) const {
   const auto& all = recording_.operations;
   return std::size_t(std::count_if(
       all.begin() + std::ptrdiff_t(recording_.setup),
       all.begin() + std::ptrdiff_t(std::max(operation, recording_.setup)),
       [](const FileOperation& op) {
-        return op.kind == FileOperation::Kind::kPromise;
+        return op.kind == FileOperation::Kind::kAck;
       }));
 }
 
 absl::StatusOr<bool> LossReducer::StillFails(
     const std::vector<CrashUnit>& units) {
   const DurableImage state = StateOf(units);
-  const std::string promises = promises_[PromisesBefore(replay_->done())];
+  const std::string acknowledgements =
+      acknowledgements_[AcksBefore(replay_->done())];
   CheckOutcome verdict;
-  if (const CheckOutcome* known = verifier_.Known(state, promises)) {
+  if (const CheckOutcome* known = verifier_.Known(state, acknowledgements)) {
     verdict = *known;
   } else {
     ++checks_;
     if (budget_.IsOver()) return false;
-    const auto checked = verifier_.Check(state, promises, budget_);
+    const auto checked = verifier_.Check(state, acknowledgements, budget_);
     if (absl::IsDeadlineExceeded(checked.status())) return false;
     WR_ASSIGN_OR_RETURN(verdict, checked);
-    if (verdict.good) verifier_.Remember(state, promises, verdict);
+    if (verdict.good) verifier_.Remember(state, acknowledgements, verdict);
   }
   if (verdict.good || KindOfMessage(verdict.message) != kind_) return false;
   message_ = verdict.message;

@@ -19,7 +19,8 @@ namespace wringer::sim {
 
 struct SmallestLoss {
   std::size_t operation = 0;  // the power fails after this many operations
-  std::size_t promises = 0;   // lines written to $WRINGER_ACKS until then
+  std::size_t acknowledgements =
+      0;  // lines written to $WRINGER_ACKS until then
   std::string message;
   LossStory story;
   // The operations whose changes were lost, in order. Omits an operation that
@@ -35,11 +36,11 @@ class LossReducer {
  public:
   // All arguments must outlive this object. After `budget`, it runs no further
   // check, and returns what it has.
-  LossReducer(const Recording& recording, const Promises& promises,
+  LossReducer(const Recording& recording, const Acks& acknowledgements,
               const CrashSearchOptions& options, Verifier* verifier,
               Budget budget)
       : recording_(recording),
-        promises_(promises),
+        acknowledgements_(acknowledgements),
         verifier_(*verifier),
         budget_(budget),
         replays_(recording, options) {}
@@ -56,13 +57,13 @@ class LossReducer {
   absl::Status GoTo(std::size_t operation);
   std::vector<CrashUnit> Without(const Lost& lost);
   DurableImage StateOf(const std::vector<CrashUnit>& units);
-  std::size_t PromisesBefore(std::size_t operation) const;
+  std::size_t AcksBefore(std::size_t operation) const;
   absl::StatusOr<bool> StillFails(const std::vector<CrashUnit>& units);
   absl::Status GiveBack(Lost* lost);
   absl::Status MoveEarlier(const Lost& lost, std::size_t* operation);
 
   const Recording& recording_;
-  const Promises& promises_;
+  const Acks& acknowledgements_;
   Verifier& verifier_;
   const Budget budget_;
   CrashReplay replays_;

@@ -44,7 +44,7 @@ void FillScenario(const PrintedRun& run, reports::RunReport* report) {
   report->design = DesignLine(run.scenario);
   report->design_class =
       sim::SystemOf(run.scenario).WordsFor(run.scenario).design_class;
-  report->may_violate = sim::GuaranteeText(run.verdict.may);
+  report->may_violate = sim::GuaranteeText(run.verdict.allowed);
 }
 
 void FillFigures(const PrintedRun& run, reports::RunReport* report) {
@@ -184,7 +184,7 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
                     : v.undecided() ? reports::ReportVerdict::kInconclusive
                                     : reports::ReportVerdict::kFail;
   if (v.coverage) {
-    report->promising = v.coverage->answers;
+    report->with_guarantee = v.coverage->answers;
     report->judged = v.coverage->judged;
     report->not_judged = sim::WhyNotJudged(v);
   }
@@ -195,7 +195,7 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
   report->fingerprint = FailureOf(v).fingerprint;
   for (const sim::Violation& violation : v.violations) {
     report->violations.push_back(
-        {violation.id, SummaryOf(run.judged(), violation), violation.excused});
+        {violation.id, SummaryOf(run.judged(), violation), violation.waived});
   }
   report->lines = LinesOf(run.judged());
   for (const sim::RuleResult& result : v.rules) {

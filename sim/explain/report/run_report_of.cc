@@ -41,20 +41,14 @@ using reports::RunReport;
 
 constexpr std::size_t kLogLinesMost = 12;  // in a story
 
-// Describes what the fault changed, or why it changed nothing. Omits the number
-// of fibers that a crash ended, because it does not help the reader.
+// Describes what the fault changed, or why it changed nothing.
 std::string OutcomeText(const sim::LedgerEntry& entry) {
   if (!entry.fired) return "it did not fire";
   if (!entry.effect.masked.empty() && entry.effect.count == 0) {
     return entry.effect.masked;
   }
   if (entry.effect.count == 0) return "it changed nothing";
-  std::vector<std::string> parts = absl::StrSplit(entry.effect.text, ", ");
-  std::erase_if(parts, [](const std::string& part) {
-    return absl::StrContains(part, "unwound");
-  });
-  const std::string text = absl::StrJoin(parts, ", ");
-  return text.empty() ? "what was in memory is lost" : text;
+  return entry.effect.text;
 }
 
 // Adds the details of faults that only the page shows.
@@ -90,7 +84,7 @@ ReportCheck::Result ResultOf(CheckStatus status) {
 // Whether the scenario expects or allows what the check found.
 bool IsWaived(const sim::Verdict& verdict, const std::string& id) {
   return absl::c_any_of(verdict.violations, [&](const sim::Violation& v) {
-    return v.excused && v.id == id;
+    return v.waived && v.id == id;
   });
 }
 
@@ -99,7 +93,7 @@ void FillHistoryChecks(const sim::Verdict& verdict, RunReport* report) {
     ReportCheck& one = report->checks.emplace_back();
     one.name = check.name;
     one.result = ResultOf(check.status);
-    one.promised = check.promised;
+    one.guaranteed = check.guaranteed;
     const bool applies = one.result != ReportCheck::kNoted;
     one.summary = absl::StrCat(applies ? "" : "not checked: ", check.summary);
     one.coverage = applies ? check.coverage : 0;

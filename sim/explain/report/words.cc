@@ -170,7 +170,8 @@ std::string PassHead(const PrintedRun& run) {
                             : " answered all writes and strong reads correctly",
                         through);
   }
-  return absl::StrCat(DesignName(run.scenario), " kept its promises", through);
+  return absl::StrCat(DesignName(run.scenario), " kept its guarantees",
+                      through);
 }
 
 std::string NodesText(const std::vector<NodeId>& nodes) {
@@ -281,10 +282,10 @@ std::string WorkIn(const reports::RunReport& report,
 ReportEvidence CheckEvidence(const PrintedRun& run) {
   ReportEvidence one;
   std::size_t held = 0;
-  bool promised = false;
+  bool guaranteed = false;
   for (const CheckResult& check : run.verdict.checks) {
-    promised |= check.promised;
-    if (!check.promised || !check.holds()) continue;
+    guaranteed |= check.guaranteed;
+    if (!check.guaranteed || !check.holds()) continue;
     ++held;
     absl::StrAppend(&one.detail, one.detail.empty() ? "" : "; ", check.name);
   }
@@ -297,12 +298,12 @@ ReportEvidence CheckEvidence(const PrintedRun& run) {
     one.text =
         absl::StrCat("All ", all, " operations were checked, but ",
                      CountText(order->left_out),
-                     " weak reads not for their order: they promise none.");
+                     " weak reads not for their order: they guarantee none.");
   }
   one.detail = absl::StrCat(Capital(one.detail), ".");
   if (held == 0) {
-    one.detail = promised ? "They could not have broken any guarantee."
-                          : "No guarantee was promised for this design.";
+    one.detail = guaranteed ? "They could not have broken any guarantee."
+                            : "This design gives no guarantee.";
   }
   return one;
 }
@@ -402,7 +403,7 @@ std::vector<ReportEvidence> EvidenceFor(const PrintedRun& run,
   out.push_back(CheckEvidence(run));
   if (!report.marks.empty()) {
     ReportEvidence rare;
-    rare.text = "Rare paths of the code ran.";
+    rare.text = "The run reached coverage probes in rarely used code.";
     for (std::size_t i = 0; i < report.marks.size() && i < 4; ++i) {
       absl::StrAppend(&rare.detail, i == 0 ? "" : ", ", report.marks[i].first);
     }

@@ -94,7 +94,7 @@ void CheckOwnFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
     CheckLostWrite(s, fault, path, diagnostics);
     const bool config = fault.kind == FaultKind::kConfig;
     if (config || fault.kind == FaultKind::kMembership) {
-      DesignOf(s).CheckOrder(s, fault, path, diagnostics);
+      DesignOf(s).CheckCommand(s, fault, path, diagnostics);
     }
     if (config) CheckInSync(s, fault, path, diagnostics);
     if (IsShardFault(fault.kind)) CheckShardFault(s, fault, path, diagnostics);

@@ -59,7 +59,7 @@ void CheckWriteLevel(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error(
         kPath,
         absl::StrCat("level \"", name,
-                     "\" promises synced copies, but "
+                     "\" guarantees synced copies, but "
                      "wal.sync = \"",
                      NameOf(Kv(s).wal.sync), "\" delivers \"os\" at most"),
         absl::StrCat("use wal.sync = \"every\" or \"group\", or write = \"",

@@ -222,12 +222,12 @@ class Cluster final : public FaultTarget,
   void NoteDiskCopied(NodeId node) override;
   bool NoteDiskReplaced(NodeId node, bool old_copy) override;
   void NoteClockFault(NodeId node, const FaultSpec& fault) override;
-  OrderResult ChangeConfig(ConfigAction action, NodeId node,
-                           const std::vector<NodeId>& in_sync) override;
-  OrderResult ChangeMembership(MembershipAction action,
-                               const std::vector<NodeId>& nodes,
-                               GroupId group) override;
-  OrderResult ChangeShards(const FaultSpec& order) override;
+  CommandResult ChangeConfig(ConfigAction action, NodeId node,
+                             const std::vector<NodeId>& in_sync) override;
+  CommandResult ChangeMembership(MembershipAction action,
+                                 const std::vector<NodeId>& nodes,
+                                 GroupId group) override;
+  CommandResult ChangeShards(const FaultSpec& command) override;
 
  private:
   Cluster(const Scenario& scenario, const ClusterOptions& options,
@@ -268,13 +268,13 @@ class Cluster final : public FaultTarget,
   SimClientOptions ScriptOptions() const;
   SimClient& ReplaceScriptClient(SimClientOptions options, Recorder* recorder);
   // Makes the config service appoint `node` as the primary.
-  OrderResult Grant(NodeId node, const std::vector<NodeId>& in_sync);
+  CommandResult Grant(NodeId node, const std::vector<NodeId>& in_sync);
   // Tells the replica directly to become leader, without the config service.
-  OrderResult Promote(NodeId node);
+  CommandResult Promote(NodeId node);
   // Asks the leader of the raft config service to appoint `node`.
-  OrderResult Appoint(NodeId node, const std::vector<NodeId>& in_sync);
-  OrderResult ChangeGroup(MembershipAction action,
-                          const std::vector<NodeId>& nodes, GroupId group);
+  CommandResult Appoint(NodeId node, const std::vector<NodeId>& in_sync);
+  CommandResult ChangeGroup(MembershipAction action,
+                            const std::vector<NodeId>& nodes, GroupId group);
   void Note(NodeId node, reports::NodeEventKind kind, std::uint64_t term = 0);
 
   // GroupListener.

@@ -14,8 +14,10 @@
 namespace wringer::sim {
 namespace {
 
-OrderResult Done(std::string text) { return {true, std::move(text)}; }
-OrderResult Refused(absl::string_view why) { return {false, std::string(why)}; }
+CommandResult Done(std::string text) { return {true, std::move(text)}; }
+CommandResult Refused(absl::string_view why) {
+  return {false, std::string(why)};
+}
 
 // The members of a Raft group, as an operator would list them.
 struct Group {
@@ -117,10 +119,7 @@ DeathReport Cluster::Kill(NodeId node, Death death,
       watch->OnDeath(notice);
     });
   }
-  if (!was_up) {
-    report.fibers = 0;
-    return report;
-  }
+  if (!was_up) return report;
   fallen_.insert(node);
   Note(node, reports::NodeEventKind::kDown);
   if (driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeDown, node);
@@ -248,12 +247,12 @@ bool Cluster::NoteDiskReplaced(NodeId node, bool old_copy) {
   return any;
 }
 
-OrderResult Cluster::ChangeConfig(ConfigAction action, NodeId node,
-                                  const std::vector<NodeId>& in_sync) {
+CommandResult Cluster::ChangeConfig(ConfigAction action, NodeId node,
+                                    const std::vector<NodeId>& in_sync) {
   return action == ConfigAction::kGrant ? Grant(node, in_sync) : Promote(node);
 }
 
-OrderResult Cluster::Grant(NodeId node, const std::vector<NodeId>& in_sync) {
+CommandResult Cluster::Grant(NodeId node, const std::vector<NodeId>& in_sync) {
   if (!capabilities_.needs_config_service) {
     return Refused(
         "replicas do not use the config service with this failover rule");
@@ -273,7 +272,8 @@ OrderResult Cluster::Grant(NodeId node, const std::vector<NodeId>& in_sync) {
                            " granted to ", NodeName(node)));
 }
 
-OrderResult Cluster::Appoint(NodeId node, const std::vector<NodeId>& in_sync) {
+CommandResult Cluster::Appoint(NodeId node,
+                               const std::vector<NodeId>& in_sync) {
   SimNode* const leader = FindProcess(ConfigLeader());
   if (leader == nullptr || !leader->serving()) {
     return Refused("the config service has no leader");
@@ -287,7 +287,7 @@ OrderResult Cluster::Appoint(NodeId node, const std::vector<NodeId>& in_sync) {
                            NodeName(node)));
 }
 
-OrderResult Cluster::Promote(NodeId node) {
+CommandResult Cluster::Promote(NodeId node) {
   SimNode* replica = FindNode(node);
   if (replica == nullptr || !replica->serving() || Paused(node)) {
     return Refused(absl::StrCat(NodeName(node), " does not serve"));
@@ -314,12 +314,12 @@ std::vector<NodeId> Cluster::Leaders() const {
 // Normally a node can be a member only of its initial groups. If the balancer
 // replaces dead members, every node may join every group. Even then, a group
 // gets new nodes only if `only` names that group.
-OrderResult Cluster::ChangeMembership(MembershipAction action,
-                                      const std::vector<NodeId>& nodes,
-                                      GroupId only) {
+CommandResult Cluster::ChangeMembership(MembershipAction action,
+                                        const std::vector<NodeId>& nodes,
+                                        GroupId only) {
   WR_CHECK(!nodes.empty());
   if (!sharded()) return ChangeGroup(action, nodes, kFirstDataGroup);
-  OrderResult all;
+  CommandResult all;
   for (const client::GroupNodes& group : all_groups_) {
     if (only != GroupId() && group.group != only) continue;
     std::vector<NodeId> members;
@@ -330,7 +330,7 @@ OrderResult Cluster::ChangeMembership(MembershipAction action,
                             group.nodes.end(), std::back_inserter(members));
     }
     if (members.empty()) continue;
-    const OrderResult one = ChangeGroup(action, members, group.group);
+    const CommandResult one = ChangeGroup(action, members, group.group);
     all.done |= one.done;
     if (one.happened) {
       all.happened = [here = one.happened, elsewhere = all.happened] {
@@ -346,9 +346,9 @@ OrderResult Cluster::ChangeMembership(MembershipAction action,
   return all;
 }
 
-OrderResult Cluster::ChangeGroup(MembershipAction action,
-                                 const std::vector<NodeId>& nodes,
-                                 GroupId group) {
+CommandResult Cluster::ChangeGroup(MembershipAction action,
+                                   const std::vector<NodeId>& nodes,
+                                   GroupId group) {
   const NodeId leading = WatchOf(group).leader();
   if (leading == kNoNode) return Refused("there is no leader");
   SimNode* leader = FindNode(leading);
@@ -414,20 +414,21 @@ OrderResult Cluster::ChangeGroup(MembershipAction action,
   return Refused(absl::StrCat(NodeName(leading), " ", refused));
 }
 
-OrderResult Cluster::ChangeShards(const FaultSpec& order) {
+CommandResult Cluster::ChangeShards(const FaultSpec& command) {
   if (operator_ == nullptr) return Refused("there are no shards");
   const WorldScope scope(world_, kNoNode);
-  using Kind = shard::Order::Kind;
-  const Kind kind = order.kind == FaultKind::kSplitShard  ? Kind::kSplit
-                    : order.kind == FaultKind::kMoveShard ? Kind::kMove
-                                                          : Kind::kMerge;
+  using Kind = shard::Command::Kind;
+  const Kind kind = command.kind == FaultKind::kSplitShard  ? Kind::kSplit
+                    : command.kind == FaultKind::kMoveShard ? Kind::kMove
+                                                            : Kind::kMerge;
   // A hash slot is never split, so with hash placement the command applies to
   // the key's whole slot.
   const std::string key = table().placement() == shard::Placement::kHash
-                              ? shard::FirstOfSlot(shard::SlotOf(order.key))
-                              : order.key;
-  return operator_->Give({.kind = kind, .key = key, .to = GroupId(order.group)},
-                         directory_.directory());
+                              ? shard::FirstOfSlot(shard::SlotOf(command.key))
+                              : command.key;
+  return operator_->Give(
+      {.kind = kind, .key = key, .to = GroupId(command.group)},
+      directory_.directory());
 }
 
 }  // namespace wringer::sim

@@ -11,7 +11,7 @@ namespace {
 // The first operation id of the operator. It is greater than all ids used by
 // clients, preloading and final reads.
 constexpr std::uint64_t kFirstOp = std::uint64_t{1} << 50;
-// The delay before an order is retried, if group 1 did not answer.
+// The delay before a command is retried, if group 1 did not answer.
 constexpr Nanos kPause = 100 * kMillisecond;
 
 }  // namespace
@@ -44,17 +44,18 @@ ShardOperator::~ShardOperator() {
   runtime_.CheckNothingLeft();
 }
 
-OrderResult ShardOperator::Give(const shard::Order& order,
-                                const shard::Directory& now) {
+CommandResult ShardOperator::Give(const shard::Command& command,
+                                  const shard::Directory& now) {
   shard::Directory later = now;
-  // Ignore errors: `now` may already contain an order whose reply is still in
+  // Ignore errors: `now` may already contain a command whose reply is still in
   // flight.
-  for (const shard::Order& earlier : orders_) later.Add(earlier).IgnoreError();
-  const absl::Status status = later.Add(order);
+  for (const shard::Command& earlier : commands_)
+    later.Add(earlier).IgnoreError();
+  const absl::Status status = later.Add(command);
   if (!status.ok()) return {false, std::string(status.message())};
-  orders_.push_back(order);
-  if (orders_.size() == 1) SendNext();
-  return {true, shard::OrderText(order, now.table().placement())};
+  commands_.push_back(command);
+  if (commands_.size() == 1) SendNext();
+  return {true, shard::CommandText(command, now.table().placement())};
 }
 
 void ShardOperator::Look() {
@@ -93,7 +94,7 @@ void ShardOperator::SetVoters(GroupId group, const std::vector<NodeId>& first,
 void ShardOperator::SendNext() {
   directory_->Change(
       [this](shard::Directory* directory) {
-        return directory->Add(orders_.front());
+        return directory->Add(commands_.front());
       },
       [this](const absl::Status& status) { OnSent(status); });
 }
@@ -103,8 +104,8 @@ void ShardOperator::OnSent(const absl::Status& status) {
     env_.fibers->ArmTimer(kPause, this, 0);
     return;
   }
-  orders_.pop_front();
-  if (!orders_.empty()) SendNext();
+  commands_.pop_front();
+  if (!commands_.empty()) SendNext();
 }
 
 }  // namespace wringer::sim

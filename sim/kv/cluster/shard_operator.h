@@ -1,5 +1,5 @@
 // Acts as the human operator who splits, moves and merges shards when the
-// scenario says so. Sends these commands (shard::Order) one at a time to the
+// scenario says so. Sends these commands (shard::Command) one at a time to the
 // directory in group 1. Uses an ordinary client on a host that never crashes.
 // The cluster itself executes the commands (engine/node/shard_manager.h).
 #ifndef WR_SIM_KV_CLUSTER_SHARD_OPERATOR_H_
@@ -40,20 +40,21 @@ class ShardOperator final : private env::TimerTarget {
     if (look_every_ > 0) Look();
   }
 
-  // Queues `order`. `now` is the current directory. Refuses an order that would
-  // have no effect after all earlier orders are done.
-  OrderResult Give(const shard::Order& order, const shard::Directory& now);
+  // Queues `command`. `now` is the current directory. Refuses a command that
+  // would have no effect after all earlier commands are done.
+  CommandResult Give(const shard::Command& command,
+                     const shard::Directory& now);
 
   // Requests that `voters` become the voters of `group`. Nodes without a
   // replica create one. `first` lists the group's initial members.
   void SetVoters(GroupId group, const std::vector<NodeId>& first,
                  const std::vector<NodeId>& voters);
 
-  // Pauses the balancer, so that shards move only on explicit orders.
+  // Pauses the balancer, so that shards move only on explicit commands.
   void PauseBalancer();
 
-  // True if the directory has accepted or refused every order.
-  bool idle() const { return orders_.empty(); }
+  // True if the directory has accepted or refused every command.
+  bool idle() const { return commands_.empty(); }
 
  private:
   static constexpr std::uint64_t kLook = 1;  // cookie of the refresh timer
@@ -70,7 +71,7 @@ class ShardOperator final : private env::TimerTarget {
   std::unique_ptr<SimBus> bus_;
   env::Env env_;
   std::unique_ptr<client::DirectoryClient> directory_;
-  std::deque<shard::Order> orders_;
+  std::deque<shard::Command> commands_;
   std::uint64_t last_op_;
   const Nanos look_every_;
   bool started_ = false;

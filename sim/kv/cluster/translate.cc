@@ -348,7 +348,7 @@ StoreMirror::OwnersOf OwnersOf(const Scenario& scenario) {
 }
 
 OracleGuarantees OracleGuaranteesOf(const Scenario& scenario) {
-  return DesignOf(scenario).Promises(scenario);
+  return DesignOf(scenario).GuaranteesForOracles(scenario);
 }
 
 NetworkOptions NetworkOptionsOf(const Scenario& scenario,

@@ -38,10 +38,10 @@ std::vector<ReplicationModel> AllModels() {
   return models;
 }
 
-void Design::CheckOrder(const Scenario& s, const FaultSpec& order,
-                        const std::string& path,
-                        DiagnosticsByPath* diagnostics) const {
-  const bool config = order.kind == FaultKind::kConfig;
+void Design::CheckCommand(const Scenario& s, const FaultSpec& command,
+                          const std::string& path,
+                          DiagnosticsByPath* diagnostics) const {
+  const bool config = command.kind == FaultKind::kConfig;
   diagnostics->Error(
       path + ".do",
       absl::StrCat("model \"", NameOf(Kv(s).replication.model), "\" ",

@@ -117,11 +117,11 @@ class Design {
   virtual InputError WhyOneStops(const Scenario& /*s*/, bool /*reads*/) const {
     return {};
   }
-  // Validates an "order": an operator's command, which is a fault of the kind
+  // Validates an operator's command, which is a fault of the kind
   // `config` or `membership`. Reports errors at `path` in the scenario file.
-  virtual void CheckOrder(const Scenario& s, const FaultSpec& order,
-                          const std::string& path,
-                          DiagnosticsByPath* diagnostics) const;
+  virtual void CheckCommand(const Scenario& s, const FaultSpec& command,
+                            const std::string& path,
+                            DiagnosticsByPath* diagnostics) const;
 
   // ---- engine -----------------------------------------------------------
 
@@ -141,7 +141,7 @@ class Design {
 
   // ---- what a run must satisfy --------------------------------------------
 
-  virtual OracleGuarantees Promises(const Scenario& s) const = 0;
+  virtual OracleGuarantees GuaranteesForOracles(const Scenario& s) const = 0;
   // For models without a log: their guarantees about the copies of a key.
   virtual CopyGuarantees GuaranteesOfCopies(const Scenario& s) const;
   // The expectations that apply to the scenario; at least one.
@@ -200,12 +200,12 @@ class Design {
   // Adapts cluster, options and load to the model. Draws no random values.
   virtual void Fit(Scenario* s) const = 0;
   // True if this operator command is valid in `s` and the design tolerates it.
-  virtual bool MayOrder(const Scenario& /*s*/, const FaultSpec&) const {
+  virtual bool AllowsCommand(const Scenario& /*s*/, const FaultSpec&) const {
     return false;
   }
   // Adapts the options to the planned operator commands. If `beyond` is true,
-  // the swarm may plan faults that the design does not promise to survive.
-  virtual void FitOrders(bool /*beyond*/, Scenario*) const {}
+  // the swarm may plan faults that the design need not survive.
+  virtual void FitCommands(bool /*beyond*/, Scenario*) const {}
   // True if an acknowledged write may exist on only one disk, so the swarm must
   // not damage disks. `others` is true if the run has other faults too.
   virtual bool MayRestOnOneDisk(const Scenario& /*s*/, bool /*others*/) const {

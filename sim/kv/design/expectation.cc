@@ -15,18 +15,18 @@ std::string ExpectationNames(const Scenario& scenario) {
 
 std::uint8_t MayViolate(const Scenario& scenario,
                         const std::vector<FaultKind>& kinds) {
-  std::uint8_t may = kNothing;
+  std::uint8_t allowed = kNothing;
   for (const Expectation* row : DesignOf(scenario).ExpectationsOf(scenario)) {
-    may |= row->may[std::size_t(FaultClass::kNone)];
+    allowed |= row->allowed[std::size_t(FaultClass::kNone)];
     for (const FaultKind kind : kinds) {
       const FaultClass fault_class = InfoOf(kind).breaks;
       const bool withstood = fault_class == FaultClass::kClocks &&
                              row->withstands != nullptr &&
                              row->withstands(scenario, kind);
-      if (!withstood) may |= row->may[std::size_t(fault_class)];
+      if (!withstood) allowed |= row->allowed[std::size_t(fault_class)];
     }
   }
-  return may;
+  return allowed;
 }
 
 }  // namespace wringer::sim

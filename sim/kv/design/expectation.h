@@ -1,7 +1,7 @@
-// What a design promises under each class of faults, as data.
+// What a design guarantees under each class of faults, as data.
 //
 // Each file of sim/kv/design has one or more rows for its model, with one cell
-// per FaultClass. (The column "orders" is kConfig: the commands of an
+// per FaultClass. (The column "commands" is kConfig: the commands of an
 // operator.) A cell lists the properties that MAY be violated under faults of
 // that class. If a scenario does not say what must hold, the cells decide it.
 // The report prints them. A cell with kNothing is a guarantee that every sweep
@@ -24,8 +24,8 @@ inline constexpr std::size_t kFaultClassCount =
     std::size_t(FaultClass::kConfig) + 1;
 
 struct Expectation {
-  const char* design;                              // "raft, lease reads"
-  std::array<std::uint8_t, kFaultClassCount> may;  // bits of Guarantee
+  const char* design;                                  // "raft, lease reads"
+  std::array<std::uint8_t, kFaultClassCount> allowed;  // bits of Guarantee
   // Returns true for a fault kind of the class kClocks that this design
   // tolerates despite the cell. Null: the cell applies to all kinds of the
   // class.

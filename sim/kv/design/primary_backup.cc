@@ -35,9 +35,9 @@ bool PrimaryLeasesHold(const Scenario& s, FaultKind kind = FaultKind::kHeal) {
 }
 
 // Each cell lists what may be violated under one class of faults (see
-// expectation.h). "orders" are the commands of an operator.
+// expectation.h). "commands" are an operator's.
 // clang-format off
-// what may be violated:      no fault   crash          power          partition      clocks         damage         orders
+// what may be violated:      no fault   crash          power          partition      clocks         damage         commands
 constexpr Expectation kAsyncFenced = {"primary-backup async, fenced",
                             {{kSessions, kLose,         kLose,         kLose,         kLose,         kLose,         kLose}}};
 constexpr Expectation kAsyncUnfenced = {"primary-backup async, unfenced",
@@ -128,7 +128,7 @@ void CheckCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error(
         "wal.sync",
         absl::StrCat("acked_by = \"", NameOf(pb.acked_by),
-                     "\" promises synced copies, but the WAL's sync is \"",
+                     "\" guarantees synced copies, but the WAL's sync is \"",
                      NameOf(Kv(s).wal.sync), "\""),
         "use wal.sync = \"every\" or \"group\", or acked_by = "
         "\"remote-write\"");
@@ -245,7 +245,7 @@ bool CopiesAreSynced(const Scenario& s) {
          OptionsOf(s).acked_by != AckedBy::kRemoteWrite;
 }
 
-bool HasOrder(const Scenario& s, std::optional<ConfigAction> action = {}) {
+bool HasCommand(const Scenario& s, std::optional<ConfigAction> action = {}) {
   return absl::c_any_of(s.faults.timeline, [&](const FaultSpec& fault) {
     return fault.kind == FaultKind::kConfig &&
            (!action || fault.config == *action);
@@ -483,13 +483,13 @@ class PrimaryBackup final : public Design {
 
   InputError WhyOneStops(const Scenario& s, bool reads) const override;
 
-  void CheckOrder(const Scenario& s, const FaultSpec& order,
-                  const std::string& path,
-                  DiagnosticsByPath* diagnostics) const override {
-    if (order.kind != FaultKind::kConfig) {
-      return Design::CheckOrder(s, order, path, diagnostics);
+  void CheckCommand(const Scenario& s, const FaultSpec& command,
+                    const std::string& path,
+                    DiagnosticsByPath* diagnostics) const override {
+    if (command.kind != FaultKind::kConfig) {
+      return Design::CheckCommand(s, command, path, diagnostics);
     }
-    if (order.config != ConfigAction::kGrant || TakesEpochsOf(s)) return;
+    if (command.config != ConfigAction::kGrant || TakesEpochsOf(s)) return;
     diagnostics->Error(
         path + ".action",
         absl::StrCat("with failover = \"", NameOf(OptionsOf(s).failover),
@@ -514,7 +514,7 @@ class PrimaryBackup final : public Design {
 
   // ---- what a run must satisfy ----
 
-  OracleGuarantees Promises(const Scenario& s) const override;
+  OracleGuarantees GuaranteesForOracles(const Scenario& s) const override;
 
   Expectations ExpectationsOf(const Scenario& s) const override {
     switch (OptionsOf(s).ack) {
@@ -601,8 +601,9 @@ class PrimaryBackup final : public Design {
   // An operator may appoint a new primary only if that is safe: the config
   // service fences the old one, and ack = "sync" ensures that every in-sync
   // replica has all acknowledged writes.
-  bool MayOrder(const Scenario& s, const FaultSpec& order) const override {
-    return order.kind == FaultKind::kConfig && IsFenced(s) &&
+  bool AllowsCommand(const Scenario& s,
+                     const FaultSpec& command) const override {
+    return command.kind == FaultKind::kConfig && IsFenced(s) &&
            s.cluster.config_service != ConfigServiceKind::kNone &&
            OptionsOf(s).ack == AckRule::kSync;
   }
@@ -672,15 +673,15 @@ std::string PrimaryBackup::Title(const Scenario& s) const {
   return "Synchronous replication";
 }
 
-OracleGuarantees PrimaryBackup::Promises(const Scenario& s) const {
+OracleGuarantees PrimaryBackup::GuaranteesForOracles(const Scenario& s) const {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   const bool synced = SyncsBeforeAck(Kv(s).wal);
   // The operator action kPromote does not fence the old primary; kGrant does.
-  const bool unfenced = IsUnfenced(s) || HasOrder(s, ConfigAction::kPromote);
+  const bool unfenced = IsUnfenced(s) || HasCommand(s, ConfigAction::kPromote);
   // An operator may appoint a replica that is not one of the k backups that
   // acknowledged a write.
-  const bool ordered = pb.ack == AckRule::kSemiSync && HasOrder(s);
-  const bool is_final = !unfenced && !ordered && pb.ack != AckRule::kAsync &&
+  const bool commanded = pb.ack == AckRule::kSemiSync && HasCommand(s);
+  const bool is_final = !unfenced && !commanded && pb.ack != AckRule::kAsync &&
                         pb.degrade != DegradeRule::kAsync &&
                         pb.visible == Visibility::kAfterAck &&
                         pb.acked_by != AckedBy::kRemoteWrite;

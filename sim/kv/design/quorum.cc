@@ -51,8 +51,8 @@ bool ClockStaysTrue(const Scenario&, FaultKind kind) {
 //   kLin       the history may fail to be linearizable
 //   kSessions  a client may miss what it has already written or read
 //   kConv      the replicas may still differ at the end of the run
-// The column "orders" is for commands that change the cluster's configuration.
-//                            no fault       crash          power          partition      clocks         damage         orders
+// The column "commands" is for those that change the cluster's configuration.
+//                            no fault       crash          power          partition      clocks         damage         commands
 constexpr Expectation kQuorumLww = {"quorum, last writer wins",
                             {{kLose,         kLose,         kLose,         kLose,         kLose,         kLose,         kNothing}}};
 constexpr Expectation kQuorumLwwTrueClocks = {"quorum, last writer wins, true clocks",
@@ -292,7 +292,7 @@ class Quorum final : public Design {
     if (s.workload.levels.write.kind == WriteLevelSpec::Kind::kAny &&
         !SyncsBeforeAck(Kv(s).wal)) {
       return {
-          "level \"any\" promises a synced copy or hint, but this wal.sync "
+          "level \"any\" guarantees a synced copy or hint, but this wal.sync "
           "answers before it syncs",
           "use wal.sync = \"every\" or \"group\", or write = \"default\""};
     }
@@ -333,7 +333,7 @@ class Quorum final : public Design {
 
   // ---- what a run must satisfy ----
 
-  OracleGuarantees Promises(const Scenario& s) const override {
+  OracleGuarantees GuaranteesForOracles(const Scenario& s) const override {
     const bool synced = SyncsBeforeAck(Kv(s).wal);
     return {.synced = synced, .applied_is_final = synced};
   }

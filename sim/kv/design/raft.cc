@@ -33,9 +33,9 @@ bool RaftLeasesHold(const Scenario& s, FaultKind kind = FaultKind::kHeal) {
   return LeasesHold(s, Kv(s).replication.raft.drift_bound, kind);
 }
 
-// expectation.h explains this table. "orders" are commands of an operator.
+// expectation.h explains this table. "commands" are an operator's.
 // clang-format off
-// what may be violated:      no fault   crash      power        partition      clocks         damage       orders
+// what may be violated:      no fault   crash      power        partition      clocks         damage       commands
 constexpr Expectation kRaftStrong = {"raft, strong reads",
                             {{kSessions, kSessions, kSessions,   kSessions,     kSessions,     kSessions,   kSessions}}};
 constexpr Expectation kRaftLease = {"raft, lease reads",
@@ -215,13 +215,13 @@ class Raft final : public Design {
     return CheckReadsOfALog(s);
   }
 
-  void CheckOrder(const Scenario& s, const FaultSpec& order,
-                  const std::string& path,
-                  DiagnosticsByPath* diagnostics) const override {
-    if (order.kind != FaultKind::kMembership) {
-      return Design::CheckOrder(s, order, path, diagnostics);
+  void CheckCommand(const Scenario& s, const FaultSpec& command,
+                    const std::string& path,
+                    DiagnosticsByPath* diagnostics) const override {
+    if (command.kind != FaultKind::kMembership) {
+      return Design::CheckCommand(s, command, path, diagnostics);
     }
-    if (order.membership != MembershipAction::kSetVoters ||
+    if (command.membership != MembershipAction::kSetVoters ||
         Kv(s).replication.raft.joint_membership) {
       return;
     }
@@ -244,7 +244,7 @@ class Raft final : public Design {
 
   // ---- what a run must satisfy ----
 
-  OracleGuarantees Promises(const Scenario& s) const override {
+  OracleGuarantees GuaranteesForOracles(const Scenario& s) const override {
     return {.synced = SyncsBeforeAck(Kv(s).wal),
             .leases = RaftLeasesHold(s),
             .drift_bound = Kv(s).replication.raft.drift_bound,
@@ -353,22 +353,24 @@ class Raft final : public Design {
 
   // The swarm changes the members only if at least three voters are left after
   // one is removed.
-  bool MayOrder(const Scenario& s, const FaultSpec& order) const override {
-    if (order.kind != FaultKind::kMembership) return false;
+  bool AllowsCommand(const Scenario& s,
+                     const FaultSpec& command) const override {
+    if (command.kind != FaultKind::kMembership) return false;
     const std::uint32_t voters = VotersOf(s);
     // A transfer of the leadership does not change the voters.
-    if (order.membership == MembershipAction::kTransferLeader) {
+    if (command.membership == MembershipAction::kTransferLeader) {
       return voters >= 2;
     }
     if (Kv(s).replication.raft.witness) return false;
     const bool sharded = Kv(s.cluster).groups > 1;
-    if (order.group > (sharded ? Kv(s.cluster).groups + 1 : 0)) return false;
+    if (command.group > (sharded ? Kv(s.cluster).groups + 1 : 0)) return false;
     const bool all_groups =
-        order.membership == MembershipAction::kSetVoters && order.group == 0;
+        command.membership == MembershipAction::kSetVoters &&
+        command.group == 0;
     return voters >= 4 && !(sharded && all_groups);
   }
 
-  void FitOrders(bool beyond, Scenario* s) const override {
+  void FitCommands(bool beyond, Scenario* s) const override {
     RaftOptions& raft = Kv(*s).replication.raft;
     bool leaves = shard::Replaces(Kv(s->cluster).balancer);
     for (const FaultSpec& fault : s->faults.timeline) {

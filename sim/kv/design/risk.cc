@@ -143,7 +143,7 @@ std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
       // If `alone` is true, the previous entry has the text; do not repeat it.
       WeakIf(alone || cached,
              alone ? "" : "counts copies that the backups have not synced"),
-      WeakIf(fears_partitions && !design.Promises(s).one_leader,
+      WeakIf(fears_partitions && !design.GuaranteesForOracles(s).one_leader,
              "may have two primaries at once"),
       WeakIf(
           HasClockVersions(s) && !design.GuaranteesOfCopies(s).keeps_concurrent,
@@ -170,8 +170,8 @@ Risk RiskOf(const Scenario& scenario) {
   Risk risk;
   for (const Expectation* row : design.ExpectationsOf(scenario)) {
     for (std::size_t i = 0; i < kFaultClassCount; ++i) {
-      if ((row->may[i] & kDur) != 0) risk.loses |= BitOf(FaultClass(i));
-      if ((row->may[i] & kLin) != 0) risk.stale |= BitOf(FaultClass(i));
+      if ((row->allowed[i] & kDur) != 0) risk.loses |= BitOf(FaultClass(i));
+      if ((row->allowed[i] & kLin) != 0) risk.stale |= BitOf(FaultClass(i));
     }
   }
   const bool copies = design.CopiesOfAKey(scenario) > 1;

@@ -25,9 +25,9 @@ constexpr DesignFacts kSingleFacts = {
     .real_processes = false,
 };
 
-// The column "orders" is for the commands of an operator (expectation.h).
+// The column "commands" is for those of an operator (expectation.h).
 // clang-format off
-// what may be violated:      no fault  crash     power     partition clocks    damage    orders
+// what may be violated:      no fault  crash     power     partition clocks    damage    commands
 constexpr Expectation kSingleSynced = {"single, synced WAL",
                             {{kNothing, kNothing, kNothing, kNothing, kNothing, kLose,    kNothing}}};
 constexpr Expectation kSingleUnsynced = {"single, unsynced WAL",
@@ -81,7 +81,7 @@ class Single final : public Design {
 
   bool TakesAdvice(const Scenario&) const override { return false; }
 
-  OracleGuarantees Promises(const Scenario& s) const override {
+  OracleGuarantees GuaranteesForOracles(const Scenario& s) const override {
     return {.synced = SyncsBeforeAck(Kv(s).wal),
             // At the levels below `local` the node answers and executes a write
             // before it is durable.

@@ -142,19 +142,19 @@ Diagnosis CheckRepeat() {
       kNotDeterministic);
 }
 
-std::vector<Diagnosis> CheckBites() {
+std::vector<Diagnosis> CheckFaultKinds() {
   std::vector<Diagnosis> all;
   for (const sim::FaultKind kind : sim::CheckedKinds()) {
-    const sim::FaultCheck bite = sim::CheckFault(kind);
-    const std::string name = absl::StrCat("bite ", settings::NameOf(kind));
-    if (!bite.bit) {
+    const sim::FaultCheck check = sim::CheckFault(kind);
+    const std::string name = absl::StrCat("fault ", settings::NameOf(kind));
+    if (!check.had_effect) {
       all.push_back(
-          Judged(false, name, absl::StrCat("no effect: ", bite.effect)));
-    } else if (!bite.inert_noticed) {
+          Judged(false, name, absl::StrCat("no effect: ", check.effect)));
+    } else if (!check.inert_noticed) {
       all.push_back(Judged(false, name,
                            "disabled, but the ledger still counts an effect"));
     } else {
-      all.push_back(Judged(true, name, bite.effect));
+      all.push_back(Judged(true, name, check.effect));
     }
   }
   return all;

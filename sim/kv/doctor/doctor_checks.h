@@ -32,7 +32,7 @@ std::vector<Diagnosis> MachineFacts();
 Diagnosis CheckRepeat();
 // Checks that each kind of fault has an effect, and that the ledger reports no
 // effect when the fault is disabled.
-std::vector<Diagnosis> CheckBites();
+std::vector<Diagnosis> CheckFaultKinds();
 // Checks that a mutant is detected, and that the same scenario passes without
 // the mutant.
 Diagnosis CheckCanary();

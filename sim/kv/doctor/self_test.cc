@@ -26,7 +26,7 @@ Scenario Small() {
 
 FaultSpec FaultOf(FaultKind kind) {
   FaultSpec fault;
-  fault.id = "bite";
+  fault.id = "checked";
   fault.kind = kind;
   fault.trigger.at = 300 * kMillisecond;
   fault.nodes = {Target::Node(NodeId(2))};
@@ -107,25 +107,26 @@ Scenario ScenarioForCheck(FaultKind kind) {
 }
 
 FaultCheck CheckFault(FaultKind kind) {
-  FaultCheck bite;
+  FaultCheck check;
   const Scenario scenario = ScenarioForCheck(kind);
   RunOptions options;
   options.seed = kSeed;
   const auto result = Run(scenario, options);
   if (!result.ok()) {
-    bite.effect = std::string(result.status().message());
-    return bite;
+    check.effect = std::string(result.status().message());
+    return check;
   }
   const LedgerEntry& entry = result->ledger.entries().at(0);
-  bite.bit = entry.verdict() == FaultVerdict::kEffective;
-  bite.effect = bite.bit ? entry.effect.text
-                         : std::string(FaultVerdictName(entry.verdict()));
+  check.had_effect = entry.verdict() == FaultVerdict::kEffective;
+  check.effect = check.had_effect
+                     ? entry.effect.text
+                     : std::string(FaultVerdictName(entry.verdict()));
   options.inert = kind;
   const auto inert = Run(scenario, options);
-  if (!inert.ok()) return bite;
+  if (!inert.ok()) return check;
   const std::vector<FaultKind> without_effect = inert->ledger.WithoutEffect();
-  bite.inert_noticed = absl::c_linear_search(without_effect, kind);
-  return bite;
+  check.inert_noticed = absl::c_linear_search(without_effect, kind);
+  return check;
 }
 
 Scenario CanaryScenario() {

@@ -13,10 +13,10 @@
 namespace wringer::sim {
 
 struct FaultCheck {
-  bool bit = false;    // the fault had an effect, according to the ledger
-  std::string effect;  // "214 messages stopped", or why the check failed
+  bool had_effect = false;  // the fault had an effect, according to the ledger
+  std::string effect;       // "214 messages stopped", or why the check failed
   bool inert_noticed = false;  // when disabled, the ledger reports no effect
-  bool ok() const { return bit && inert_noticed; }
+  bool ok() const { return had_effect && inert_noticed; }
 };
 
 // All kinds except kHeal, which only ends other faults.

@@ -26,10 +26,11 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
       (final_ ||
        (slot.term == applied.position.term && !reused_.contains(slot.term)))) {
     log_->Add(applied.node, "log",
-              absl::StrCat("executed ", PositionText(applied.position),
-                           " where ", NodeName(slot.node), " had executed ",
-                           PositionText({slot.term, applied.position.index}),
-                           " with other contents"),
+              absl::StrCat("and ", NodeName(slot.node),
+                           " applied different entries at index ",
+                           applied.position.index.value(), " (terms ",
+                           applied.position.term.value(), " and ",
+                           slot.term.value(), "): State Machine Safety"),
               applied.position.index);
   }
   if (same && slot.state_digest != applied.state_digest && reused_.empty()) {
@@ -54,12 +55,12 @@ void StateOracle::CheckCursor(const replica::EntryApplied& applied) {
   const LogPosition before = *cursor;
   if (applied.position.index != before.index.next()) {
     log_->Add(applied.node, "fence",
-              absl::StrCat("executed ", PositionText(applied.position),
+              absl::StrCat("applied ", PositionText(applied.position),
                            " after ", PositionText(before)),
               applied.position.index);
   } else if (applied.position.term < before.term) {
     log_->Add(applied.node, "fence",
-              absl::StrCat("executed ", PositionText(applied.position),
+              absl::StrCat("applied ", PositionText(applied.position),
                            " of an older term after ", PositionText(before)),
               applied.position.index);
   }
@@ -72,7 +73,7 @@ void StateOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
     log_->Add(installed.node, "state",
               absl::StrCat("installed a snapshot at ",
                            PositionText(installed.position),
-                           " and had executed ", PositionText(*cursor)),
+                           " and had applied ", PositionText(*cursor)),
               installed.position.index);
   }
   if (installed.position.index == LogIndex()) return;

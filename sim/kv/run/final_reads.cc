@@ -90,9 +90,9 @@ void FinalReads::StartDump(SimNode* node, GroupId group, std::size_t place) {
           taken.items.push_back(std::move(item));
         }
         if (audit.ok()) state->groups_read.insert(group);
-        const bool excused =
+        const bool waived =
             damaged && (absl::IsDataLoss(audit) || absl::IsUnavailable(audit));
-        if (!excused) taken.audit.Update(audit);
+        if (!waived) taken.audit.Update(audit);
         if (--taken.open == 0) taken.complete = !taken.unreadable;
         if (taken.unreadable) taken.items.clear();
         --state->dumps_open;

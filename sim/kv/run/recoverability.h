@@ -4,7 +4,7 @@
 //
 // A node whose disk was damaged by a fault may refuse to open its log
 // permanently. This is correct, because the log may lack data that the node has
-// acknowledged. Such nodes are excused, and so are nodes that failed
+// acknowledged. Such nodes are waived, and so are nodes that failed
 // permanently (healthy_core.h). The other nodes are the core. They must agree
 // and serve, unless the core is too weak for the replication model. Each file
 // of sim/kv/design defines when that is the case (WhyNoService, WhyNoRecovery).
@@ -46,7 +46,7 @@ class Recoverability {
   bool IsWaived(const SimNode& node) const;
   // Nodes that halted permanently because a fault damaged their disks.
   std::vector<NodeId> Refusing() const;
-  // The replicas that are not excused.
+  // The replicas that are not waived.
   std::vector<const SimNode*> Core() const;
   // True if the node is in the core and has not left the group.
   bool IsMember(NodeId node, GroupId group) const;

@@ -13,7 +13,7 @@ namespace wringer::sim::swarm {
 namespace {
 
 // Random streams of this file, numbered after those of draw_faults.cc.
-constexpr std::uint64_t kOrders = 300;
+constexpr std::uint64_t kCommands = 300;
 constexpr std::uint64_t kFailures = 400;
 constexpr std::uint64_t kVoters = 500;
 constexpr std::uint64_t kAbsences = 600;
@@ -23,19 +23,19 @@ std::string KeyOf(Draw* draw, const Scenario& s) {
       "k", draw->Between(0, std::int64_t(s.workload.keys.count) - 1));
 }
 
-FaultSpec OrderOf(Draw* draw, std::uint32_t round, const Scenario& s) {
+FaultSpec CommandOf(Draw* draw, std::uint32_t round, const Scenario& s) {
   constexpr FaultKind kKinds[] = {
       FaultKind::kSplitShard, FaultKind::kSplitShard, FaultKind::kMoveShard,
       FaultKind::kMoveShard,  FaultKind::kMoveShard,  FaultKind::kMoveShard,
       FaultKind::kMergeShard};
-  FaultSpec order;
-  order.id = absl::StrCat("swarm-shard-", round);
-  order.kind = draw->Of(kKinds);
-  order.trigger.at = draw->Moment(s.run.length - 1);
-  order.key = KeyOf(draw, s);
+  FaultSpec command;
+  command.id = absl::StrCat("swarm-shard-", round);
+  command.kind = draw->Of(kKinds);
+  command.trigger.at = draw->Moment(s.run.length - 1);
+  command.key = KeyOf(draw, s);
   const std::uint32_t group = draw->Count(2, Kv(s.cluster).groups + 1);
-  if (order.kind == FaultKind::kMoveShard) order.group = group;
-  return order;
+  if (command.kind == FaultKind::kMoveShard) command.group = group;
+  return command;
 }
 
 // Changes the voters of one group to all nodes except a few. Leaves out at most
@@ -176,12 +176,12 @@ void DrawShards(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins) {
   // cross-group transactions.
   DrawTransactions(seed, /*percent=*/60, &scenario->workload);
   std::vector<FaultSpec>& timeline = scenario->faults.timeline;
-  Draw draw(seed, SwarmGroup::kMembership, kOrders);
+  Draw draw(seed, SwarmGroup::kMembership, kCommands);
   const bool on = draw.Percent(85);
-  const std::uint32_t orders = draw.Count(1, 8);
-  for (std::uint32_t i = 1; on && i <= orders; ++i) {
-    Draw round(seed, SwarmGroup::kMembership, kOrders + i);
-    timeline.push_back(OrderOf(&round, i, *scenario));
+  const std::uint32_t commands = draw.Count(1, 8);
+  for (std::uint32_t i = 1; on && i <= commands; ++i) {
+    Draw round(seed, SwarmGroup::kMembership, kCommands + i);
+    timeline.push_back(CommandOf(&round, i, *scenario));
   }
   const std::uint32_t failures = draw.Count(0, 3);
   for (std::uint32_t i = 1; on && i <= failures; ++i) {

@@ -176,7 +176,7 @@ void FitLoad(Scenario* scenario);
 // node can hold a replica.
 void FitGroups(Scenario* scenario);
 // Makes the parts fit together, so that the scenario is valid and, unless
-// `options.beyond` is set, the design promises to survive all faults.
+// `options.beyond` is set, has only faults that the design must survive.
 void Reconcile(const SwarmOptions& options, const FaultOrigins& origins,
                Scenario* scenario);
 // The part of Reconcile that deals with faults.

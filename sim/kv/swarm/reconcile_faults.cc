@@ -1,5 +1,5 @@
 // Removes faults that cannot happen in the drawn design. Also removes faults
-// that the design does not promise to survive, unless the user gave --beyond.
+// that the design need not survive, unless the user gave --beyond.
 #include <algorithm>
 #include <limits>
 #include <set>
@@ -71,10 +71,10 @@ bool CanChange(const FaultSpec& change, const Scenario& s) {
   if (IsShardFault(change.kind)) {
     return Kv(s.cluster).groups > 1 && change.group <= Kv(s.cluster).groups + 1;
   }
-  const bool order = change.kind == FaultKind::kConfig ||
-                     change.kind == FaultKind::kMembership;
-  return order ? DesignOf(s).MayOrder(s, change)
-               : s.cluster.config_service == ConfigServiceKind::kRaft;
+  const bool command = change.kind == FaultKind::kConfig ||
+                       change.kind == FaultKind::kMembership;
+  return command ? DesignOf(s).AllowsCommand(s, change)
+                 : s.cluster.config_service == ConfigServiceKind::kRaft;
 }
 
 // True if the move of a shard triggers the fault.
@@ -169,7 +169,7 @@ void FitTimeline(bool beyond, Scenario* s) {
            (Kv(s->cluster).groups == 1 && WaitsForShard(fault));
   });
   DropDependents(&s->faults.timeline);
-  DesignOf(*s).FitOrders(beyond, s);
+  DesignOf(*s).FitCommands(beyond, s);
   for (FaultSpec& fault : s->faults.timeline) {
     for (Target* target : ReplaceableTargets(&fault)) {
       target->node = Fitted(target->node, *s);

@@ -52,7 +52,7 @@ enum class SwarmGroup : std::uint8_t {
 struct Feature;
 
 struct SwarmOptions {
-  // Also draw faults that the design does not promise to survive: a majority
+  // Also draw faults that the design need not survive: a majority
   // down, clocks beyond the assumed drift, damage on several nodes.
   bool beyond = false;
   std::optional<ReplicationModel> model;  // if set, always use this model

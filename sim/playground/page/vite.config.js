@@ -18,8 +18,8 @@ const firstPicture = {
     const { module: { kStart, scenarioText } } = await runnerImport('/src/design.ts', { configFile: false });
     const scenario = scenarioText(kStart);
     const program = new WebAssembly.Module(gunzipSync(readFileSync(join(folder, 'simulator.bin'))));
-    const { output } = new Simulator(program).run(['film', 'playground.toml', String(kStart.seed)], scenario);
-    this.emitFile({ type: 'asset', fileName: 'first.json', source: JSON.stringify({ scenario, film: JSON.parse(output) }) });
+    const { output } = new Simulator(program).run(['scene', 'playground.toml', String(kStart.seed)], scenario);
+    this.emitFile({ type: 'asset', fileName: 'first.json', source: JSON.stringify({ scenario, scene: JSON.parse(output) }) });
   },
 };
 
@@ -29,7 +29,7 @@ export default defineConfig({
   resolve: {
     // Drawing code that is shared with the report pages.
     alias: {
-      '@film': fileURLToPath(new URL('../../../reports/viewer/src/film', import.meta.url)),
+      '@scene': fileURLToPath(new URL('../../../reports/viewer/src/scene', import.meta.url)),
       '@viewer': fileURLToPath(new URL('../../../reports/viewer/src', import.meta.url)),
     },
   },

@@ -50,7 +50,7 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (e.converges && *e.converges > s.run.settle) {
     diagnostics->Error(
         "expect.converges",
-        absl::StrCat("the run settles for ", DurationText(s.run.settle),
+        absl::StrCat("run.settle is ", DurationText(s.run.settle),
                      " only; convergence after ", DurationText(*e.converges),
                      " is never seen"),
         "raise run.settle, or lower converges");
@@ -69,22 +69,22 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const bool window = e.availability != unset.availability;
   if (window && !e.availability.min) {
     diagnostics->Error("expect.availability",
-                       "without `min`, the availability is not judged",
+                       "without `min`, the availability is not checked",
                        "add min = \"99%\"");
   }
   if (e.throughput != unset.throughput && !e.throughput.min) {
     diagnostics->Error("expect.throughput",
-                       "without `min`, the throughput is not judged",
+                       "without `min`, the throughput is not checked",
                        "add min = 1000");
   }
   if (e.lag != unset.lag && !e.lag.max) {
-    diagnostics->Error("expect.lag", "without `max`, the lag is not judged",
+    diagnostics->Error("expect.lag", "without `max`, the lag is not checked",
                        "add max = 100");
   }
   const bool limits = e.latency.p50 || e.latency.p99 || e.latency.max;
   if (e.latency != unset.latency && !limits) {
     diagnostics->Error("expect.latency",
-                       "without a limit, the latency is not judged",
+                       "without a limit, the latency is not checked",
                        "add p50, p99 or max: p99 = \"50ms\"");
   }
   if (e.availability.min && e.availability.window > s.run.length) {

@@ -70,7 +70,8 @@ const Table& TriggerTable() {
   static const Table kTable = InlineTable<S>(
       "What makes a fault fire, instead of a time. Takes one of the first "
       "five keys.",
-      {Whole<OnMarkCodec>("mark", "a mark (a rare path in the code) is reached",
+      {Whole<OnMarkCodec>("mark",
+                          "a coverage probe (a mark in the code) is reached",
                           "\"wal.torn_tail\""),
        Whole<OnEventCodec>("event", "an event happens", "\"disk-sync\""),
        Whole<OnRoleCodec>("role", "a node becomes leader or follower",
@@ -264,7 +265,7 @@ const std::vector<Field>& DiskFields() {
   return kFields;
 }
 
-const std::vector<Field>& OrderFields() {
+const std::vector<Field>& CommandFields() {
   using S = FaultSpec;
   static const std::vector<Field> kFields = {
       Value<ChoiceCodec<ConfigAction>, &S::config>(
@@ -297,7 +298,7 @@ const std::vector<Field>& OrderFields() {
 std::vector<Field> FaultFields() {
   std::vector<Field> out = CommonFields();
   for (const auto* more :
-       {&NetworkFields(), &NodeFields(), &DiskFields(), &OrderFields()}) {
+       {&NetworkFields(), &NodeFields(), &DiskFields(), &CommandFields()}) {
     out.insert(out.end(), more->begin(), more->end());
   }
   return out;

@@ -94,7 +94,7 @@ const Table& AvailabilityTable() {
   using S = AvailabilitySpec;
   static const Table kTable = InlineTable<S>(
       "Share of operations answered, in every window.",
-      {Value<Maybe<ShareCodec>, &S::min>("min", "smallest share allowed",
+      {Value<Maybe<ShareCodec>, &S::min>("min", "smallest percentage allowed",
                                          "\"99%\""),
        Value<DurationCodec, &S::window>("window", "length of a window")
            .AtLeast(kMillisecond),
@@ -150,11 +150,11 @@ const Table& LoadChangeTable() {
       {Value<DurationCodec, &S::at>("at", "when it begins", "\"10s\"")
            .Between(0, kLongest)
            .Required(),
-       Value<ShareCodec, &S::load>(
-           "load",
-           "share of the usual pace (with `for`: of the pace at that time); "
-           "0%: nothing is asked",
-           "\"300%\"")
+       Value<ShareCodec, &S::load>("load",
+                                   "percentage of the usual pace (with `for`: "
+                                   "of the pace at that time); "
+                                   "0%: nothing is asked",
+                                   "\"300%\"")
            .Between(0, 1000 * std::int64_t{kAlways})
            .Required(),
        Value<Maybe<DurationCodec>, &S::duration>(
@@ -177,7 +177,7 @@ const Table& DayTable() {
            "length", "of a day in the run; 0s: no daily curve", "\"24s\"")
            .Between(0, kLongest),
        Value<ShareCodec, &S::low>(
-           "low", "share of the pace at midnight, when the run begins")});
+           "low", "percentage of the pace at midnight, when the run begins")});
   return kTable;
 }
 
@@ -306,7 +306,7 @@ const Table& ExpectTable() {
   using S = ExpectSpec;
   static const Table kTable = Section<S>(
       "What the run must satisfy. Where a key is unset, the run must keep "
-      "what the chosen design promises.",
+      "what the chosen design guarantees.",
       {Value<Maybe<ChoiceCodec<Consistency>>, &S::consistency>(
            "consistency", "consistency of the whole history",
            "\"linearizable\""),
@@ -346,9 +346,10 @@ const Table& ExpectTable() {
        SubTable<&S::throughput>("throughput", ThroughputTable),
        SubTable<&S::lag>("lag", LagTable),
        Value<Maybe<ShareCodec>, &S::disk_free>(
-           "disk_free", "share of each disk that must stay free", "\"20%\""),
+           "disk_free", "percentage of each disk that must stay free",
+           "\"20%\""),
        Value<MarkListCodec, &S::marks>(
-           "marks", "marks (rare paths in the code) that must be reached",
+           "marks", "coverage probes (marks in the code) that must be reached",
            "[\"wal.torn_tail\"]")});
   return kTable;
 }
@@ -405,7 +406,7 @@ const Table& CapsuleTable() {
                                   "number of events in the whole run"),
        Value<TextCodec, &S::violation>("violation", "what it showed",
                                        "\"safety/lost-ack\""),
-       Value<TextCodec, &S::fingerprint>("fingerprint", "the kind of failure"),
+       Value<TextCodec, &S::fingerprint>("fingerprint", "the failure bucket"),
        Value<TextCodec, &S::summary>("summary", "the failure in one line"),
        Value<DurationCodec, &S::at>("at", "when it was seen; 0s: at the end"),
        Value<TextListCodec, &S::checkpoints>(

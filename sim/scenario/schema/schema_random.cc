@@ -53,7 +53,7 @@ const Table& LinkFaultTable() {
        Value<ShareCodec, &S::duplicate>("duplicate",
                                         "messages that arrive twice"),
        Value<ShareCodec, &S::hold>(
-           "hold", "share of link faults that hold messages instead")});
+           "hold", "percentage of link faults that hold messages instead")});
   return kTable;
 }
 
@@ -113,13 +113,13 @@ const Table& BitRotTable() {
 
 const Table& LostWriteTable() {
   using S = RandomLostWrite;
-  static const Table kTable =
-      KindTable<S>("Writes that a disk reports as synced, and loses.",
-                   {Value<CountRangeCodec, &S::writes>("writes", "how many")
-                        .Between(1, 1'000'000),
-                    Value<ShareCodec, &S::misdirected>(
-                        "misdirected",
-                        "share of faults whose bytes overwrite another page")});
+  static const Table kTable = KindTable<S>(
+      "Writes that a disk reports as synced, and loses.",
+      {Value<CountRangeCodec, &S::writes>("writes", "how many")
+           .Between(1, 1'000'000),
+       Value<ShareCodec, &S::misdirected>(
+           "misdirected",
+           "percentage of faults whose bytes overwrite another page")});
   return kTable;
 }
 
@@ -129,10 +129,10 @@ const Table& MisdirectedReadTable() {
       "Reads that return the bytes of another place.",
       {Value<CountRangeCodec, &S::reads>("reads", "how many")
            .Between(1, 1'000'000),
-       Value<ShareCodec, &S::sticky>(
-           "sticky",
-           "share of faults after which these places stay wrong until they are "
-           "rewritten")});
+       Value<ShareCodec, &S::sticky>("sticky",
+                                     "percentage of faults after which these "
+                                     "places stay wrong until they are "
+                                     "rewritten")});
   return kTable;
 }
 
@@ -169,7 +169,7 @@ const Table& RandomFaultsTable() {
        SubTable<&S::at_most>("at_most", AtMostTable),
        Value<ShareCodec, &S::config>(
            "config",
-           "share of node faults that hit a member of a raft config "
+           "percentage of node faults that hit a member of a raft config "
            "service"),
        SubTable<&S::crash>("crash", PlainTable),
        SubTable<&S::power_loss>("power-loss", PowerLossTable),

@@ -41,7 +41,7 @@ class ConfigInjector : public Injector {
   }
 
  private:
-  void Note(const OrderResult& result) {
+  void Note(const CommandResult& result) {
     if (result.done) ++done_;
     happened_ = result.happened;
     absl::StrAppend(&told_, told_.empty() ? "" : ", ", result.text);
@@ -50,7 +50,7 @@ class ConfigInjector : public Injector {
   InjectorContext context_;
   std::uint64_t done_ = 0;
   std::string told_;  // results of all commands, executed or refused
-  std::function<bool()> happened_;  // see OrderResult
+  std::function<bool()> happened_;  // see CommandResult
 };
 
 }  // namespace

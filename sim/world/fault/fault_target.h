@@ -44,7 +44,6 @@ struct PowerLossChoice {
 
 // What a node's death destroyed: evidence for the fault ledger.
 struct DeathReport {
-  std::uint64_t fibers = 0;            // fibers whose stacks were unwound
   std::uint64_t messages = 0;          // lost with the node's connections
   std::uint64_t log_entries_lost = 0;  // accepted, but not yet durable
   std::uint64_t units_lost = 0;        // lost disk changes, not yet durable
@@ -56,7 +55,7 @@ struct DeathReport {
 };
 
 // The result of an operator command.
-struct OrderResult {
+struct CommandResult {
   bool done = false;
   std::string text;  // what was changed, or why nothing was
   // Set if the command only asks for a change that the cluster makes later.
@@ -123,18 +122,18 @@ class FaultTarget {
   virtual bool NoteDiskReplaced(NodeId, bool /*old_copy*/) { return false; }
 
   // ---- configuration ----
-  virtual OrderResult ChangeConfig(ConfigAction action, NodeId node,
-                                   const std::vector<NodeId>& in_sync) = 0;
+  virtual CommandResult ChangeConfig(ConfigAction action, NodeId node,
+                                     const std::vector<NodeId>& in_sync) = 0;
   // Makes one change for all `nodes` in `group`. If `group` is 0, changes each
   // group in which these nodes have a replica. REQUIRES: `nodes` is ascending
   // and not empty.
-  virtual OrderResult ChangeMembership(MembershipAction action,
-                                       const std::vector<NodeId>& nodes,
-                                       GroupId group) = 0;
-  // Orders a split, move or merge of shards.
-  // REQUIRES: IsShardFault(order.kind).
-  virtual OrderResult ChangeShards(const FaultSpec& order) {
-    return {false, order.id + ": there are no shards"};
+  virtual CommandResult ChangeMembership(MembershipAction action,
+                                         const std::vector<NodeId>& nodes,
+                                         GroupId group) = 0;
+  // Begins a split, move or merge of shards.
+  // REQUIRES: IsShardFault(command.kind).
+  virtual CommandResult ChangeShards(const FaultSpec& command) {
+    return {false, command.id + ": there are no shards"};
   }
 };
 

@@ -60,7 +60,6 @@ class DeathInjector : public Injector {
           {.key = RandomKey(context_.key, Purpose("fault.death"), node.value()),
            .keep = fault.keep,
            .state = fault.state});
-      total_.fibers += report.fibers;
       total_.messages += report.messages;
       total_.log_entries_lost += report.log_entries_lost;
       total_.units_lost += report.units_lost;
@@ -113,10 +112,9 @@ class DeathInjector : public Injector {
                  "sectors torn");
     }
     AppendPart(&effect.text, total_.messages, "message lost", "messages lost");
-    AppendPart(&effect.text, total_.fibers, "fiber unwound", "fibers unwound");
     if (effect.text.empty()) {
       effect.text =
-          ended_process_ ? "the process ended" : "the node stayed down";
+          ended_process_ ? "the process was killed" : "the node stayed down";
     }
     return effect;
   }

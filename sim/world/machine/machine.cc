@@ -53,7 +53,6 @@ DeathReport Machine::Kill(Death death, const PowerLossChoice& choice,
                           absl::FunctionRef<void()> destroy) {
   WR_CHECK(up());
   DeathReport report;
-  report.fibers = runtime_.fibers().size();
   const std::uint64_t lost_before = parts_.network->stats().lost;
   runtime_.Fence();
   bus_->Fence();

@@ -730,7 +730,7 @@ TEST_F(ClientTest, AForgottenTableIsUsedUntilAGroupRefusesIt) {
     Answer(Take());
   };
   shard::Directory moved;
-  ASSERT_TRUE(moved.Add({shard::Order::Kind::kMove, "k", GroupId{3}}).ok());
+  ASSERT_TRUE(moved.Add({shard::Command::Kind::kMove, "k", GroupId{3}}).ok());
   moved.Publish(moved.tasks().front().epoch);
   txn::MultiReadResult rows;
   for (const txn::Op& op : moved.ChangeFrom(shard::Directory(), OpId{7}).ops) {

@@ -278,7 +278,7 @@ TEST(Run, ExplainsItselfWithoutReading) {
           "read      \"k\" .. \"l\" of groups 2, 3, all at once",
           "index     by_a in group 3", "filter    at the groups: a = 1",
           "return    a, n, at most 7 rows",
-          "promise   each group at one point in time; different groups at "
+          "isolation each group at one point in time; different groups at "
           "different ones"}));
 }
 

@@ -25,7 +25,7 @@ struct Held {
 };
 
 // The middle of a shard "a" is "a5".
-std::optional<Order> Next(const std::vector<Held>& shards) {
+std::optional<Command> Next(const std::vector<Held>& shards) {
   std::vector<Row> rows;
   std::vector<ShardLoad> loads;
   for (const Held& shard : shards) {
@@ -39,12 +39,14 @@ std::optional<Order> Next(const std::vector<Held>& shards) {
                      .resting = shard.resting,
                      .idle = shard.idle});
   }
-  return NextOrder(*Table::FromRows(rows), loads, kGroups, kOptions);
+  return NextCommand(*Table::FromRows(rows), loads, kGroups, kOptions);
 }
 
-Order Split(std::string key) { return {Order::Kind::kSplit, std::move(key)}; }
-Order MoveTo(std::string key, GroupId to) {
-  return {Order::Kind::kMove, std::move(key), to};
+Command Split(std::string key) {
+  return {Command::Kind::kSplit, std::move(key)};
+}
+Command MoveTo(std::string key, GroupId to) {
+  return {Command::Kind::kMove, std::move(key), to};
 }
 
 TEST(Balancer, ABalancedClusterIsLeftAlone) {
@@ -67,7 +69,7 @@ TEST(Balancer, ALargeShardWithOneHotKeyIsSplitInTheMiddleOfItsRecords) {
                   .middle_record = "5",
                   .middle_request = ""};
   EXPECT_EQ(
-      NextOrder(*Table::FromRows({row}), {{.load = load}}, kGroups, kOptions),
+      NextCommand(*Table::FromRows({row}), {{.load = load}}, kGroups, kOptions),
       Split("5"));
 }
 
@@ -85,7 +87,7 @@ TEST(Balancer, AShardThatWouldOnlyExchangeTheGroupsStays) {
 }
 
 TEST(Balancer, SmallAndIdleNeighboursOfOneGroupAreMerged) {
-  const Order merge{Order::Kind::kMerge, "d"};
+  const Command merge{Command::Kind::kMerge, "d"};
   EXPECT_EQ(Next({{"", kA, 10, 0, false, true},
                   {"d", kA, 10, 0, false, true},
                   {"m", kB}}),
@@ -96,8 +98,8 @@ TEST(Balancer, SmallAndIdleNeighboursOfOneGroupAreMerged) {
             std::nullopt);
 }
 
-// With constant loads the balancer stops after some orders, because they do not
-// undo each other.
+// With constant loads the balancer stops after some commands, because they do
+// not undo each other.
 TEST(Balancer, ItsOrdersComeToAnEnd) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     // Every key of 0 .. 99 has its own size and load, which stay as they are.
@@ -112,8 +114,8 @@ TEST(Balancer, ItsOrdersComeToAnEnd) {
       return std::string{char('0' + i / 10), char('0' + i % 10)};
     };
     Directory directory;
-    int orders = 0;
-    for (; orders < 300; ++orders) {
+    int commands = 0;
+    for (; commands < 300; ++commands) {
       std::vector<ShardLoad> loads;
       for (const Row& row : directory.table().rows()) {
         ShardLoad& shard = loads.emplace_back();
@@ -129,16 +131,17 @@ TEST(Balancer, ItsOrdersComeToAnEnd) {
         shard.load.middle_record = held[held.size() / 2];
         shard.load.middle_request = held[held.size() / 2];
       }
-      const auto order = NextOrder(directory.table(), loads, kGroups, kOptions);
-      if (!order) break;
-      ASSERT_TRUE(directory.Add(*order).ok()) << OrderText(*order);
+      const auto command =
+          NextCommand(directory.table(), loads, kGroups, kOptions);
+      if (!command) break;
+      ASSERT_TRUE(directory.Add(*command).ok()) << CommandText(*command);
       while (!directory.tasks().empty()) {
         const ShardEpoch epoch = directory.tasks().front().epoch;
         directory.Publish(epoch);
         directory.Finish(epoch);
       }
     }
-    EXPECT_LT(orders, 300) << "seed " << seed;
+    EXPECT_LT(commands, 300) << "seed " << seed;
   }
 }
 

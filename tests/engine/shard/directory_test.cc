@@ -68,8 +68,8 @@ class Group1 {
   std::uint64_t last_op_ = 0;
 };
 
-Directory With(Directory directory, const Order& order) {
-  EXPECT_TRUE(directory.Add(order).ok());
+Directory With(Directory directory, const Command& command) {
+  EXPECT_TRUE(directory.Add(command).ok());
   return directory;
 }
 void Complete(Directory* directory) {
@@ -86,12 +86,12 @@ TEST(Directory, BeforeTheFirstChangeEverybodyGoesByTheTableOfTheBeginning) {
 
 TEST(Directory, AReaderGetsWhatWasWritten) {
   Group1 group;
-  Directory split = With(kBorn, {Order::Kind::kSplit, "d"});
+  Directory split = With(kBorn, {Command::Kind::kSplit, "d"});
   ASSERT_TRUE(group.Write(kBorn, split));
   const Directory read = group.Read(kBorn);
   EXPECT_EQ(read.table(), split.table());
   EXPECT_EQ(read.table().rows().size(), 3u);
-  Directory moving = With(read, {Order::Kind::kMove, "e", kB});
+  Directory moving = With(read, {Command::Kind::kMove, "e", kB});
   ASSERT_TRUE(group.Write(read, moving));
   for (const std::size_t at_once : {1u, 2u, 100u}) {
     const Directory newer = group.Read(read, at_once);
@@ -102,7 +102,7 @@ TEST(Directory, AReaderGetsWhatWasWritten) {
 
 TEST(Directory, AnUnchangedDirectoryCostsOneRead) {
   Group1 group;
-  ASSERT_TRUE(group.Write(kBorn, With(kBorn, {Order::Kind::kSplit, "d"})));
+  ASSERT_TRUE(group.Write(kBorn, With(kBorn, {Command::Kind::kSplit, "d"})));
   const Directory read = group.Read(kBorn);
   group.reads = 0;
   EXPECT_EQ(group.Read(read), read);
@@ -111,21 +111,21 @@ TEST(Directory, AnUnchangedDirectoryCostsOneRead) {
 
 TEST(Directory, OfTwoChangesFromOneVersionOnlyTheFirstIsWritten) {
   Group1 group;
-  EXPECT_TRUE(group.Write(kBorn, With(kBorn, {Order::Kind::kSplit, "d"})));
-  EXPECT_FALSE(group.Write(kBorn, With(kBorn, {Order::Kind::kSplit, "e"})));
+  EXPECT_TRUE(group.Write(kBorn, With(kBorn, {Command::Kind::kSplit, "d"})));
+  EXPECT_FALSE(group.Write(kBorn, With(kBorn, {Command::Kind::kSplit, "e"})));
   EXPECT_EQ(group.Read(kBorn).table().rows()[1].keys.begin, "d");
 }
 
 TEST(Directory, AReaderBeginsAnewIfTheDirectoryChangesBetweenItsPages) {
   Group1 group;
-  Directory first = With(kBorn, {Order::Kind::kSplit, "d"});
+  Directory first = With(kBorn, {Command::Kind::kSplit, "d"});
   ASSERT_TRUE(group.Write(kBorn, first));
   first = group.Read(kBorn);
   DirectoryRead read(kBorn, &kBorn.table());
   for (int i = 0; i < 3; ++i) {
     ASSERT_FALSE(*read.OnAnswer(group.Answer(read.request(), 1)));
   }
-  const Directory second = With(first, {Order::Kind::kMove, "a", kB});
+  const Directory second = With(first, {Command::Kind::kMove, "a", kB});
   ASSERT_TRUE(group.Write(first, second));
   while (!*read.OnAnswer(group.Answer(read.request(), 1))) {
   }
@@ -133,9 +133,9 @@ TEST(Directory, AReaderBeginsAnewIfTheDirectoryChangesBetweenItsPages) {
 }
 
 TEST(Directory, OrdersAreCarriedOutInTheirOrder) {
-  Directory directory = With(kBorn, {Order::Kind::kMove, "a", kB});
-  directory = With(directory, {Order::Kind::kSplit, "d"});
-  directory = With(directory, {Order::Kind::kMove, "a", kA});
+  Directory directory = With(kBorn, {Command::Kind::kMove, "a", kB});
+  directory = With(directory, {Command::Kind::kSplit, "d"});
+  directory = With(directory, {Command::Kind::kMove, "a", kA});
   ASSERT_EQ(directory.tasks().size(), 3u);
   EXPECT_EQ(directory.tasks()[0].keys, (KeyRange{"", "m"}));
   EXPECT_EQ(directory.tasks()[0].epoch, ShardEpoch{1});
@@ -163,9 +163,9 @@ std::size_t UnderWay(const Directory& directory) {
 }
 
 TEST(Directory, TwoRangesMoveAtOnceAndArriveInAnyOrder) {
-  Directory directory = With(kFour, {Order::Kind::kMove, "a", GroupId{4}});
-  directory = With(directory, {Order::Kind::kMove, "e", GroupId{5}});
-  directory = With(directory, {Order::Kind::kMove, "i", GroupId{2}});
+  Directory directory = With(kFour, {Command::Kind::kMove, "a", GroupId{4}});
+  directory = With(directory, {Command::Kind::kMove, "e", GroupId{5}});
+  directory = With(directory, {Command::Kind::kMove, "i", GroupId{2}});
   EXPECT_EQ(directory.tasks().size(), 3u);
   EXPECT_EQ(UnderWay(directory), 2u);
   directory.Publish(ShardEpoch{2});
@@ -179,54 +179,54 @@ TEST(Directory, TwoRangesMoveAtOnceAndArriveInAnyOrder) {
 }
 
 TEST(Directory, AGroupGivesAwayOneRangeAtATimeAndGetsOne) {
-  const Directory first = With(kFour, {Order::Kind::kMove, "a", GroupId{4}});
-  const Order to_same{Order::Kind::kMove, "e", GroupId{4}};
+  const Directory first = With(kFour, {Command::Kind::kMove, "a", GroupId{4}});
+  const Command to_same{Command::Kind::kMove, "e", GroupId{4}};
   EXPECT_EQ(UnderWay(With(first, to_same)), 1u);
-  const Order back{Order::Kind::kMove, "i", GroupId{2}};
+  const Command back{Command::Kind::kMove, "i", GroupId{2}};
   EXPECT_EQ(UnderWay(With(first, back)), 2u);
-  const Directory split = With(kFour, {Order::Kind::kSplit, "b"});
-  const Order from_same{Order::Kind::kMove, "b", GroupId{5}};
-  EXPECT_EQ(UnderWay(With(With(split, {Order::Kind::kMove, "a", GroupId{4}}),
+  const Directory split = With(kFour, {Command::Kind::kSplit, "b"});
+  const Command from_same{Command::Kind::kMove, "b", GroupId{5}};
+  EXPECT_EQ(UnderWay(With(With(split, {Command::Kind::kMove, "a", GroupId{4}}),
                           from_same)),
             1u);
 }
 
 TEST(Directory, ARangeThatMovesIsNotSplit) {
-  const Directory moving = With(kFour, {Order::Kind::kMove, "a", GroupId{4}});
-  EXPECT_EQ(With(moving, {Order::Kind::kSplit, "b"}).tasks().size(), 2u);
-  const Directory other = With(moving, {Order::Kind::kSplit, "e"});
+  const Directory moving = With(kFour, {Command::Kind::kMove, "a", GroupId{4}});
+  EXPECT_EQ(With(moving, {Command::Kind::kSplit, "b"}).tasks().size(), 2u);
+  const Directory other = With(moving, {Command::Kind::kSplit, "e"});
   EXPECT_EQ(other.tasks().size(), 1u);
   EXPECT_EQ(other.table().rows().size(), 5u);
 }
 
 TEST(Directory, AnOrderWithoutEffectIsRefused) {
-  Directory directory = With(kBorn, {Order::Kind::kMove, "a", kB});
-  EXPECT_FALSE(directory.Add({Order::Kind::kMove, "b", kB}).ok());
-  EXPECT_FALSE(directory.Add({Order::Kind::kSplit, "m"}).ok());
-  EXPECT_FALSE(directory.Add({Order::Kind::kMerge, "a"}).ok());
-  EXPECT_TRUE(directory.Add({Order::Kind::kMerge, "m"}).ok());
+  Directory directory = With(kBorn, {Command::Kind::kMove, "a", kB});
+  EXPECT_FALSE(directory.Add({Command::Kind::kMove, "b", kB}).ok());
+  EXPECT_FALSE(directory.Add({Command::Kind::kSplit, "m"}).ok());
+  EXPECT_FALSE(directory.Add({Command::Kind::kMerge, "a"}).ok());
+  EXPECT_TRUE(directory.Add({Command::Kind::kMerge, "m"}).ok());
   EXPECT_FALSE(kBorn.tasks().size() > 0 ||
-               Directory(kBorn).Add({Order::Kind::kMerge, "m"}).ok());
+               Directory(kBorn).Add({Command::Kind::kMerge, "m"}).ok());
 }
 
 TEST(Directory, NeighboursOfDifferentEpochsAreMergedByTheirGroup) {
-  Directory directory = With(kBorn, {Order::Kind::kMove, "a", kB});
+  Directory directory = With(kBorn, {Command::Kind::kMove, "a", kB});
   Complete(&directory);
-  directory = With(directory, {Order::Kind::kMerge, "n"});
+  directory = With(directory, {Command::Kind::kMerge, "n"});
   ASSERT_EQ(directory.tasks().size(), 1u);
   EXPECT_EQ(directory.tasks()[0].keys, KeyRange{});
   EXPECT_EQ(directory.tasks()[0].from, kB);
   Complete(&directory);
   ASSERT_EQ(directory.table().rows().size(), 1u);
   EXPECT_EQ(directory.table().rows()[0].since, ShardEpoch{2});
-  directory = With(directory, {Order::Kind::kSplit, "d"});
-  directory = With(directory, {Order::Kind::kMerge, "d"});
+  directory = With(directory, {Command::Kind::kSplit, "d"});
+  directory = With(directory, {Command::Kind::kMerge, "d"});
   EXPECT_TRUE(directory.tasks().empty());  // of one epoch: only the table
   EXPECT_EQ(directory.table().rows().size(), 1u);
 }
 
 TEST(Directory, StepsThatWereDoneHaveNoEffect) {
-  Directory directory = With(kBorn, {Order::Kind::kMove, "a", kB});
+  Directory directory = With(kBorn, {Command::Kind::kMove, "a", kB});
   directory.Publish(ShardEpoch{1});
   const Directory published = directory;
   directory.Publish(ShardEpoch{1});
@@ -263,7 +263,7 @@ TEST(Directory, HoldsTheMembersOfGroupsThatHaveChanged) {
 
 TEST(Directory, AReaderFollowsARestoreToBeforeTheFirstChange) {
   Group1 group;
-  ASSERT_TRUE(group.Write(kBorn, With(kBorn, {Order::Kind::kSplit, "d"})));
+  ASSERT_TRUE(group.Write(kBorn, With(kBorn, {Command::Kind::kSplit, "d"})));
   EXPECT_EQ(Group1().Read(group.Read(kBorn)), kBorn);
 }
 

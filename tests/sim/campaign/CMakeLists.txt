@@ -11,7 +11,7 @@ wringer_test(
     seed_guide_test.cc
     seed_plan_test.cc
     self_test_test.cc
-    shard_test.cc
+    part_test.cc
     shrinker_test.cc
     situations_test.cc
     stream_stability_test.cc

@@ -26,8 +26,8 @@ struct Received {
 
 std::map<std::uint64_t, RunRecord> Recorded(const ResultsDir& results) {
   std::map<std::uint64_t, RunRecord> records;
-  for (const std::string& shard : results.RecordFiles()) {
-    const auto scan = ReadRecords(shard, [&](const RunRecord& record) {
+  for (const std::string& part : results.RecordFiles()) {
+    const auto scan = ReadRecords(part, [&](const RunRecord& record) {
       EXPECT_TRUE(records.emplace(record.seed, record).second)
           << "seed " << record.seed << " was received twice";
     });
@@ -176,10 +176,10 @@ TEST(Campaign, IsNotResumedByAnotherBuild) {
   EXPECT_TRUE(forced.Resume(true).ok());
 }
 
-TEST(Campaign, AShardThatCannotBeWrittenEndsTheCampaign) {
+TEST(Campaign, APartThatCannotBeWrittenEndsTheCampaign) {
   const Scratch scratch;
   const auto results = ResultsDir::Create(scratch.path(), "t");
-  std::filesystem::remove_all(results->File("shards"));
+  std::filesystem::remove_all(results->File("parts"));
   const SeedPlan plan = OneScenario(1, 4);
   Campaign campaign(TwoWorkers(), &plan, &*results, Passes);
   EXPECT_FALSE(campaign.Run(kIgnore, kGoOn).ok());

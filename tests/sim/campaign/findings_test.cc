@@ -1,4 +1,4 @@
-// Tests how kinds of failure are named, counted and compared.
+// Tests how failure buckets are named, counted and compared.
 #include <fstream>
 
 #include "sim/campaign/findings_file.h"
@@ -79,7 +79,7 @@ TEST(Findings, AreNewOngoingOrGone) {
   EXPECT_EQ(kinds[2].kind.fingerprint, "1");
 }
 
-// A kind of failure that was seen in these scenarios. The count of each is the
+// A failure bucket that was seen in these scenarios. The count of each is the
 // length of its name, so that the counts differ.
 FailureKind KindIn(const std::vector<std::string>& scenarios) {
   FailureKind kind = Kind("1");

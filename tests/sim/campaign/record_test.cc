@@ -1,4 +1,4 @@
-// Tests that records and shards survive a kill at any byte.
+// Tests that records and parts survive a kill at any byte.
 #include <fstream>
 
 #include "tests/sim/campaign/campaign_fixture.h"
@@ -49,7 +49,7 @@ TEST(RecordLog, AnIncompleteLastLineLosesOnlyItself) {
     ASSERT_TRUE(RecordWriter::Open(path)->Append(SampleRecord(1)).ok());
     std::ofstream(path, std::ios::app | std::ios::binary)
         << line.substr(0, line.size() - cut);
-    // The next worker appends to the same shard.
+    // The next worker appends to the same part.
     ASSERT_TRUE(RecordWriter::Open(path)->Append(SampleRecord(3)).ok());
     std::uint64_t torn = 0;
     const std::vector<RunRecord> records = ReadAll(path, &torn);

@@ -78,28 +78,28 @@ TEST(ResultsDir, PruningKeepsUnreportedFailuresAndFilesOfTheUser) {
   const fs::path killed = scratch.path("2026-01-01-000000-sweep-a");
   const fs::path passed = scratch.path("2026-01-02-000000-sweep-a");
   for (const fs::path& folder : {killed, passed}) {
-    fs::create_directories(folder / "shards");
+    fs::create_directories(folder / "parts");
     std::ofstream(folder / "invocation.json") << "{}";
     RunRecord record;
     if (folder == killed) record.verdict = RunVerdict::kFailed;
-    std::ofstream(folder / "shards/0.jsonl") << EncodeRecord(record) << "\n";
+    std::ofstream(folder / "parts/0.jsonl") << EncodeRecord(record) << "\n";
   }
   std::ofstream(passed / "notes.txt") << "mine";
   EXPECT_EQ(PruneResults(scratch.path(), "sweep", 0), 1u);
-  EXPECT_TRUE(fs::exists(killed / "shards/0.jsonl"));
+  EXPECT_TRUE(fs::exists(killed / "parts/0.jsonl"));
   EXPECT_TRUE(fs::exists(passed / "notes.txt"));
-  EXPECT_FALSE(fs::exists(passed / "shards"));
+  EXPECT_FALSE(fs::exists(passed / "parts"));
 }
 
 TEST(ResultsDir, PruningKeepsFindings) {
   const Scratch scratch;
   const fs::path old = scratch.path("2026-01-01-000000-sweep-a");
-  fs::create_directories(old / "shards");
+  fs::create_directories(old / "parts");
   fs::create_directories(old / "findings" / "lost-ack-k1");
   fs::create_directory(scratch.path("2026-01-02-000000-sweep-a"));
   EXPECT_EQ(PruneResults(scratch.path(), "sweep", 1), 1u);
   EXPECT_TRUE(fs::exists(old / "findings" / "lost-ack-k1"));
-  EXPECT_FALSE(fs::exists(old / "shards"));
+  EXPECT_FALSE(fs::exists(old / "parts"));
   EXPECT_EQ(PruneResults(scratch.path(), "sweep", 1), 0u);
 }
 

@@ -11,10 +11,10 @@ namespace {
 
 TEST(SelfTest, EveryKindOfFaultHasAnEffectUnlessDisabled) {
   for (const FaultKind kind : CheckedKinds()) {
-    const FaultCheck bite = CheckFault(kind);
-    EXPECT_TRUE(bite.bit) << NameOf(kind) << ": " << bite.effect;
-    EXPECT_TRUE(bite.inert_noticed) << NameOf(kind);
-    EXPECT_NE(bite.effect, "") << NameOf(kind);
+    const FaultCheck check = CheckFault(kind);
+    EXPECT_TRUE(check.had_effect) << NameOf(kind) << ": " << check.effect;
+    EXPECT_TRUE(check.inert_noticed) << NameOf(kind);
+    EXPECT_NE(check.effect, "") << NameOf(kind);
   }
 }
 

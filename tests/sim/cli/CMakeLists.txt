@@ -58,7 +58,7 @@ foreach(
   features
   score
   sweep
-  shards
+  parts
   kill
   labs
   tools

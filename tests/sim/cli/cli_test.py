@@ -114,7 +114,7 @@ class ExitCodes(unittest.TestCase):
         self.assertIn("was expected and did not appear", done.stdout)
         self.assertIn("Verified replayed once", done.stdout)
 
-    def test_an_expected_violation_excuses_no_other(self):
+    def test_an_expected_violation_waives_no_other(self):
         for setting, shown in (
                 ('mutants=["wal_ack_before_sync"]', "safety/promise"),
                 ("expect.converges=1us", "late-convergence"),
@@ -189,7 +189,7 @@ class ExitCodes(unittest.TestCase):
     def test_an_expectation_without_its_limit_is_refused(self):
         for setting in ("expect.lag.catch_up=1s",
                         "expect.throughput.window=500ms"):
-            self.assertIn("is not judged", self.run_with(setting).stderr)
+            self.assertIn("is not checked", self.run_with(setting).stderr)
 
     def test_a_run_that_was_cut_short_is_inconclusive(self):
         done = wringer("run", ASYNC, "--no-keep", "--set",
@@ -286,7 +286,7 @@ class Runs(unittest.TestCase):
                     file.write(dumped)
                 self.assertEqual(json_of("run", path)[1]["digest"], digest)
 
-    def test_who_need_not_come_back_is_excused_aloud(self):
+    def test_who_need_not_come_back_is_waived_aloud(self):
         wipe = '{ id = "%s", at = "500ms", do = "wipe", node = "%s", for = "100ms" }'
         text = f"""
 format = 1
@@ -316,17 +316,17 @@ survives = false
         self.assertIn("wipe of n1 at 0.500 s", dead.stdout)
         self.assertEqual(run.returncode, 0, run.stdout)
         self.assertIn("no; not required", run.stdout)
-        self.assertRegex(document["excused"], r"n\d.* lost stored data")
+        self.assertRegex(document["waived"], r"n\d.* lost stored data")
         for done in run, plain:
-            self.assertIn("not required: " + document["excused"],
+            self.assertIn("not required: " + document["waived"],
                           " ".join(done.stdout.split()))
         self.assertTrue(plain.stdout.isascii(), plain.stdout)
         self.assertEqual(code, 0)
 
-    def test_who_needs_no_excuse_has_none(self):
+    def test_who_needs_no_waiver_has_none(self):
         document = json_of("run", "scenarios/smoke/three_nodes.toml",
                            "--no-keep")[1]
-        self.assertEqual(document["excused"], "")
+        self.assertEqual(document["waived"], "")
         self.assertEqual(document["halts"], [])
 
     def test_stored_digests(self):

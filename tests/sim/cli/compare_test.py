@@ -51,7 +51,7 @@ workload.pace = "closed 20ms"
         return ('faults.timeline = [{ id = "f", at = "500ms", do = "crash", '
                 f'node = "{node}", for = "{length}" }}]')
 
-    def test_a_fault_that_is_longer_than_the_load_excuses_no_outage(self):
+    def test_a_fault_that_is_longer_than_the_load_waives_no_outage(self):
         self.assertIn("No design meets",
                       self.answer([self.crash("n3", "1h")], *self.ACK, seconds=10))
 
@@ -63,7 +63,7 @@ workload.pace = "closed 20ms"
     def test_a_recommended_design_is_not_refused_too(self):
         text = self.answer(['replication.model = "raft"', 'expect.availability.min = "90%"',
                             self.crash("n3", "2s..3s")], *self.SYNC, seconds=4)
-        self.assertIn("For every, [expect] was not measured in", text)
+        self.assertIn("For every, [expect] was not checked in", text)
         self.assertNotIn("every: did not meet", text)
 
     def test_a_year_needs_a_failover(self):
@@ -119,7 +119,7 @@ class Command(house.InScratch):
         _, cell = self.one_run("a-region-is-cut-off")
         self.assertEqual(median(cell, "slowest_region"), 3e9)
 
-    def test_a_design_that_breaks_its_promise_is_refused(self):
+    def test_a_design_that_breaks_its_guarantee_is_refused(self):
         data, _ = self.one_run("regular-keys-and-transactions")
         self.assertIn("defects in 1 of 1 runs", data["refused"][0])
 
@@ -444,7 +444,7 @@ class Cases(house.InScratch):
         _, data = compare(self.write("late.toml", late), "--seeds", "1",
                           "--axis", "cluster.nodes=2,3")
         self.assertNotIn("did not serve again", " ".join(data["refused"]))
-        # It does not excuse an outage that began long before it.
+        # It does not waive an outage that began long before it.
         for_good = FAILOVER.replace(', for = "1s"', "").replace('"3s"', '"9s"')
         _, data = compare(
             self.write("for-good.toml", for_good), "--seeds", "1", "--set",

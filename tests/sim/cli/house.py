@@ -81,8 +81,8 @@ def records(results):
     directory, and how often each run was recorded."""
     found = {}
     counts = {}
-    for shard in glob.glob(os.path.join(results, "shards", "*.jsonl")):
-        with open(shard, encoding="utf-8", errors="replace") as file:
+    for part in glob.glob(os.path.join(results, "parts", "*.jsonl")):
+        with open(part, encoding="utf-8", errors="replace") as file:
             for line in file:
                 try:
                     record = json.loads(line)

@@ -98,7 +98,7 @@ async function save() {
 save().then(() => console.log("saved 1"));
 """
 
-PROMISE_EARLY_IN_PYTHON = """import os
+ACKNOWLEDGE_EARLY_IN_PYTHON = """import os
 with open(os.environ["WRINGER_ACKS"], "a") as acks:
     file = os.open("log", os.O_WRONLY)
     os.write(file, b"1")
@@ -158,7 +158,7 @@ mapped[:4] = b"DATA"
 mapped.flush()
 """
 
-# Fails if the file "state" has a smaller number than the last promise.
+# Fails if the file "state" has a smaller number than the last acknowledgement.
 HAS_LAST = 'n=$(tail -n 1 $WRINGER_ACKS); test "0$(cat state)" -ge "0$n"'
 
 
@@ -208,7 +208,7 @@ class Programs(house.InScratch):
                                 "--file-system", "posix-strict", setup="mkdir a b")
         self.assert_only_blind(done, text)
 
-    def test_a_sync_of_the_promises_never_fails(self):
+    def test_a_sync_of_the_acknowledgements_never_fails(self):
         done, text = self.check(
             "echo a > f; sync f .; echo ok >> $WRINGER_ACKS; sync $WRINGER_ACKS",
             "true", "--also", "full")
@@ -394,7 +394,7 @@ class Programs(house.InScratch):
                 with open(precious, encoding="utf-8") as file:
                     self.assertEqual(file.read(), "old")
 
-    def test_a_check_may_make_promises_while_it_recovers(self):
+    def test_a_check_may_make_acknowledgements_while_it_recovers(self):
         put = "echo x >> log; sync log .; echo 1 >> $WRINGER_ACKS"
         verify = ("test $(wc -l < log) -ge $(wc -l < $WRINGER_ACKS) || exit 1;"
                   + put)
@@ -435,10 +435,10 @@ class Programs(house.InScratch):
         except (FileNotFoundError, ProcessLookupError):
             pass
 
-    def test_buffered_promises_are_no_pass(self):
+    def test_buffered_acknowledgements_are_no_pass(self):
         verify = "test $(wc -l < log) -ge $(wc -l < $WRINGER_ACKS)"
         script = self.write("save.py", PRINT_BEFORE_SYNC)
-        # One promise, and then a part of a line, as in a full buffer.
+        # One acknowledgement, and then a part of a line, as in a full buffer.
         block = self.write("block.py", "import os\n"
                            "os.write(1, b'saved\\n' + b'.' * 4090)\n")
         buffered = "output is probably buffered"
@@ -454,7 +454,7 @@ class Programs(house.InScratch):
                 self.assertEqual(done.returncode, code, text)
                 self.assertIn(said, done.stdout)
 
-    def test_many_promises_in_one_write_are_no_pass(self):
+    def test_many_acknowledgements_in_one_write_are_no_pass(self):
         done, text = self.check(
             "seq 2 > log; sync log .; seq 2 >> $WRINGER_ACKS", "true")
         self.assertEqual(done.returncode, 4, text)
@@ -576,12 +576,12 @@ while True:
                         setup="mkdir -p a/b; echo 0 > a/b/state; touch other")
                     self.assertEqual(done.returncode, code, text)
 
-    def test_no_promise_is_dropped(self):
+    def test_no_acknowledgement_is_dropped(self):
         # Only the first save is synced.
         run = ("for n in 1 2; do echo $n > new; sync new; mv new state; "
                "test $n = 2 || sync .; %s; done")
         ack = ("--ack", "^saved ([0-9]+)")
-        for promise, words, code, said in (
+        for acknowledgement, words, code, said in (
                 ("echo $n > $WRINGER_ACKS", (), 1, "2 acknowledgements"),
                 ("echo saved $n > /dev/stdout", ack, 1, "2 acknowledgements"),
                 ("echo saved $n; echo > /dev/stderr", ack, 1, "2 acknowl"),
@@ -591,16 +591,16 @@ while True:
                 ("printf '\\nsaved %s' $n", ack, 4, "with a newline"),
                 ("echo stored $n", ack, 4, "--ack matches no"),
                 ("echo saved $n", ("--ack", r"saved (\d+)"), 2, "write [0-9]")):
-            with self.subTest(promise):
+            with self.subTest(acknowledgement):
                 done, text = self.check(
-                    run % promise, HAS_LAST if code == 1 else "true", *words,
+                    run % acknowledgement, HAS_LAST if code == 1 else "true", *words,
                     setup="echo 0 > state")
                 self.assertEqual(done.returncode, code, text)
                 self.assertIn(said, text)
 
-    def test_one_promise_does_not_wait_in_a_buffer(self):
+    def test_one_acknowledgement_does_not_wait_in_a_buffer(self):
         done, text = self.check(
-            "/usr/bin/python3 " + self.write("save.py", PROMISE_EARLY_IN_PYTHON),
+            "/usr/bin/python3 " + self.write("save.py", ACKNOWLEDGE_EARLY_IN_PYTHON),
             'test ! -s "$WRINGER_ACKS" || test -s log', setup="touch log")
         self.assertEqual(done.returncode, 1, text)
 

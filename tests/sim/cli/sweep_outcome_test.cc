@@ -66,11 +66,12 @@ TEST_F(SweepOutcomeTest, RunsWithoutAVerdictAreListed) {
     record.scenario = "a.toml";
     record.seed = seed;
     record.verdict = sim::RunVerdict::kInconclusive;
-    record.summary = "settles: still busy after 20 s";
+    record.summary = "becomes idle: still busy after 20 s";
     tally_.Add(record);
   }
   EXPECT_EQ(outcome_.exit_code(), kInconclusive);
-  EXPECT_TRUE(Says("no verdict  seed 0x6   settles: still busy after 20 s"));
+  EXPECT_TRUE(
+      Says("no verdict  seed 0x6   becomes idle: still busy after 20 s"));
   EXPECT_TRUE(Says("seed 0x8"));
   EXPECT_FALSE(Says("seed 0x9"));
   EXPECT_TRUE(Says("and 1 more"));
@@ -154,7 +155,7 @@ TEST_F(SweepOutcomeTest, AnOngoingKindIsAFindingUnlessABaselineWasAskedFor) {
   EXPECT_EQ(outcome_.exit_code(), kFinding);
   outcome_.baseline_asked = true;
   EXPECT_EQ(outcome_.exit_code(), kHeld);
-  EXPECT_TRUE(Says("PASS   nothing new; 1 kind of failure"));
+  EXPECT_TRUE(Says("PASS   nothing new; 1 failure bucket"));
   EXPECT_TRUE(Says("! ongoing"));
 }
 

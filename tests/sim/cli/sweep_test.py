@@ -1,4 +1,4 @@
-"""wringer sweep: results, resuming, kinds of failure, output for CI.
+"""wringer sweep: results, resuming, failure buckets, output for CI.
 
 Usage: sweep_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -154,10 +154,10 @@ class Stopped(InScratch):
 
 
 class Resume(InScratch):
-    def test_zero_runs_prepare_a_directory_for_shards(self):
+    def test_zero_runs_prepare_a_directory_for_parts(self):
         done = self.sweep(self.tiny, "--for", "1s", "--runs", "0")
         self.assertEqual(done.returncode, 0, done.stdout)
-        self.sweep("--resume", done.stdout.strip(), "--shard", "1/2")
+        self.sweep("--resume", done.stdout.strip(), "--part", "1/2")
         self.assertTrue(records(self.latest())[0])
 
     def test_baseline_and_summaries_are_kept(self):
@@ -203,9 +203,9 @@ class Resume(InScratch):
         done = self.sweep("--swarm", "--seeds", "392..392", "--set", "run.limits.wall=1ms")
         self.assertIn("engine/hang", done.stdout)
 
-    def test_a_guided_sweep_has_no_shards(self):
+    def test_a_guided_sweep_has_no_parts(self):
         self.sweep("--swarm", "--guided", "--for", "0s")
-        for words in (["--shards", "2"], ["--shard", "1/2"]):
+        for words in (["--parts", "2"], ["--part", "1/2"]):
             done = self.sweep("--resume", self.latest(), *words)
             self.assertEqual(done.returncode, 2, done.stdout)
 
@@ -418,8 +418,8 @@ class Page(InScratch):
         self.assertEqual(done.returncode, 1, done.stderr)
         with open(page, encoding="utf-8") as file:
             text = file.read()
-        for words in ("FAIL", "Kinds of failure", "wringer replay",
-                      "Rare paths"):
+        for words in ("FAIL", "Failure buckets", "wringer replay",
+                      "Coverage probes"):
             self.assertIn(words, text)
 
 
@@ -486,7 +486,7 @@ class ForCi(InScratch):
         self.assertEqual(done.returncode, 4, done.stdout)
         self.assertIn("0 runs", done.stdout)
 
-    def test_a_fault_that_never_bites_fails_the_self_test(self):
+    def test_a_fault_without_effect_fails_the_self_test(self):
         fault = ('  { id = "f%d", at = "%dms", do = "disk-full", node = "n2", '
                  'spare = "900MiB", for = "10ms" },')
         scenario = self.write("idle.toml", IDLE_FAULT % "\n".join(

@@ -31,11 +31,11 @@ class Doctor(InScratch):
         self.assertEqual(sick, [])
         self.assertEqual(done.returncode, 0, done.stderr)
         good = {c["name"] for c in doc["checks"] if c["health"] == "good"}
-        for name in ("repeat", "digests", "canary", "workers", "programs as nodes", "bite crash",
-                     "bite partition", "bite bit-rot", "bite membership"):
+        for name in ("repeat", "digests", "canary", "workers", "programs as nodes", "fault crash",
+                     "fault partition", "fault bit-rot", "fault membership"):
             self.assertIn(name, good)
         self.assertEqual(
-            sum(c["name"].startswith("bite ") for c in doc["checks"]), 27)
+            sum(c["name"].startswith("fault ") for c in doc["checks"]), 27)
 
     def test_outside_of_a_checkout_it_finds_its_own(self):
         done = wringer("doctor", cwd=self.folder)
@@ -130,11 +130,11 @@ class Corpus(InScratch):
         done = wringer("corpus", "list")
         self.assertEqual(done.returncode, 0, done.stderr)
 
-    def test_an_excused_violation_is_a_warning(self):
+    def test_an_waived_violation_is_a_warning(self):
         os.mkdir(self.path("kept"))
         with open(house.SOURCE + "/scenarios/regressions/entries-sent-back.toml",
                   encoding="utf-8") as file:
-            self.write("kept/excused.toml", file.read() + ONCE)
+            self.write("kept/waived.toml", file.read() + ONCE)
         self.assertIn("lost-ack appears, but only where it is allowed",
                       self.corpus("verify").stdout)
 

@@ -32,7 +32,7 @@ class Program {
     Add(Change::kLink, file, path);
     Add(Change::kWrite, file, path).data = "bytes";
   }
-  void Promise() { Add(Change::kPromise, 0, "").data = "saved"; }
+  void Ack() { Add(Change::kAck, 0, "").data = "saved"; }
   std::size_t size() const { return recording.operations.size(); }
 
   Recording recording;
@@ -60,7 +60,7 @@ TEST(MissingSyncs, ContentsAreSyncedBeforeTheRename) {
     program.WriteFile(file, "/state.new");
     program.Add(Change::kRename, file, "/state.new", "/state");
   }
-  program.Promise();
+  program.Ack();
   EXPECT_EQ(ApplyCure(&program, 2, 3).sync,
             "sync state.new before it is renamed to state");
   const auto& all = program.recording.operations;
@@ -73,18 +73,18 @@ TEST(MissingSyncs, ContentsAreSyncedBeforeTheRename) {
   }
 }
 
-TEST(MissingSyncs, AFileThatKeepsItsNameIsSyncedBeforeThePromise) {
+TEST(MissingSyncs, AFileThatKeepsItsNameIsSyncedBeforeTheAck) {
   Program program;
   program.WriteFile(1, "/log");
-  program.Promise();
+  program.Ack();
   program.Add(Change::kWrite, 1, "/log").data = "more";
-  program.Promise();
+  program.Ack();
   EXPECT_EQ(ApplyCure(&program, 2, 3).sync,
             "sync log before the acknowledgement");
   EXPECT_EQ(CountOf(program.recording, Change::kSync), 2u);
   for (std::size_t i = 1; i < program.recording.operations.size(); ++i) {
     const auto& all = program.recording.operations;
-    if (all[i].kind != Change::kPromise) continue;
+    if (all[i].kind != Change::kAck) continue;
     EXPECT_EQ(all[i - 1].kind, Change::kSync);
   }
 }
@@ -119,23 +119,23 @@ TEST(MissingSyncs, GeneratedNamesHaveOnePattern) {
   EXPECT_EQ(PatternOf("/Makefile"), "/Makefile");
 }
 
-TEST(CrashOrder, FirstComesTheLossOfAllAfterEachPromise) {
+TEST(CrashOrder, FirstComesTheLossOfAllAfterEachAck) {
   Program program;
   program.recording.setup = 0;
   for (FileNumber file = 1; file <= 3; ++file) {
     program.WriteFile(file, "/f" + std::string(file, 'x'));
-    program.Promise();
+    program.Ack();
   }
   const auto found =
       FindStates(program.recording, {"ext4-ordered", "xfs-like"});
   ASSERT_GT(found.size(), 8u);
-  std::vector<std::size_t> promises;
+  std::vector<std::size_t> acknowledgements;
   for (std::size_t i = 0; i < 3; ++i) {
     EXPECT_TRUE(found[i].state.Files().empty()) << i;
-    promises.push_back(found[i].promises);
+    acknowledgements.push_back(found[i].acknowledgements);
   }
-  std::sort(promises.begin(), promises.end());
-  EXPECT_EQ(promises, (std::vector<std::size_t>{1, 2, 3}));
+  std::sort(acknowledgements.begin(), acknowledgements.end());
+  EXPECT_EQ(acknowledgements, (std::vector<std::size_t>{1, 2, 3}));
   EXPECT_EQ(found[0].file_systems, 3u) << "both allow it";
 }
 

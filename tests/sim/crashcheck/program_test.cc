@@ -61,7 +61,7 @@ std::set<std::string> Possible(const Recording& recording,
                                const std::string& path) {
   std::set<std::string> found;
   for (const FoundState& crash : FindStates(recording, {profile})) {
-    if (crash.promises == 0) continue;
+    if (crash.acknowledgements == 0) continue;
     found.insert(crash.state.Contains(path) ? crash.state.Read(path).value()
                                             : "absent");
   }
@@ -75,7 +75,7 @@ Script SavedWithoutFolderSync() {
   script.Create(2, "/new", "new");
   script.Add(Kind::kSync, 2).path = "/new";
   script.Rename(2, "/new", "/state");
-  script.Add(Kind::kPromise).data = "saved";
+  script.Add(Kind::kAck).data = "saved";
   return script;
 }
 
@@ -98,7 +98,7 @@ TEST(ProgramStates, AnAppendMayLeaveZeros) {
   append.path = "/log";
   append.offset = old.size();
   append.data = "123456789";
-  script.Add(Kind::kPromise).data = "saved";
+  script.Add(Kind::kAck).data = "saved";
   const std::string zeros(6, '\0');
   EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/log"),
             (std::set<std::string>{old, old + zeros, old + zeros + "789",
@@ -115,7 +115,7 @@ TEST(ProgramStates, ALongAppendMayEndAtAPageBoundary) {
   script.EndSetup();
   script.Create(1, "/log", std::string(5 * 4096 + 1, 'x'));
   script.Add(Kind::kSyncFolder).path = "/";
-  script.Add(Kind::kPromise).data = "saved";
+  script.Add(Kind::kAck).data = "saved";
   for (const char* profile : {"ext4-ordered", "xfs-like", "btrfs"}) {
     std::set<std::size_t> sizes;
     for (const auto& bytes : Possible(script.recording(), profile, "/log")) {
@@ -136,7 +136,7 @@ TEST(ProgramStates, OnExt4TheSizeWaitsForADirectAppend) {
   append.offset = old.size();
   append.data = old;
   append.direct = true;
-  script.Add(Kind::kPromise).data = "saved";
+  script.Add(Kind::kAck).data = "saved";
   EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/log"),
             (std::set<std::string>{old, old + old}));
 }
@@ -156,10 +156,10 @@ TEST(ProgramStates, OnBtrfsAnySyncMayWriteTheNewNameOfASyncedFile) {
     script.Rename(3, "/new", "/state");
     script.Create(4, "/other", "x");
     script.Add(Kind::kSync, 4).path = "/other";
-    script.Add(Kind::kPromise).data = "saved";
+    script.Add(Kind::kAck).data = "saved";
     OldAndEarly found;
     for (const FoundState& crash : FindStates(script.recording(), {"btrfs"})) {
-      if (crash.promises == 0) continue;
+      if (crash.acknowledgements == 0) continue;
       found.emplace(crash.state.Read("/state").value() == "old",
                     crash.state.Contains("/early"));
     }
@@ -178,7 +178,7 @@ TEST(ProgramStates, AFailedSyncOfAllFilesLosesTheirContents) {
   script.Create(2, "/b", "2");
   script.Add(Kind::kFailedSync);
   script.Add(Kind::kSync, 1).path = "/a";
-  script.Add(Kind::kPromise).data = "written";
+  script.Add(Kind::kAck).data = "written";
   for (const char* profile : {"ext4-ordered", "xfs-like", "btrfs"}) {
     for (const char* path : {"/a", "/b"}) {
       EXPECT_EQ(Possible(script.recording(), profile, path),
@@ -198,7 +198,7 @@ TEST(ProgramStates, ALaterSyncDoesNotRepairAFailedOne) {
   write.data = "new";
   script.Add(Kind::kFailedSync, 1).path = "/log";
   script.Add(Kind::kSync, 1).path = "/log";
-  script.Add(Kind::kPromise).data = "written";
+  script.Add(Kind::kAck).data = "written";
   for (const char* profile : {"ext4-ordered", "xfs-like", "btrfs"}) {
     EXPECT_EQ(Possible(script.recording(), profile, "/log"),
               (std::set<std::string>{"old"}))
@@ -230,7 +230,7 @@ TEST(ProgramStates, ASyncCoversOnlyWhatWasCompleteWhenItBegan) {
   write.path = "/log";
   write.data = "late";
   script.Add(Kind::kSync, 1).covers = before;
-  script.Add(Kind::kPromise).data = "written";
+  script.Add(Kind::kAck).data = "written";
   EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/log"),
             (std::set<std::string>{"", std::string(4, '\0'), "late"}));
   script.recording().operations[before + 1].covers = before + 1;
@@ -246,7 +246,7 @@ TEST(ProgramStates, TwoNamesAreExchangedAtOnce) {
   FileOperation& exchange = script.Add(Kind::kExchange, 1);
   exchange.path = "/a";
   exchange.to = "/b";
-  script.Add(Kind::kPromise).data = "done";
+  script.Add(Kind::kAck).data = "done";
   const auto found = FindStates(script.recording(), {"ext4-ordered"});
   ASSERT_FALSE(found.empty());
   for (const FoundState& crash : found) {

@@ -85,8 +85,8 @@ TEST_F(RealCommands, ARecordingHasTheCallsInTheirOrder) {
       Trace("echo x > f; sync f; mv f g; echo done >> $WRINGER_ACKS; rm g");
   EXPECT_EQ(KindsOf(recording),
             (std::vector<OpKind>{OpKind::kCreate, OpKind::kLink, OpKind::kWrite,
-                                 OpKind::kSync, OpKind::kRename,
-                                 OpKind::kPromise, OpKind::kRemove}));
+                                 OpKind::kSync, OpKind::kRename, OpKind::kAck,
+                                 OpKind::kRemove}));
   EXPECT_EQ(recording.exit_code, 0);
   EXPECT_TRUE(recording.unfollowed.empty());
 }
@@ -187,7 +187,7 @@ TEST_F(RealCommands, EachDescriptorIsToldOnceOfLostWrites) {
   }
 }
 
-TEST_F(RealCommands, ACheckSeesTheStateAndThePromises) {
+TEST_F(RealCommands, ACheckSeesTheStateAndTheAcks) {
   const DurableImage state = Replayed(Trace("echo x > f; chmod 600 f"));
   EmptyFolder(home_->folder());
   Verifier verifier = Checks(
@@ -259,7 +259,7 @@ TEST_F(RealCommands, AFileHasTheTimeOfItsLastWrite) {
   EXPECT_TRUE(Checks("test $(stat -c %Y new) = 2000").Check(state, "")->good);
 }
 
-TEST_F(RealCommands, AVerdictIsKeptForEqualStatesAndPromises) {
+TEST_F(RealCommands, AVerdictIsKeptForEqualStatesAndAcks) {
   const DurableImage state = Replayed(Trace("echo x > f"));
   const DurableImage other = Replayed(Trace("echo y > f"));
   Verifier verifier = Checks("true");
@@ -271,7 +271,7 @@ TEST_F(RealCommands, AVerdictIsKeptForEqualStatesAndPromises) {
   EXPECT_EQ(verifier.Known(other, "1\n"), nullptr);
 }
 
-TEST_F(RealCommands, PrintedLinesCanBePromises) {
+TEST_F(RealCommands, PrintedLinesCanBeAcks) {
   const std::string output = home_->path() + "/output";
   const int file = ::open(output.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   const auto printed =
@@ -308,7 +308,7 @@ TEST_F(RealCommands, ASavedCaseFailsAgain) {
   const Recording recording = Trace("echo x > f; ln -s f l; mkdir -p d/e");
   saved.state =
       WithTimes(recording, recording.operations.size(), Replayed(recording));
-  saved.promises = "1\n";
+  saved.acknowledgements = "1\n";
   saved.verify = "cat f; exit 1";
   const std::string folder = home_->path() + "/saved";
   EXPECT_FALSE(IsSavedCase(folder));
@@ -316,7 +316,7 @@ TEST_F(RealCommands, ASavedCaseFailsAgain) {
   ASSERT_TRUE(IsSavedCase(folder));
   const SavedCase loaded = LoadCase(folder).value();
   EXPECT_EQ(loaded.state.Digest(), saved.state.Digest());
-  EXPECT_EQ(loaded.promises, saved.promises);
+  EXPECT_EQ(loaded.acknowledgements, saved.acknowledgements);
   EXPECT_EQ(RunCase(loaded)->message, "x");
   EXPECT_FALSE(LoadCase(home_->folder()).ok());
 }

@@ -13,12 +13,12 @@ import { root } from './site.js';
 
 const page = join(root, 'sim/playground/page');
 const { runnerImport } = await import(createRequire(join(page, 'package.json')).resolve('vite'));
-const alias = { '@film': join(root, 'reports/viewer/src/film'), '@viewer': join(root, 'reports/viewer/src') };
+const alias = { '@scene': join(root, 'reports/viewer/src/scene'), '@viewer': join(root, 'reports/viewer/src') };
 const load = async (name) => (await runnerImport(join(page, 'src', name), { root: page, resolve: { alias } })).module;
 globalThis.matchMedia = () => ({});  // the player calls it while it loads
 const { designOfLab, kLabs } = await load('labs.ts');
 const { kLength, scenarioText } = await load('design.ts');
-const { FilmWithFiles } = await load('files.tsx');
+const { SceneWithFiles } = await load('files.tsx');
 const { judgedOf, seedOf } = await load('file.tsx');
 const { harmOf } = await load('story.ts');
 
@@ -28,7 +28,7 @@ function run(words, input) {
   assert.ok(status !== 2 && stdout, stderr);
   return stdout;
 }
-const filmOf = (design) => new FilmWithFiles(JSON.parse(run(['film', 'playground.toml', String(design.seed)], scenarioText(design))));
+const sceneOf = (design) => new SceneWithFiles(JSON.parse(run(['scene', 'playground.toml', String(design.seed)], scenarioText(design))));
 
 function resultOfFile({ open, result }) {
   const text = readFileSync(join(root, 'scenarios', open.name), 'utf8');
@@ -38,9 +38,9 @@ function resultOfFile({ open, result }) {
 
 function resultOfDesign(lab, task) {
   const design = { ...designOfLab(lab), ...task.go };
-  const look = { design, film: filmOf(design), time: task.time ?? kLength, tried: new Set([1400, 1500, 1600]) };
+  const look = { design, scene: sceneOf(design), time: task.time ?? kLength, tried: new Set([1400, 1500, 1600]) };
   if (task.text.startsWith('Run 40')) {
-    const harms = Array.from({ length: 40 }, (_, i) => harmOf(filmOf({ ...design, seed: i + 1 })));
+    const harms = Array.from({ length: 40 }, (_, i) => harmOf(sceneOf({ ...design, seed: i + 1 })));
     look.seeds = { bad: harms.filter(Boolean).length, all: harms.length };
   }
   assert.ok(task.done(look), `cannot be done: ${task.text}`);

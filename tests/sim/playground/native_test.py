@@ -48,16 +48,16 @@ class Program(unittest.TestCase):
         digest = run("digest", "x.toml", "3").stdout.replace(" ", "").strip()
         self.assertEqual(json.loads(said)["digest"], digest)
 
-    def test_a_film_has_the_run_and_the_files_of_a_node(self):
-        film = json.loads(run("film", "x.toml", "3").stdout)
-        written = {op[0] for op in film["ops"] if op[2] == 1 and op[6] == 0}
-        self.assertTrue(film["lost"])
-        self.assertLessEqual(set(film["lost"]), written)
-        self.assertEqual(film["faults"][0]["kind"], "power-loss")
-        logs = [file for file in film["files"] if file[2].endswith(".seg")]
+    def test_a_scene_has_the_run_and_the_files_of_a_node(self):
+        scene = json.loads(run("scene", "x.toml", "3").stdout)
+        written = {op[0] for op in scene["ops"] if op[2] == 1 and op[6] == 0}
+        self.assertTrue(scene["lost"])
+        self.assertLessEqual(set(scene["lost"]), written)
+        self.assertEqual(scene["faults"][0]["kind"], "power-loss")
+        logs = [file for file in scene["files"] if file[2].endswith(".seg")]
         self.assertTrue(any(on_disk < size for _, _, _, size, on_disk in logs))
         self.assertTrue(all(on_disk <= max(0, size)
-                            for _, _, _, size, on_disk in film["files"]))
+                            for _, _, _, size, on_disk in scene["files"]))
 
     def test_a_page_begins_with_the_verdict(self):
         verdict, page = run("page", "x.toml", "3").stdout.split("\n", 1)
@@ -74,16 +74,16 @@ class Program(unittest.TestCase):
 
     def test_a_fault_can_be_added(self):
         crash = '{ at = "700ms", do = "crash", node = "n1", for = "50ms" }'
-        film = json.loads(
-            run("film", "x.toml", "3", f"faults.timeline.more={crash}").stdout)
-        self.assertEqual([fault["id"] for fault in film["faults"]],
+        scene = json.loads(
+            run("scene", "x.toml", "3", f"faults.timeline.more={crash}").stdout)
+        self.assertEqual([fault["id"] for fault in scene["faults"]],
                          ["off", "more"])
 
     def test_a_mistake_has_its_place(self):
-        done = run("film", "x.toml", "1", scenario="format = 1\nnam = 2\n")
+        done = run("scene", "x.toml", "1", scenario="format = 1\nnam = 2\n")
         self.assertEqual(done.returncode, 2)
         self.assertIn("x.toml:2", done.stderr)
-        self.assertEqual(run("film").returncode, 2)
+        self.assertEqual(run("scene").returncode, 2)
 
 
 if __name__ == "__main__":

@@ -95,7 +95,7 @@ TEST_F(Expiry, AStepOfAClockLoosensTheRulesByItsSize) {
   EXPECT_EQ(Found(), "early-expiry");
   step.fault.by = 3 * kSecond;
   const auto check = CheckExpiry(scenario_, run_, /*linearizable=*/true);
-  EXPECT_FALSE(check.promised);
+  EXPECT_FALSE(check.guaranteed);
   EXPECT_FALSE(check.holds());
   EXPECT_EQ(check.summary, "1 value up to 3 s early: the clock of n1 jumped");
   step.fired_at = 3 * kSecond;  // too late to explain it

@@ -61,7 +61,7 @@ TEST(Failure, IsTheFirstViolation) {
 
 TEST(Failure, OfAScenarioAboutAViolationIsThatOne) {
   Verdict verdict = VerdictOf("safety/stale-read");
-  verdict.violations[0].excused = true;
+  verdict.violations[0].waived = true;
   verdict.expected = "safety/lost-ack";
   EXPECT_EQ(FailureOf(verdict).id, kNotSeen);
   verdict.violations.push_back(
@@ -81,7 +81,7 @@ TEST(Failure, IsTheUnexpectedViolationBesideAnExpectedOne) {
   EXPECT_EQ(FailureOf(verdict).id, "safety/promise");
   EXPECT_FALSE(verdict.passed());
   EXPECT_FALSE(verdict.undecided());
-  verdict.violations[0].excused = true;
+  verdict.violations[0].waived = true;
   EXPECT_TRUE(verdict.passed());
   verdict.inconclusive = true;
   EXPECT_TRUE(verdict.undecided());

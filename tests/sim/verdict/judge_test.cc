@@ -41,7 +41,7 @@ class JudgeTest : public testing::Test {
         {.op = OpId(s_.TagOf(write)), .by_failover = by_failover}};
     result_.lost_by_logs = {write};
   }
-  void TakesOffice(Slice node, std::uint64_t ms, std::uint64_t term) {
+  void BecomesLeader(Slice node, std::uint64_t ms, std::uint64_t term) {
     s_.history.AddNodeEvent({.ns = std::int64_t(ms) * kMillisecond,
                              .node = s_.history.InternName(node),
                              .kind = reports::NodeEventKind::kLeader,
@@ -59,7 +59,7 @@ class JudgeTest : public testing::Test {
   Sketch s_;
 };
 
-TEST_F(JudgeTest, AFaultExcusesNothingThatWasSeenBeforeIt) {
+TEST_F(JudgeTest, AFaultWaivesNothingThatWasSeenBeforeIt) {
   s_.Put("x", 1, 2);
   s_.Get("x", reports::kInitialTag, 50, 51);
   const Verdict verdict = Judged();
@@ -74,7 +74,7 @@ TEST_F(JudgeTest, AStrongReadMustNotBeAnsweredAsALocalOne) {
   EXPECT_EQ(Judged().id(), "engine/defect");
 }
 
-TEST_F(JudgeTest, NorDoesItExcuseEarlierTransactions) {
+TEST_F(JudgeTest, NorDoesItWaiveEarlierTransactions) {
   // Transaction 2 is still running at the crash. The last one reads its write,
   // and replaces either that version or the same version as transaction 1.
   const auto add = [this](Tag id, Tag seen, Tag replaced, std::int64_t to_ms) {
@@ -97,7 +97,7 @@ TEST_F(JudgeTest, NorDoesItExcuseEarlierTransactions) {
   }
 }
 
-TEST_F(JudgeTest, NorDoesItExcuseEarlierScans) {
+TEST_F(JudgeTest, NorDoesItWaiveEarlierScans) {
   s_.Put("x", 1, 2);
   s_[0].place = {.index = 1};
   reports::Scan scan{.op_id = 99, .read_given = reports::ReadLevel::kStrong};
@@ -107,7 +107,7 @@ TEST_F(JudgeTest, NorDoesItExcuseEarlierScans) {
   EXPECT_EQ(Judged().id(), "safety/stale-scan");
 }
 
-TEST_F(JudgeTest, WithoutLogsAFaultExcusesAllThatTheDesignMayLoseByIt) {
+TEST_F(JudgeTest, WithoutLogsAFaultWaivesAllThatTheDesignMayLoseByIt) {
   s_.Put("x", 1, 2);
   s_.Get("x", reports::kInitialTag, 150, 151);
   const Verdict verdict = Judged();
@@ -192,7 +192,7 @@ TEST_F(JudgeTest, ARefusedCompareAndSetWithoutALaterSuccessHasNoEffect) {
 
 // Raft survives a damaged disk. But if nothing on the disk shows the damage,
 // the node forgets what it had acknowledged.
-TEST_F(JudgeTest, OnlyASilentLossOfADiskExcusesRaft) {
+TEST_F(JudgeTest, OnlyASilentLossOfADiskWaivesRaft) {
   Kv(scenario_).replication.model = ReplicationModel::kRaft;
   LedgerEntry& entry = result_.ledger.entries()[0];
   for (const FaultKind kind :
@@ -208,34 +208,34 @@ TEST_F(JudgeTest, OnlyASilentLossOfADiskExcusesRaft) {
   }
 }
 
-TEST_F(JudgeTest, AReadThatMissesAWriteOfTheLogIsNotExcused) {
+TEST_F(JudgeTest, AReadThatMissesAWriteOfTheLogIsNotWaived) {
   s_.Put("x", 110, 111);
   s_.Get("x", reports::kInitialTag, 150, 151);
   result_.forks.emplace();
   EXPECT_NE(Judged().failing(), nullptr);
 }
 
-TEST_F(JudgeTest, AReadOfALeaderWhoseSuccessorIsInOfficeIsExcused) {
+TEST_F(JudgeTest, AReadOfALeaderWhoseSuccessorLeadsIsWaived) {
   for (const std::uint64_t successor_ms : {140u, 160u}) {
     s_ = Sketch();
     s_.Put("x", 110, 111);
     const OpIndex read = s_.Get("x", reports::kInitialTag, 150, 151);
     s_[read].node = s_.history.InternName("n1");
-    TakesOffice("n1", 1, 1);
-    TakesOffice("n2", successor_ms, 2);
+    BecomesLeader("n1", 1, 1);
+    BecomesLeader("n2", successor_ms, 2);
     result_.forks.emplace().kept = {Term(1), Term(2)};
     EXPECT_EQ(Judged().failing() == nullptr, successor_ms < 150);
   }
 }
 
-TEST_F(JudgeTest, AReadOfALeaderOfWhoseTermNothingIsLeftIsExcused) {
+TEST_F(JudgeTest, AReadOfALeaderOfWhoseTermNothingIsLeftIsWaived) {
   for (const bool abandoned : {true, false}) {
     s_ = Sketch();
     s_.Put("x", 110, 111);
     const OpIndex read = s_.Get("x", reports::kInitialTag, 150, 151);
     s_[read].node = s_.history.InternName("n2");
-    TakesOffice("n1", 1, 1);
-    TakesOffice("n2", 120, 2);
+    BecomesLeader("n1", 1, 1);
+    BecomesLeader("n2", 120, 2);
     result_.forks.emplace().kept = {Term(1)};
     if (!abandoned) result_.forks->kept.emplace_back(2);
     EXPECT_EQ(Judged().failing() == nullptr, abandoned);
@@ -243,7 +243,7 @@ TEST_F(JudgeTest, AReadOfALeaderOfWhoseTermNothingIsLeftIsExcused) {
 }
 
 // n3 never leads. The fault strikes at 100 ms.
-TEST_F(JudgeTest, AFollowersReadIsExcusedOnlyAfterAFaultAndAFailover) {
+TEST_F(JudgeTest, AFollowersReadIsWaivedOnlyAfterAFaultAndAFailover) {
   for (const bool failover : {true, false}) {
     for (const std::uint64_t read_ms : {50u, 150u}) {
       s_ = Sketch();
@@ -251,15 +251,15 @@ TEST_F(JudgeTest, AFollowersReadIsExcusedOnlyAfterAFaultAndAFailover) {
       const OpIndex read =
           s_.Get("x", reports::kInitialTag, read_ms, read_ms + 1);
       s_[read].node = s_.history.InternName("n3");
-      TakesOffice("n1", 1, 1);
-      if (failover) TakesOffice("n2", 20, 2);
+      BecomesLeader("n1", 1, 1);
+      if (failover) BecomesLeader("n2", 20, 2);
       result_.forks.emplace().kept = {Term(1), Term(2)};
       EXPECT_EQ(Judged().failing() == nullptr, failover && read_ms > 100);
     }
   }
 }
 
-TEST_F(JudgeTest, AnExpectationExcusesNothingThatItDoesNotName) {
+TEST_F(JudgeTest, AnExpectationWaivesNothingThatItDoesNotName) {
   for (const std::uint64_t lost_acks : {0u, 1000u}) {
     s_ = Sketch();
     scenario_.expect.lost_acks = lost_acks;

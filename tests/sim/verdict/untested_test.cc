@@ -179,12 +179,12 @@ TEST_F(UntestedTest, APlantedBugMustBeReached) {
   EXPECT_FALSE(Judged().undecided());
 }
 
-TEST_F(UntestedTest, WithoutFaultsTheDesignExcusesAnswers) {
+TEST_F(UntestedTest, WithoutFaultsTheDesignWaivesAnswers) {
   EXPECT_EQ(WhyNotJudged(Judged()),
             "the design promises nothing about the others");
   Kv(scenario_).replication.primary_backup.ack = AckRule::kAsync;
   AddFault(1);
-  EXPECT_EQ(WhyNotJudged(Judged()), "faults excuse the others");
+  EXPECT_EQ(WhyNotJudged(Judged()), "the others are waived because of faults");
 }
 
 }  // namespace

@@ -10,7 +10,7 @@ import os
 import sys
 
 
-def promise(line):
+def acknowledge(line):
     with open(os.environ["WRINGER_ACKS"], "a", encoding="utf-8") as acks:
         acks.write(line + "\n")
 
@@ -41,4 +41,4 @@ if sys.argv[1] == "setup":
 else:
     for n in range(1, 5):
         save({"n": n, "padding": "x" * 9000}, sys.argv[1])
-        promise(str(n))
+        acknowledge(str(n))

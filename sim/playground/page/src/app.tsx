@@ -5,19 +5,19 @@ import { Keys, Life, Move, Rules } from './controls.tsx';
 import { Break, BreakMore } from './break.tsx';
 import { type Design, addressOf, designOf, kLength, rulesOf, scenarioText } from './design.ts';
 import { type Fault, kFaults } from './faults.ts';
-import { steps } from '@film/film.ts';
-import { Files, type FilmWithFiles as Film } from './files.tsx';
+import { steps } from '@scene/scene.ts';
+import { Files, type SceneWithFiles as Scene } from './files.tsx';
 import { useKeys } from './keys.ts';
 import { LabPanel, type Progress } from './lab.tsx';
 import { type FileRun, FileView, type Judged, addressOfFile, fileOf } from './file.tsx';
 import { type Task, designOfLab, kLabs } from './labs.ts';
 import { Open } from './open.tsx';
 import { Seeds, useSeeds } from './seeds.tsx';
-import { type Places, placesFor } from '@film/places.ts';
-import { still, usePlayer } from '@film/player.ts';
+import { type Places, placesFor } from '@scene/places.ts';
+import { still, usePlayer } from '@scene/player.ts';
 import type { Runs } from './runs.ts';
-import { Stage } from '@film/stage.tsx';
-import { useWidth } from '@film/width.ts';
+import { Stage } from '@scene/stage.tsx';
+import { useWidth } from '@scene/width.ts';
 import { answerOf, chooseWrite, lifeOf } from './story.ts';
 import { type Others, Plot, scale } from './timeline.tsx';
 
@@ -49,10 +49,10 @@ const moved = (faults: Fault[], fault: Fault, at: number) =>
 // The fault that the user probably adds first. It is simulated in advance.
 const kLikely: Fault = { kind: 'power', node: 'n1', at: 1500, for: kFaults.power.for };
 
-// All films that the page shows for a design: this run first, then the other
+// All scenes that the page shows for a design: this run first, then the other
 // rules, then other moments for the last fault, from that moment outwards.
-function useFilms(runs: Runs, design: Design) {
-  const [shown, setShown] = useState<{ film?: Film; of?: Design; problem?: string }>({});
+function useScenes(runs: Runs, design: Design) {
+  const [shown, setShown] = useState<{ scene?: Scene; of?: Design; problem?: string }>({});
   const [slow, setSlow] = useState(false);
   const rivals = useMemo(() => rivalsOf(design), [design]);
   const others = useMemo<Others | undefined>(() => {
@@ -64,9 +64,9 @@ function useFilms(runs: Runs, design: Design) {
     let current = true;
     const timer = setTimeout(() => current && setSlow(true), kSlow);
     const ended = () => { clearTimeout(timer); if (current) setSlow(false); };
-    runs.film(design, 0).then((film) => { if (current) setShown({ film, of: design }); ended(); },
+    runs.scene(design, 0).then((scene) => { if (current) setShown({ scene, of: design }); ended(); },
       (problem) => { if (current) setShown((old) => ({ ...old, problem: String(problem.message) })); ended(); });
-    const later = (other: Design, urgency: number) => { runs.film(other, urgency).catch(() => {}); };
+    const later = (other: Design, urgency: number) => { runs.scene(other, urgency).catch(() => {}); };
     for (const rival of rivals) later(rival, 1);
     if (others) {
       const { at } = others.fault;
@@ -77,7 +77,7 @@ function useFilms(runs: Runs, design: Design) {
     return () => { current = false; clearTimeout(timer); };
   }, [design]);
   const known = runs.known(design);
-  return { ...(known ? { film: known, of: design } : shown), slow, rivals, others };
+  return { ...(known ? { scene: known, of: design } : shown), slow, rivals, others };
 }
 
 // Returns a function whose identity never changes and that calls the latest
@@ -119,9 +119,9 @@ export function App({ runs }: { runs: Runs }) {
   const [choosing, setChoosing] = useState(false);  // a file
   const [file, setFile] = useState<FileRun>();      // shown instead of the cluster
   const tried = useRef(new Set<number>());
-  const { film, of, problem, slow, rivals, others } = useFilms(runs, design);
-  const stops = useMemo(() => (film ? steps(film) : []), [film]);
-  const player = usePlayer({ start: begin.time, to: film?.load ?? kLength, stops, speed: 0.04 });
+  const { scene, of, problem, slow, rivals, others } = useScenes(runs, design);
+  const stops = useMemo(() => (scene ? steps(scene) : []), [scene]);
+  const player = usePlayer({ start: begin.time, to: scene?.load ?? kLength, stops, speed: 0.04 });
   const { place, width } = useWidth();
   const seeds = useSeeds(runs, design);
   const openFile = (wanted: FileRun) => { setChoosing(false); setFile(wanted); };
@@ -150,8 +150,8 @@ export function App({ runs }: { runs: Runs }) {
   }));
   const move = useAction((fault: Fault, at: number) => { if (at !== fault.at) change({ faults: moved(design.faults, fault, at) }, at + 1); });
 
-  const picked = useMemo(() => (film?.byId.get(wanted)?.writes ? wanted : film ? chooseWrite(film, of ?? design, kFirstView) : 0), [film, wanted]);
-  const life = useMemo(() => (film ? lifeOf(film, of ?? design, picked) : []), [film, picked]);
+  const picked = useMemo(() => (scene?.byId.get(wanted)?.writes ? wanted : scene ? chooseWrite(scene, of ?? design, kFirstView) : 0), [scene, wanted]);
+  const life = useMemo(() => (scene ? lifeOf(scene, of ?? design, picked) : []), [scene, picked]);
   const storyStep = (way: 1 | -1) => {
     const next = life[life.findLastIndex((s) => s.at <= player.time) + way];
     if (next) { player.stop(); player.seek(next.at + 0.5); }
@@ -171,12 +171,12 @@ export function App({ runs }: { runs: Runs }) {
   const judged = (ran: FileRun, verdict: Judged) => tick((task) => (task.open && task.open.name === ran.name
     && task.open.settings.join() === ran.settings.join() ? task.result(verdict) : undefined));
   useEffect(() => {
-    if (!film || of !== design) return;
+    if (!scene || of !== design) return;
     const fault = design.faults.find((f) => f.kind === 'power');
     if (fault && design.rule === 'leader' && design.faults.filter((f) => f.kind === 'link').length === 2) tried.current.add(fault.at);
-    const look = { design, film, time: player.time, tried: tried.current, ...(seeds.wanted ? { seeds } : {}) };
+    const look = { design, scene, time: player.time, tried: tried.current, ...(seeds.wanted ? { seeds } : {}) };
     tick((task) => (task.go && task.done(look) ? task.result(look) : undefined));
-  }, [film, of, design, player.time, lab, seeds.all]);
+  }, [scene, of, design, player.time, lab, seeds.all]);
 
   useEffect(() => {
     if (player.playing) return undefined;
@@ -205,12 +205,12 @@ export function App({ runs }: { runs: Runs }) {
   const guess = useAction((answer: number) => setProgress(progress.map((p, i) => (i === lab ? { ...p, guess: answer } : p))));
   const explain = useAction(() => openFile({ name: 'playground.toml', settings: [], text: scenarioText(design), report: true }));
 
-  const clients = (film?.clients ?? [1, 2, 3]).map((client) => `c${client}`);
-  const places = film && width > 0 ? placesFor(width, film, clients, film.digits) : undefined;
-  const answer = film && answerOf(film, of ?? design);
-  const { x } = scale(width, film ?? { from: 0, load: kLength });
-  const shownDesign = film && (film.nodes.length !== design.nodes || film.groups.length > 1 !== design.groups > 1) ? of! : design;
-  const breaking = film && places && { design: shownDesign!, film, places, moves: film.groups.length > 1, add, remove };
+  const clients = (scene?.clients ?? [1, 2, 3]).map((client) => `c${client}`);
+  const places = scene && width > 0 ? placesFor(width, scene, clients, scene.digits) : undefined;
+  const answer = scene && answerOf(scene, of ?? design);
+  const { x } = scale(width, scene ?? { from: 0, load: kLength });
+  const shownDesign = scene && (scene.nodes.length !== design.nodes || scene.groups.length > 1 !== design.groups > 1) ? of! : design;
+  const breaking = scene && places && { design: shownDesign!, scene, places, moves: scene.groups.length > 1, add, remove };
   return (
     <>
       <header class="top quiet">
@@ -232,25 +232,25 @@ export function App({ runs }: { runs: Runs }) {
           </div>
           <Rules design={design} change={change} />
           <div ref={place} class={slow ? 'slow' : ''}>
-            {film && places && (
-              <Stage film={film} places={places} time={player.time} picked={picked}
+            {scene && places && (
+              <Stage scene={scene} places={places} time={player.time} picked={picked}
                 still={still.matches} unsure={shownDesign!.store === 'memory'}
                 tool={(name, narrow) => <Break name={name} narrow={narrow} {...breaking!} />}>
                 <BreakMore {...breaking!} />
-                {film.files.length > 0 && !places.phone && <Files film={film} time={player.time} place={besideNode(places)} />}
+                {scene.files.length > 0 && !places.phone && <Files scene={scene} time={player.time} place={besideNode(places)} />}
               </Stage>
             )}
-            {film && film.files.length > 0 && places?.phone && <Files film={film} time={player.time} />}
+            {scene && scene.files.length > 0 && places?.phone && <Files scene={scene} time={player.time} />}
           </div>
-          {film && places && (
+          {scene && places && (
             <>
-              <Move player={player} film={film} picked={picked} pick={setWanted} />
+              <Move player={player} scene={scene} picked={picked} pick={setWanted} />
               <Life steps={life} time={player.time} seek={(to) => { player.stop(); player.seek(to); }} />
               <div class="line">
-                <input type="range" min="0" max={film.load} step="1" aria-label="Time" value={player.time}
-                  aria-valuetext={`${Math.round(player.time)} ms`} style={{ left: `${x(0) - 6}px`, width: `${x(film.load) - x(0) + 12}px` }}
+                <input type="range" min="0" max={scene.load} step="1" aria-label="Time" value={player.time}
+                  aria-valuetext={`${Math.round(player.time)} ms`} style={{ left: `${x(0) - 6}px`, width: `${x(scene.load) - x(0) + 12}px` }}
                   onInput={(e) => { player.stop(); player.seek(Number(e.currentTarget.value)); }} />
-                <Plot film={film} width={width} picked={picked} faults={design.faults}
+                <Plot scene={scene} width={width} picked={picked} faults={design.faults}
                   {...(others ? { others } : {})} pick={setWanted} move={move} remove={remove} />
                 <div class="now" style={{ left: `${x(player.time)}px` }} />
               </div>
@@ -259,13 +259,13 @@ export function App({ runs }: { runs: Runs }) {
         </main>
         <LabPanel lab={lab} progress={progress[lab]} open={openLab} show={showTask} guess={guess} />
       </div>
-      {film && !file && (
+      {scene && !file && (
         <div class="below">
           <div>
-            <Rivals runs={runs} rivals={rivals} design={design} film={film} choose={change} />
+            <Rivals runs={runs} rivals={rivals} design={design} scene={scene} choose={change} />
             <Seeds seeds={seeds} design={design} choose={(seed) => change({ seed })} />
           </div>
-          <Reproduce design={design} film={film} explain={explain} />
+          <Reproduce design={design} scene={scene} explain={explain} />
         </div>
       )}
       {help && <Keys close={() => setHelp(false)} />}

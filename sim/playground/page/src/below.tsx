@@ -3,12 +3,12 @@
 import { memo } from 'preact/compat';
 import { useState } from 'preact/hooks';
 import { type Design, kReads, kRules, kStores, leaderless, ruleWords, rulesOf, scenarioLines, storesOf } from './design.ts';
-import type { Film } from '@film/film.ts';
+import type { Scene } from '@scene/scene.ts';
 import { type Runs, useNews } from './runs.ts';
 import { harmOf, kNoticed } from './story.ts';
-import { short } from '@film/words.ts';
+import { short } from '@scene/words.ts';
 
-interface Rival { design: Design; film?: Film }
+interface Rival { design: Design; scene?: Scene }
 
 // Returns the designs to compare with: each rule, and the current rule with
 // another storage, with session reads, or without the planted bug.
@@ -21,14 +21,14 @@ export function rivalsOf(design: Design): Design[] {
   return [...others, { ...design, store: design.store === 'disk' ? 'memory' : 'disk' }];
 }
 
-function remedy(rivals: Rival[], design: Design, film: Film): string {
-  const safe = rivals.filter((r) => r.film && r.film.lost.size === 0 && !r.film.wrong);
-  const price = (r: Rival) => r.film!.costs.gap + 5 * r.film!.costs.write;
+function remedy(rivals: Rival[], design: Design, scene: Scene): string {
+  const safe = rivals.filter((r) => r.scene && r.scene.lost.size === 0 && !r.scene.wrong);
+  const price = (r: Rival) => r.scene!.costs.gap + 5 * r.scene!.costs.write;
   const [best] = safe.sort((a, b) => price(a) - price(b));
-  if (film.lost.size === 0 && !film.wrong) return 'Choose a row to see that run.';
-  if (rivals.some((r) => !r.film)) return 'Running the others …';
+  if (scene.lost.size === 0 && !scene.wrong) return 'Choose a row to see that run.';
+  if (rivals.some((r) => !r.scene)) return 'Running the others …';
   if (!best) return 'None of these rules would have.';
-  const times = `A write then takes ${short(best.film!.costs.write)} instead of ${short(film.costs.write)}.`;
+  const times = `A write then takes ${short(best.scene!.costs.write)} instead of ${short(scene.costs.write)}.`;
   if (rivals.some((r) => r.design.bug !== design.bug && safe.includes(r))) return 'The same rule without the planted bug.';
   if (best.design.reads !== design.reads) return `Reading ${kReads[best.design.reads].who}.`;
   if (best.design.store !== design.store) return `Confirming only what is ${kStores[best.design.store].where}. ${times}`;
@@ -36,24 +36,24 @@ function remedy(rivals: Rival[], design: Design, film: Film): string {
   return `Waiting for copies: when ${kRules[best.design.rule].who} must hold the write, nothing is lost. ${times}`;
 }
 
-export const Rivals = memo(({ runs, rivals: designs, design, film, choose }: {
-  runs: Runs; rivals: Design[]; design: Design; film: Film; choose: (design: Design) => void;
+export const Rivals = memo(({ runs, rivals: designs, design, scene, choose }: {
+  runs: Runs; rivals: Design[]; design: Design; scene: Scene; choose: (design: Design) => void;
 }) => {
   useNews(runs);
-  const rivals: Rival[] = designs.map((rival) => ({ design: rival, film: runs.known(rival) }));
-  const lost = film.losses.count;
+  const rivals: Rival[] = designs.map((rival) => ({ design: rival, scene: runs.known(rival) }));
+  const lost = scene.losses.count;
   return (
     <div>
       <h2>{lost > 0 ? `What would have saved ${lost === 1 ? 'this write' : `these ${lost} writes`}?`
-        : film.wrong ? 'What would have prevented the old answer?' : 'The same faults under other rules'}</h2>
-      <p>{remedy(rivals, design, film)}</p>
+        : scene.wrong ? 'What would have prevented the old answer?' : 'The same faults under other rules'}</h2>
+      <p>{remedy(rivals, design, scene)}</p>
       <table>
         <thead><tr>
           <th>OK means that the write<br />is {design.nodes === 1 ? '…' : 'held by'}</th><th>what goes<br />wrong</th>
           <th>time of<br />a write</th><th>longest time<br />without writes</th>
         </tr></thead>
         <tbody>
-          {rivals.map(({ design: other, film: run }) => {
+          {rivals.map(({ design: other, scene: run }) => {
             const current = other.rule === design.rule && other.store === design.store && other.reads === design.reads && other.bug === design.bug;
             const { text: name, term } = ruleWords(other, design);
             return (
@@ -86,7 +86,7 @@ export function Copy({ text, children }: { text: () => string; children: string 
   return <button type="button" onClick={copy}>{says || children}</button>;
 }
 
-export const Reproduce = memo(({ design, film, explain }: { design: Design; film: Film; explain: () => void }) => {
+export const Reproduce = memo(({ design, scene, explain }: { design: Design; scene: Scene; explain: () => void }) => {
   const lines = scenarioLines(design);
   const command = 'scripts/wringer run playground.toml --html page.html';
   return (
@@ -94,7 +94,7 @@ export const Reproduce = memo(({ design, film, explain }: { design: Design; film
       <h2>Run it yourself</h2>
       <p class="quiet">
         Save this as <code>playground.toml</code>. Blue lines are your choices. The run prints the digest{' '}
-        <code>{film.digest}</code>: it is this run, event for event.
+        <code>{scene.digest}</code>: it is this run, event for event.
       </p>
       <div class="cmd"><code>{command}</code><Copy text={() => command}>Copy</Copy></div>
       <pre tabIndex={0} aria-label="The scenario as TOML">

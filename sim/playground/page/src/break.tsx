@@ -1,13 +1,13 @@
 // What a reader can break in the picture: nodes, links, all power at once.
-import type { Film } from '@film/film.ts';
-import { type Places, ends } from '@film/places.ts';
-import { linksOf } from '@film/stage.tsx';
+import type { Scene } from '@scene/scene.ts';
+import { type Places, ends } from '@scene/places.ts';
+import { linksOf } from '@scene/stage.tsx';
 import type { Design } from './design.ts';
 import { type Fault, faultsOfNode, hits, kFaults, whoText } from './faults.ts';
 
 export interface Breaking {
   design: Pick<Design, 'nodes' | 'faults'>;
-  film: Film;
+  scene: Scene;
   moves?: boolean;  // keys can be moved, too
   places: Places;
   add: (kind: string, node: string, other?: string) => void;
@@ -18,9 +18,9 @@ const cutOf = (design: Breaking['design'], a: string, b: string) =>
   design.faults.find((f) => f.kind === 'link' && [f.node, f.other].includes(a) && [f.node, f.other].includes(b));
 
 // One button for the usual fault, and a list of all others.
-export function Break({ name, narrow, design, film, add, remove }: Breaking & { name: string; narrow: boolean }) {
+export function Break({ name, narrow, design, scene, add, remove }: Breaking & { name: string; narrow: boolean }) {
   const last = design.faults.findLast((f) => hits(f, name));
-  const links = film.nodesWith(name).filter((other) => other !== name);
+  const links = scene.nodesWith(name).filter((other) => other !== name);
   const choose = (kind: string) => {
     const [, other] = kind.split(':');
     const cut = other && cutOf(design, name, other);
@@ -65,13 +65,13 @@ function LinkButton({ index, other, design, places, add, remove }: Breaking & { 
   );
 }
 
-const hasButtons = (film: Film) => film.nodes.length <= 3;
+const hasButtons = (scene: Scene) => scene.nodes.length <= 3;
 
 // Other links have no room for a button, so their lines are buttons.
-function LinkLines({ design, film, places, add, remove }: Breaking) {
+function LinkLines({ design, scene, places, add, remove }: Breaking) {
   return (
     <svg class="linklines">
-      {linksOf(film).filter(([a]) => a !== 'n1' || !hasButtons(film)).map(([a, b]) => {
+      {linksOf(scene).filter(([a]) => a !== 'n1' || !hasButtons(scene)).map(([a, b]) => {
         const [p, q] = ends(places.boxes.get(a)!, places.boxes.get(b)!);
         const cut = cutOf(design, a, b);
         const press = () => (cut ? remove(cut) : add('link', a, b));
@@ -90,16 +90,16 @@ function LinkLines({ design, film, places, add, remove }: Breaking) {
 }
 
 export function BreakMore(props: Breaking) {
-  const { design, film, moves, places, add, remove } = props;
+  const { design, scene, moves, places, add, remove } = props;
   const all = design.faults.find((f) => f.node === 'all' && f.kind !== 'move');
   const move = design.faults.find((f) => f.kind === 'move');
   return (
     <>
       <LinkLines {...props} />
-      {hasButtons(film) && film.nodes.slice(1).map((other, i) => (
+      {hasButtons(scene) && scene.nodes.slice(1).map((other, i) => (
         <LinkButton key={other} index={i} other={other} {...props} />
       ))}
-      {film.nodes.length > 1 && (
+      {scene.nodes.length > 1 && (
         <button type="button" class="allcut" onClick={() => (all ? remove(all) : add('power', 'all'))}>
           {all ? 'undo' : places.phone ? 'all off' : 'cut all power'}
         </button>

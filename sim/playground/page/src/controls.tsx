@@ -1,11 +1,11 @@
 // The form that chooses the design, the playback controls and the help dialog.
 import { memo } from 'preact/compat';
 import { type Design, kBugs, kEngines, kReads, kRules, kStores, leaderless, rulesOf, storesOf } from './design.ts';
-import type { Film } from '@film/film.ts';
-import { MoveBar } from '@film/move.tsx';
-import type { Player } from '@film/player.ts';
+import type { Scene } from '@scene/scene.ts';
+import { MoveBar } from '@scene/move.tsx';
+import type { Player } from '@scene/player.ts';
 import type { Step } from './story.ts';
-import { count, seconds } from '@film/words.ts';
+import { count, seconds } from '@scene/words.ts';
 
 function Choice<Name extends string>({ name, legend, hidden, options, value, choose }: {
   name: string; legend: string; hidden?: boolean; value: Name;
@@ -98,14 +98,14 @@ export const Rules = memo(({ design, change }: { design: Design; change: (to: Pa
 
 const kSpeeds: [number, string][] = [[0.015, 'very slow'], [0.04, 'slow'], [0.15, 'fast'], [1, 'real time']];
 
-export function Move({ player, film, picked, pick }: {
-  player: Player; film: Film; picked: number; pick: (id: number) => void;
+export function Move({ player, scene, picked, pick }: {
+  player: Player; scene: Scene; picked: number; pick: (id: number) => void;
 }) {
   return (
     <MoveBar player={player} speeds={kSpeeds}>
       <label class="quiet">Follow the write{' '}
         <select value={picked} onChange={(e) => pick(Number(e.currentTarget.value))}>
-          {film.operations.filter((op) => op.writes).map((op) => (
+          {scene.operations.filter((op) => op.writes).map((op) => (
             <option key={op.id} value={op.id}>{op.key} = {op.id}{op.lost ? ' (lost)' : op.answered ? '' : ' (no answer)'}</option>
           ))}
         </select>

@@ -1,4 +1,4 @@
-// The page's interface to the simulator: requests a run and returns its film.
+// The page's interface to the simulator: requests a run and returns its scene.
 //
 // Runs wait in a queue, the most urgent first. A change of the settings makes
 // most of them useless, so the queue can be emptied.

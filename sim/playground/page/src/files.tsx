@@ -1,22 +1,22 @@
 // Shows the files of a single node: their sizes, and how many of their bytes
 // would survive a power loss.
-import { Film } from '@film/film.ts';
-import { seconds } from '@film/words.ts';
+import { Scene } from '@scene/scene.ts';
+import { seconds } from '@scene/words.ts';
 
-type FilmData = ConstructorParameters<typeof Film>[0] & { files: [number, number, string, number, number][] };
+type SceneData = ConstructorParameters<typeof Scene>[0] & { files: [number, number, string, number, number][] };
 interface FileSize { at: number; path: string; bytes: number; safe: number }
 
-export class FilmWithFiles extends Film {
+export class SceneWithFiles extends Scene {
   readonly files: FileSize[];
-  constructor(data: FilmData) {
+  constructor(data: SceneData) {
     super(data);
     this.files = data.files.map(([at, , path, bytes, safe]) => ({ at: at / 1000, path, bytes, safe }));
   }
 }
 
-function filesAt(film: FilmWithFiles, time: number): FileSize[] {
+function filesAt(scene: SceneWithFiles, time: number): FileSize[] {
   const now = new Map<string, FileSize>();
-  for (const file of film.files) {
+  for (const file of scene.files) {
     if (file.at > time) break;
     if (file.bytes < 0) now.delete(file.path);
     else now.set(file.path, file);
@@ -35,8 +35,8 @@ const size = (bytes: number) => (bytes < 512 ? `${bytes} B` : `${(bytes / 1024).
 // that the gap is visible.
 const shareOf = ({ safe, bytes }: FileSize) => (safe >= bytes ? 100 : Math.min(92, (100 * safe) / bytes));
 
-export function Files({ film, time, place }: { film: FilmWithFiles; time: number; place?: { left: number; width: number } }) {
-  const files = filesAt(film, time);
+export function Files({ scene, time, place }: { scene: SceneWithFiles; time: number; place?: { left: number; width: number } }) {
+  const files = filesAt(scene, time);
   return (
     <div class="files" style={place && { position: 'absolute', left: `${place.left}px`, width: `${place.width}px`, top: '10px' }}
       role="group" aria-label={`Files of n1 at ${seconds(time)}`}>

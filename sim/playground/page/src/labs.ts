@@ -4,13 +4,13 @@
 import { type Design, kStart } from './design.ts';
 import type { FileRun, Judged } from './file.tsx';
 import type { Fault } from './faults.ts';
-import type { Film } from '@film/film.ts';
+import type { Scene } from '@scene/scene.ts';
 import { brokenIn, kNoticed, readTime, sentenceOf } from './story.ts';
-import { count, seconds, short } from '@film/words.ts';
+import { count, seconds, short } from '@scene/words.ts';
 
 export interface Look {
   design: Design;
-  film: Film;
+  scene: Scene;
   time: number;
   tried: Set<number>;  // power failure times tried with both links cut
   seeds?: { bad: number; all: number };  // results of other seeds
@@ -51,8 +51,8 @@ const both = [cut('n2'), cut('n3')];
 const cuts = ({ design }: Look) => design.faults.filter((f) => f.kind === 'link').length;
 const off = ({ design }: Look, node: string) => design.faults.some((f) => f.kind === 'power' && f.node === node);
 const has = ({ design }: Look, kind: string) => design.faults.some((f) => f.kind === kind);
-const lostOf = ({ film }: Look) => (film.lost.size === 0 ? 'No confirmed write is lost.'
-  : `${film.losses.count} of ${film.losses.of} confirmed writes are lost.`);
+const lostOf = ({ scene }: Look) => (scene.lost.size === 0 ? 'No confirmed write is lost.'
+  : `${scene.losses.count} of ${scene.losses.of} confirmed writes are lost.`);
 const lostIn = ({ lost, confirmed }: Judged) => (lost === 0 ? 'no confirmed write is lost'
   : `${lost.toLocaleString('en')} of ${count(confirmed, 'confirmed write')} ${lost === 1 ? 'is' : 'are'} lost`);
 
@@ -85,7 +85,7 @@ export const kLabs: Lab[] = [
       {
         text: 'Say OK only when the write is on disk, and do it again.', go: { nodes: 1, store: 'disk', faults: [power('n1')] },
         done: (look) => off(look, 'n1') && look.design.store !== 'memory',
-        result: (look) => `${lostOf(look)} A write takes ${short(look.film.costs.write)}.`,
+        result: (look) => `${lostOf(look)} A write takes ${short(look.scene.costs.write)}.`,
       }],
     why: ['“Written” means: the operating system has it. Its memory is memory, and the power failure takes it.',
       'A write is safe when a sync has put it on the disk. That takes time.'],
@@ -99,12 +99,12 @@ export const kLabs: Lab[] = [
       {
         text: 'Look how long a write takes.', go: { nodes: 1, clients: 12 },
         done: ({ design }) => design.nodes === 1 && design.clients === 12 && design.store === 'disk',
-        result: ({ film }) => `${short(film.costs.write)}, and ${film.costs.confirmed} writes in all: most of the time they queue for the disk.`,
+        result: ({ scene }) => `${short(scene.costs.write)}, and ${scene.costs.confirmed} writes in all: most of the time they queue for the disk.`,
       },
       {
         text: 'Let the writes share a sync.', go: { nodes: 1, clients: 12, store: 'group' },
         done: ({ design }) => design.nodes === 1 && design.clients === 12 && design.store === 'group',
-        result: ({ film }) => `${short(film.costs.write)}, and ${film.costs.confirmed} writes in all.`,
+        result: ({ scene }) => `${short(scene.costs.write)}, and ${scene.costs.confirmed} writes in all.`,
       },
       {
         text: 'Cut the power. Is anything lost?', go: { nodes: 1, clients: 12, store: 'group', faults: [power('n1')] },
@@ -145,13 +145,13 @@ export const kLabs: Lab[] = [
       {
         text: 'Cut the power of n1.', go: { faults: [power('n1')] },
         done: (look) => off(look, 'n1') && cuts(look) === 0,
-        result: ({ film }) => film.lost.size > 0 ? `${film.losses.count} lost.` : 'Nothing is lost. Every copy had left before the power failed.',
+        result: ({ scene }) => scene.lost.size > 0 ? `${scene.losses.count} lost.` : 'Nothing is lost. Every copy had left before the power failed.',
       },
       {
         text: 'Cut both links of n1 as well.', go: { rule: 'leader', faults: [...both, power('n1')] },
         done: (look) => off(look, 'n1') && cuts(look) === 2 && look.design.rule === 'leader',
-        result: ({ film }) => (film.lost.size === 0 ? 'Nothing is lost yet: the copies had left before the links were cut.'
-          : `${count(film.losses.count, 'write')} lost: n1 went on confirming, alone.`),
+        result: ({ scene }) => (scene.lost.size === 0 ? 'Nothing is lost yet: the copies had left before the links were cut.'
+          : `${count(scene.losses.count, 'write')} lost: n1 went on confirming, alone.`),
       },
       {
         text: 'Drag the power failure along the time line. When does it cost nothing?',
@@ -161,10 +161,10 @@ export const kLabs: Lab[] = [
       },
       {
         text: 'Choose a rule that loses nothing. What is its price?', go: { rule: 'majority', faults: [...both, power('n1')] },
-        done: (look) => cuts(look) === 2 && off(look, 'n1') && look.design.rule !== 'leader' && look.film.lost.size === 0,
-        result: ({ film }) => `Nothing lost. But a write takes ${short(film.costs.write)}, and for ${short(film.costs.gap)} no client could write.`,
+        done: (look) => cuts(look) === 2 && off(look, 'n1') && look.design.rule !== 'leader' && look.scene.lost.size === 0,
+        result: ({ scene }) => `Nothing lost. But a write takes ${short(scene.costs.write)}, and for ${short(scene.costs.gap)} no client could write.`,
       }],
-    why: ['“OK” promises only what the rule says. Here it says: one disk has the write.',
+    why: ['“OK” guarantees only what the rule says. Here it says: one disk has the write.',
       'Two things must go wrong together: the copies lag behind, and the only node that has the writes fails. Each alone is harmless. That is why such a loss stays hidden in tests and appears in production.'],
   },
   {
@@ -176,17 +176,17 @@ export const kLabs: Lab[] = [
       {
         text: 'Cut the link between n1 and n2.', go: { rule: 'all', faults: [cut('n2')] },
         done: (look) => cuts(look) === 1 && look.design.rule === 'all' && look.design.faults.length === 1,
-        result: ({ film }) => `For ${short(film.costs.gap)} no client could write. One cable stops three nodes.`,
+        result: ({ scene }) => `For ${short(scene.costs.gap)} no client could write. One cable stops three nodes.`,
       },
       {
         text: 'Let n1 wait for only one more node.', go: { rule: 'one', faults: [cut('n2')] },
         done: (look) => cuts(look) > 0 && look.design.rule === 'one',
-        result: ({ film }) => film.costs.gap < kNoticed ? 'Clients notice nothing: n3 is enough.' : 'Both links are cut, so it still waits.',
+        result: ({ scene }) => scene.costs.gap < kNoticed ? 'Clients notice nothing: n3 is enough.' : 'Both links are cut, so it still waits.',
       },
       {
         text: 'Cut the other link, too. Then try the majority.', go: { rule: 'majority', faults: both },
         done: (look) => cuts(look) === 2 && look.design.rule === 'majority',
-        result: ({ film }) => `n2 and n3 choose a new leader. Clients wait ${short(film.costs.gap)}, not until the repair.`,
+        result: ({ scene }) => `n2 and n3 choose a new leader. Clients wait ${short(scene.costs.gap)}, not until the repair.`,
       }],
     why: ['Waiting for all makes every node necessary. Three nodes that must all answer fail more often than one.',
       'A majority needs any two of three. So one node may be slow, cut off or dead, and the others go on.'],
@@ -200,17 +200,17 @@ export const kLabs: Lab[] = [
       {
         text: 'Cut the power of n1.', go: { store: 'memory', faults: [power('n1')] },
         done: (look) => off(look, 'n1') && look.design.store === 'memory',
-        result: ({ film }) => film.lost.size > 0 ? `${film.losses.count} lost.` : 'Nothing lost: the others still have it in memory.',
+        result: ({ scene }) => scene.lost.size > 0 ? `${scene.losses.count} lost.` : 'Nothing lost: the others still have it in memory.',
       },
       {
         text: 'Cut all power.', go: { store: 'memory', faults: [power('all')] },
         done: (look) => off(look, 'all') && look.design.store === 'memory',
-        result: ({ film }) => `${count(film.losses.count, 'confirmed write')} lost, with three copies.`,
+        result: ({ scene }) => `${count(scene.losses.count, 'confirmed write')} lost, with three copies.`,
       },
       {
         text: 'Confirm only what is on disk, and do it again.', go: { store: 'disk', faults: [power('all')] },
         done: (look) => off(look, 'all') && look.design.store === 'disk',
-        result: ({ film }) => `Nothing lost. A write now takes ${short(film.costs.write)}.`,
+        result: ({ scene }) => `Nothing lost. A write now takes ${short(scene.costs.write)}.`,
       }],
     why: ['Copies protect against failures that hit one node. A power cut in the building hits all of them at the same moment.',
       'Either the disk has the write before the client gets OK, or the copies stand in places that do not fail together.'],
@@ -225,8 +225,8 @@ export const kLabs: Lab[] = [
       {
         text: 'Cut both links of n1.', go: { rule: 'majority', faults: both },
         done: (look) => cuts(look) === 2 && look.design.rule === 'majority',
-        result: ({ film }) => {
-          const next = film.leaders[1];
+        result: ({ scene }) => {
+          const next = scene.leaders[1];
           return next ? `${next.node} leads from ${seconds(next.at)}, term ${next.term}.` : 'No new leader.';
         },
       },
@@ -246,18 +246,18 @@ export const kLabs: Lab[] = [
     tasks: [
       {
         text: 'Look for a read that is too old. Another seed draws other times.', go: { rule: 'majority', reads: 'any' },
-        done: ({ design, film }) => design.reads === 'any' && film.wrong !== undefined,
-        result: ({ film }) => `Client ${film.wrong!.read.client} reads ${film.wrong!.read.key} at ${seconds(film.wrong!.read.at)} and misses write ${film.wrong!.missed.id}.`,
+        done: ({ design, scene }) => design.reads === 'any' && scene.wrong !== undefined,
+        result: ({ scene }) => `Client ${scene.wrong!.read.client} reads ${scene.wrong!.read.key} at ${seconds(scene.wrong!.read.at)} and misses write ${scene.wrong!.missed.id}.`,
       },
       {
         text: 'Read only from nodes that know your writes.', go: { rule: 'majority', reads: 'session' },
         done: ({ design }) => design.reads === 'session',
-        result: ({ film }) => (film.wrong ? 'Still an old answer.' : 'No client misses what it has written or read.'),
+        result: ({ scene }) => (scene.wrong ? 'Still an old answer.' : 'No client misses what it has written or read.'),
       },
       {
         text: 'Ask the leader for a proof that it still leads.', go: { rule: 'majority', reads: 'strong' },
         done: ({ design }) => design.reads === 'strong',
-        result: ({ film }) => `No old answers. A read now takes ${short(readTime(film))}.`,
+        result: ({ scene }) => `No old answers. A read now takes ${short(readTime(scene))}.`,
       }],
     why: ['A copy arrives later than the answer. Who reads from the copy in between gets the old value.',
       'A number in the request is enough to find one’s own writes. To find everybody’s, each read needs a round of messages.'],
@@ -275,7 +275,7 @@ export const kLabs: Lab[] = [
       {
         text: 'Take the planted bug out (“More”).', go: { rule: 'majority', bug: 'none', faults: forgetful },
         done: (look) => look.design.bug === 'none' && has(look, 'wipe') && has(look, 'crash'),
-        result: (look) => `${lostOf(look)} For ${short(look.film.costs.gap)} no client could write: n2 waits for n1.`,
+        result: (look) => `${lostOf(look)} For ${short(look.scene.costs.gap)} no client could write: n2 waits for n1.`,
       }],
     why: ['A majority works because two majorities share a node that remembers. n2 had confirmed writes and forgot them, and n3 never had them. Together they chose a leader without these writes.'],
   },
@@ -293,7 +293,7 @@ export const kLabs: Lab[] = [
       {
         text: 'Ask two nodes for the newest version before each write.', go: { rule: 'asked', ...equals },
         done: (look) => look.design.rule === 'asked' && has(look, 'ahead'),
-        result: (look) => `${lostOf(look)} A write now takes ${short(look.film.costs.write)}.`,
+        result: (look) => `${lostOf(look)} A write now takes ${short(look.scene.costs.write)}.`,
       }],
     why: ['Whoever wants an order must ask for it. A clock only guesses, and a wrong clock guesses wrong for as long as it is ahead.'],
   },
@@ -305,8 +305,8 @@ export const kLabs: Lab[] = [
     tasks: [
       {
         text: 'Move the keys.', go: { nodes: 6, groups: 2, faults: [moveKeys] },
-        done: ({ design, film }) => design.bug === 'none' && film.moves.length > 0,
-        result: ({ film: { moves: [move] } }) => `From ${seconds(move.stopped)} to ${seconds(move.began)} no group owns them, and their clients wait.`,
+        done: ({ design, scene }) => design.bug === 'none' && scene.moves.length > 0,
+        result: ({ scene: { moves: [move] } }) => `From ${seconds(move.stopped)} to ${seconds(move.began)} no group owns them, and their clients wait.`,
       },
       {
         text: 'Crash the leader of group 2 during the move.',
@@ -317,8 +317,8 @@ export const kLabs: Lab[] = [
       {
         text: 'Now with a bug: the new group starts before the old one has stopped.',
         go: { nodes: 6, groups: 2, bug: 'owners', faults: [moveKeys] },
-        done: ({ design, film }) => design.bug === 'owners' && brokenIn(film).length > 0,
-        result: ({ film }) => sentenceOf(brokenIn(film)[0]),
+        done: ({ design, scene }) => design.bug === 'owners' && brokenIn(scene).length > 0,
+        result: ({ scene }) => sentenceOf(brokenIn(scene)[0]),
       }],
     why: ['First stop the old owner, then start the new one. In between no group owns the keys, clients wait, and that is right.'],
   },
@@ -335,12 +335,12 @@ export const kLabs: Lab[] = [
       },
       {
         text: 'Open one of them. What did each node believe, and when?', go: { rule: 'majority', bug: 'unmatched', faults: unrest, seed: 5 },
-        done: ({ design, film }) => design.bug === 'unmatched' && brokenIn(film).length > 0,
-        result: ({ film }) => sentenceOf(brokenIn(film)[0]),
+        done: ({ design, scene }) => design.bug === 'unmatched' && brokenIn(scene).length > 0,
+        result: ({ scene }) => sentenceOf(brokenIn(scene)[0]),
       },
       {
         text: 'Take the planted bug out, with the same seed.', go: { rule: 'majority', bug: 'none', faults: unrest, seed: 5 },
-        done: ({ design, film }) => design.bug === 'none' && design.seed > 1 && brokenIn(film).length === 0,
+        done: ({ design, scene }) => design.bug === 'none' && design.seed > 1 && brokenIn(scene).length === 0,
         result: () => 'The same run, and all copies agree.',
       }],
     why: ['n1 was cut off with a write that only it had. When it came back, it executed this write without comparing its log with that of the new leader.',

@@ -2,15 +2,15 @@
 // adds the buttons that break nodes and links.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import type { Film } from '@film/film.ts';
-import { MoveBar } from '@film/move.tsx';
-import { placesFor } from '@film/places.ts';
-import { still, usePlayer } from '@film/player.ts';
-import { Stage } from '@film/stage.tsx';
-import { useWidth } from '@film/width.ts';
+import type { Scene } from '@scene/scene.ts';
+import { MoveBar } from '@scene/move.tsx';
+import { placesFor } from '@scene/places.ts';
+import { still, usePlayer } from '@scene/player.ts';
+import { Stage } from '@scene/stage.tsx';
+import { useWidth } from '@scene/width.ts';
 import { type Document, readDocument, readLogs, readMessages, readOperations } from '@viewer/document.ts';
 import { kNear, kSpeeds, paceFor } from '@viewer/pace.ts';
-import { filmOf, momentsOf, writeOf } from '@viewer/scene_film.ts';
+import { sceneOf, momentsOf, writeOf } from '@viewer/scene_of_run.ts';
 import { Break, BreakMore } from './break.tsx';
 import { Life } from './controls.tsx';
 import { type Fault, kFaults } from './faults.ts';
@@ -21,7 +21,7 @@ import { Plot, scale } from './timeline.tsx';
 export interface Remedy { text: string; detail: string; settings: string[] }
 export interface Shown {
   doc: Document;
-  film: Film;
+  scene: Scene;
   write: number;      // the one to follow
   moments: number[];
   steps: Step[];
@@ -33,7 +33,7 @@ const kMine = 'added-';
 export const settingOf = (fault: Fault, i: number) =>
   `faults.timeline.${kMine}${i + 1}={ at = "${fault.at}ms", ${kFaults[fault.kind].toml(fault)}${fault.for > 0 ? `, for = "${fault.for}ms"` : ''} }`;
 
-function stepsOf(doc: Document, film: Film, write: number): Step[] {
+function stepsOf(doc: Document, scene: Scene, write: number): Step[] {
   const [story] = doc.stories;
   if (story) {
     return story.steps.map((step) => ({
@@ -42,8 +42,8 @@ function stepsOf(doc: Document, film: Film, write: number): Step[] {
     }));
   }
   const faults: Step[] = doc.faults.filter((fault) => fault.fired).map((fault) => ({ at: fault.from / 1000, text: capital(fault.title), sign: 'fault' }));
-  return [...lifeOf(film, { nodes: film.nodes.length, store: doc.unsure ? 'memory' : 'disk', faults: [] }, write), ...faults]
-    .filter((step) => step.at >= film.from && step.at < film.load).sort((a, b) => a.at - b.at).slice(0, 8);
+  return [...lifeOf(scene, { nodes: scene.nodes.length, store: doc.unsure ? 'memory' : 'disk', faults: [] }, write), ...faults]
+    .filter((step) => step.at >= scene.from && step.at < scene.load).sort((a, b) => a.at - b.at).slice(0, 8);
 }
 
 const textIn = (element: Element, name: string) => element.querySelector(name)?.textContent ?? '';
@@ -62,18 +62,18 @@ export async function read(html: string): Promise<{ doc: Document; live: Shown |
     readOperations(doc.ops, page), readMessages(doc.msgs, page), readLogs(doc.logs, page)]);
   if (logs.length === 0) return { doc, live: 'There is no picture of the nodes: this kind of replication has no log that could be drawn.' };
   const story = doc.stories[0] ?? null;
-  const film = filmOf(doc, ops, messages, logs, story);
-  const write = writeOf(film, ops, story);
-  return { doc, live: { doc, film, write, moments: momentsOf(film, write, story), steps: stepsOf(doc, film, write), remedies: remediesOf(page) } };
+  const scene = sceneOf(doc, ops, messages, logs, story);
+  const write = writeOf(scene, ops, story);
+  return { doc, live: { doc, scene, write, moments: momentsOf(scene, write, story), steps: stepsOf(doc, scene, write), remedies: remediesOf(page) } };
 }
 
 export function Live({ shown, faults, change, children }: {
   shown: Shown; faults: Fault[]; change: (faults: Fault[]) => void; children?: ComponentChildren;
 }) {
-  const { doc, film, write, moments, steps } = shown;
-  const pace = useMemo(() => paceFor(moments, film.load, film.trip), [shown]);
-  const first = Math.max(film.from, (moments[0] ?? film.from) - kNear * film.trip);
-  const player = usePlayer({ start: first, from: film.from, to: film.load, stops: moments, speed: 1, pace });
+  const { doc, scene, write, moments, steps } = shown;
+  const pace = useMemo(() => paceFor(moments, scene.load, scene.trip), [shown]);
+  const first = Math.max(scene.from, (moments[0] ?? scene.from) - kNear * scene.trip);
+  const player = usePlayer({ start: first, from: scene.from, to: scene.load, stops: moments, speed: 1, pace });
   const { place, width } = useWidth();
   const seek = (to: number) => { player.stop(); player.seek(to); };
   const last = useRef(faults);
@@ -81,7 +81,7 @@ export function Live({ shown, faults, change, children }: {
     // Go to the fault that has changed, or else to the first important moment.
     const changed = faults.find((fault) => !last.current.includes(fault));
     last.current = faults;
-    seek(changed && changed.at >= film.from && changed.at < film.load ? changed.at + 1 : first);
+    seek(changed && changed.at >= scene.from && changed.at < scene.load ? changed.at + 1 : first);
   }, [shown]);
 
   const add = (kind: string, node: string, other?: string) => {
@@ -98,19 +98,19 @@ export function Live({ shown, faults, change, children }: {
       if (next) seek(next.at + 1e-3);
     },
   });
-  const clients = film.clients.map((client) => `c${client}`);
-  const places = width > 0 ? placesFor(width, film, clients, film.digits) : undefined;
-  const breaking = places && { design: { nodes: doc.nodes.length, faults }, film, places, add, remove };
+  const clients = scene.clients.map((client) => `c${client}`);
+  const places = width > 0 ? placesFor(width, scene, clients, scene.digits) : undefined;
+  const breaking = places && { design: { nodes: doc.nodes.length, faults }, scene, places, add, remove };
   const fixed = useMemo(() => doc.faults.filter((f) => f.fired && !f.id.startsWith(kMine))
     .map((f) => ({ title: f.title, from: f.from / 1000, to: f.to / 1000 }))
-    .filter((f) => f.to >= film.from && f.from < film.load).slice(0, 6), [shown]);
-  const { x } = scale(width, film);
-  const digits = film.trip < 1 ? 4 : 3;
+    .filter((f) => f.to >= scene.from && f.from < scene.load).slice(0, 6), [shown]);
+  const { x } = scale(width, scene);
+  const digits = scene.trip < 1 ? 4 : 3;
   return (
     <>
       <div ref={place}>
         {places && (
-          <Stage film={film} places={places} time={player.time} picked={write} still={still.matches} unsure={doc.unsure}
+          <Stage scene={scene} places={places} time={player.time} picked={write} still={still.matches} unsure={doc.unsure}
             tool={(name, narrow) => <Break name={name} narrow={narrow} {...breaking!} />}>
             <BreakMore {...breaking!} />
           </Stage>
@@ -120,10 +120,10 @@ export function Live({ shown, faults, change, children }: {
       <Life steps={steps} time={player.time} digits={digits} seek={seek} />
       {places && (
         <div class="line">
-          <input type="range" min={film.from} max={film.load} step="any" aria-label="Time" value={player.time}
-            aria-valuetext={`${player.time.toFixed(1)} ms`} style={{ left: `${x(film.from) - 6}px`, width: `${x(film.load) - x(film.from) + 12}px` }}
+          <input type="range" min={scene.from} max={scene.load} step="any" aria-label="Time" value={player.time}
+            aria-valuetext={`${player.time.toFixed(1)} ms`} style={{ left: `${x(scene.from) - 6}px`, width: `${x(scene.load) - x(scene.from) + 12}px` }}
             onInput={(e) => seek(Number(e.currentTarget.value))} />
-          <Plot film={film} width={width} picked={write} faults={faults} fixed={fixed} pick={() => {}} move={move} remove={remove} />
+          <Plot scene={scene} width={width} picked={write} faults={faults} fixed={fixed} pick={() => {}} move={move} remove={remove} />
           <div class="now" style={{ left: `${x(player.time)}px` }} />
         </div>
       )}

@@ -10,5 +10,5 @@ const simulator = fetch('simulator.bin');
 simulator.catch(() => {});  // Engine reports the error
 const first = await fetch('first.json').then((file) => file.json()).catch(() => undefined);
 const runs = new Runs(new Engine(simulator));
-if (first) runs.remember(first.scenario, first.film);
+if (first) runs.remember(first.scenario, first.scene);
 render(<App runs={runs} />, document.getElementById('page')!);

@@ -1,8 +1,8 @@
-// Caches the films of designs, so that each design is run only once.
+// Caches the scenes of designs, so that each design is run only once.
 import { useEffect, useState } from 'preact/hooks';
 import { type Design, scenarioText } from './design.ts';
 import type { Engine } from './engine.ts';
-import { FilmWithFiles as Film } from './files.tsx';
+import { SceneWithFiles as Scene } from './files.tsx';
 
 const kRemembered = 400;
 
@@ -15,48 +15,48 @@ function textOf(design: Design): string {
 }
 
 export class Runs {
-  private readonly films = new Map<string, Film>();
-  private readonly asked = new Map<string, Promise<Film>>();
+  private readonly scenes = new Map<string, Scene>();
+  private readonly asked = new Map<string, Promise<Scene>>();
   private readonly listeners = new Set<() => void>();
   private told = true;
   constructor(private readonly engine: Engine) {}
 
-  known(design: Design): Film | undefined { return this.films.get(textOf(design)); }
-  remember(scenario: string, film: ConstructorParameters<typeof Film>[0]) { this.films.set(scenario, new Film(film)); }
+  known(design: Design): Scene | undefined { return this.scenes.get(textOf(design)); }
+  remember(scenario: string, scene: ConstructorParameters<typeof Scene>[0]) { this.scenes.set(scenario, new Scene(scene)); }
 
-  // Requests the film that the user waits for, and cancels the requests for all
-  // other films.
+  // Requests the scene that the user waits for, and cancels the requests for all
+  // other scenes.
   want(design: Design) {
     const text = textOf(design);
     const asked = this.asked.get(text);
-    this.engine.forget('film', text);
+    this.engine.forget('scene', text);
     this.asked.clear();
     if (asked) this.asked.set(text, asked);
-    this.film(design, 0).catch(() => {});  // the view retries
+    this.scene(design, 0).catch(() => {});  // the view retries
   }
 
-  async film(design: Design, urgency: number): Promise<Film> {
+  async scene(design: Design, urgency: number): Promise<Scene> {
     const text = textOf(design);
-    const known = this.films.get(text);
+    const known = this.scenes.get(text);
     if (known) return known;
     let asked = this.asked.get(text);
     if (!asked) {
-      asked = this.engine.ask(['film', 'playground.toml', String(design.seed)], text, urgency)
-        .then((output) => new Film(JSON.parse(output)));
+      asked = this.engine.ask(['scene', 'playground.toml', String(design.seed)], text, urgency)
+        .then((output) => new Scene(JSON.parse(output)));
       this.asked.set(text, asked);
     }
     try {
-      const film = await asked;
-      if (this.films.size >= kRemembered) this.films.delete(this.films.keys().next().value!);  // the oldest
-      this.films.set(text, film);
+      const scene = await asked;
+      if (this.scenes.size >= kRemembered) this.scenes.delete(this.scenes.keys().next().value!);  // the oldest
+      this.scenes.set(text, scene);
       this.tell();
-      return film;
+      return scene;
     } finally {
       if (this.asked.get(text) === asked) this.asked.delete(text);
     }
   }
 
-  // Films arrive fast, so listeners are called at most once a frame.
+  // Scenes arrive fast, so listeners are called at most once a frame.
   listen(heard: () => void): () => void {
     this.listeners.add(heard);
     return () => this.listeners.delete(heard);
@@ -79,7 +79,7 @@ export class Runs {
   }
 }
 
-// Draws the component again when there are new films.
+// Draws the component again when there are new scenes.
 export function useNews(runs: Runs) {
   const [, draw] = useState(0);
   useEffect(() => runs.listen(() => draw((n) => n + 1)), [runs]);

@@ -17,8 +17,8 @@ export function useSeeds(runs: Runs, design: Design) {
     if (asked !== which) return undefined;
     let current = true;
     for (const seed of kSeeds) {
-      runs.film({ ...design, seed }, 3).then((film) => {
-        if (current) setHarms((old) => new Map(old).set(seed, harmOf(film)));
+      runs.scene({ ...design, seed }, 3).then((scene) => {
+        if (current) setHarms((old) => new Map(old).set(seed, harmOf(scene)));
       }, () => {});
     }
     return () => { current = false; };

@@ -1,8 +1,8 @@
 // Chooses a write to follow, lists its steps, and puts the verdict into words.
 import { type Design, leaderless } from './design.ts';
 import { type Fault, shownFaults, titleOf } from './faults.ts';
-import { type Copy, type Film, type Operation, copiesOf } from '@film/film.ts';
-import { count, list, short } from '@film/words.ts';
+import { type Copy, type Scene, type Operation, copiesOf } from '@scene/scene.ts';
+import { count, list, short } from '@scene/words.ts';
 
 export interface Step { at: number; text: string; sign: 'write' | 'fault' | 'bad' | '' }
 
@@ -12,13 +12,13 @@ export const kNoticed = 320;  // ms
 // Chooses the write to follow. In order of preference: a lost write, a write
 // that waited very long, the last write before the first fault, the first write
 // after `time` (so that Play shows all its steps).
-export function chooseWrite(film: Film, design: Design, time: number): number {
-  if (film.wrong && film.lost.has(film.wrong.missed.id)) return film.wrong.missed.id;
-  const [lost] = film.lost;
+export function chooseWrite(scene: Scene, design: Design, time: number): number {
+  if (scene.wrong && scene.lost.has(scene.wrong.missed.id)) return scene.wrong.missed.id;
+  const [lost] = scene.lost;
   if (lost !== undefined) return lost;
-  const writes = film.operations.filter((op) => op.writes);
+  const writes = scene.operations.filter((op) => op.writes);
   if (writes.length === 0) return 0;
-  const waited = (op: Operation) => Math.min(op.end, film.load) - op.at;
+  const waited = (op: Operation) => Math.min(op.end, scene.load) - op.at;
   const longest = writes.reduce((a, b) => (waited(b) > waited(a) ? b : a));
   if (waited(longest) > 250) return longest.id;
   const first = Math.min(...design.faults.map((fault) => fault.at));
@@ -48,9 +48,9 @@ function copySteps(copies: Copy[], write: Operation, design: Setting): Step[] {
   }));
 }
 
-function faultSteps(faults: Fault[], write: Operation, film: Film): Step[] {
+function faultSteps(faults: Fault[], write: Operation, scene: Scene): Step[] {
   const end = Math.min(write.end, 1e9);
-  const last = write.lost ? Math.max(end + 900, film.goneAt) : end + 900;
+  const last = write.lost ? Math.max(end + 900, scene.goneAt) : end + 900;
   return shownFaults(faults).filter((fault) => fault.at < last).flatMap((fault) => {
     const begins: Step = { at: fault.at, text: capital(titleOf(fault)), sign: 'fault' };
     const waits = write.end - write.at > 250 && fault.kind === 'link' && fault.at + fault.for < end + 100;
@@ -59,45 +59,45 @@ function faultSteps(faults: Fault[], write: Operation, film: Film): Step[] {
 }
 
 // The step that names the new leader and says whether it has the write.
-function leaderSteps(film: Film, write: Operation, design: Setting): Step[] {
-  const broken = Math.min(...film.faults.map((fault) => fault.from));
-  const group = film.nodesWith(write.node || film.nodes[0]);
-  const takes = film.leaders.slice(1).filter((leader) => leader.at > broken && group.includes(leader.node));
-  const leader = takes.find((l) => l.at >= Math.min(film.goneAt, film.load)) ?? takes[0];
+function leaderSteps(scene: Scene, write: Operation, design: Setting): Step[] {
+  const broken = Math.min(...scene.faults.map((fault) => fault.from));
+  const group = scene.nodesWith(write.node || scene.nodes[0]);
+  const takes = scene.leaders.slice(1).filter((leader) => leader.at > broken && group.includes(leader.node));
+  const leader = takes.find((l) => l.at >= Math.min(scene.goneAt, scene.load)) ?? takes[0];
   if (!leader) return [];
-  const knows = film.stateAt(leader.at).get(leader.node)!.log.includes(write.id);
+  const knows = scene.stateAt(leader.at).get(leader.node)!.log.includes(write.id);
   const misses = write.answered && write.end < leader.at && !knows;
   const tail = write.at >= leader.at ? '' : knows ? ' and has it' : misses ? ' without it' : '';
   const does = design.nodes === 1 ? 'serves again' : 'leads';
   return [{ at: leader.at, text: `${leader.node} ${does}${tail}`, sign: misses ? 'bad' : '' }];
 }
 
-export function lifeOf(film: Film, design: Setting, id: number): Step[] {
-  const write = film.byId.get(id);
+export function lifeOf(scene: Scene, design: Setting, id: number): Step[] {
+  const write = scene.byId.get(id);
   if (!write) return [];
-  const copies = copiesOf(film, id);
+  const copies = copiesOf(scene, id);
   const steps: Step[] = [
-    { at: write.at, text: `Client ${write.client} writes ${write.key} = ${film.sign}${id}`, sign: 'write' },
+    { at: write.at, text: `Client ${write.client} writes ${write.key} = ${scene.sign}${id}`, sign: 'write' },
     ...copySteps(copies, write, design),
     write.answered ? { at: write.end, text: `Client ${write.client} gets OK`, sign: 'write' }
-      : { at: Math.min(write.end, film.load), text: `Client ${write.client} gives up: no answer`, sign: 'bad' },
-    ...faultSteps(design.faults, write, film),
-    ...leaderSteps(film, write, design),
+      : { at: Math.min(write.end, scene.load), text: `Client ${write.client} gives up: no answer`, sign: 'bad' },
+    ...faultSteps(design.faults, write, scene),
+    ...leaderSteps(scene, write, design),
   ];
-  if (film.wrong?.missed.id === id) {
-    const { read } = film.wrong;
+  if (scene.wrong?.missed.id === id) {
+    const { read } = scene.wrong;
     steps.push({ at: read.end, text: `Client ${read.client} reads ${read.key}, gets ${read.seen ? `the old ${read.seen}` : 'nothing'}`, sign: 'bad' });
   }
-  if (write.lost && film.byKey) {
+  if (write.lost && scene.byKey) {
     for (const copy of copies.filter(({ to }) => to < Infinity)) {
-      const other = film.stateAt(copy.to).get(copy.node)!.held.get(Number(write.key.slice(1)));
+      const other = scene.stateAt(copy.to).get(copy.node)!.held.get(Number(write.key.slice(1)));
       const forgot = !other || (other < id && copy.off.length > 0);
       const does = forgot ? 'no longer has it' : `replaces it by ${other}, which has a later time`;
       steps.push({ at: copy.to, text: `${copy.node} ${does}`, sign: 'bad' });
     }
   }
   const home = copies.find((copy) => copy.node === write.node);
-  if (write.lost && home && home.to < Infinity && home.to > film.goneAt) {
+  if (write.lost && home && home.to < Infinity && home.to > scene.goneAt) {
     steps.push({ at: home.to, text: `${home.node} is back and deletes it`, sign: 'bad' });
   }
   return steps.sort((a, b) => a.at - b.at).slice(0, 8);
@@ -106,7 +106,7 @@ export function lifeOf(film: Film, design: Setting, id: number): Step[] {
 export interface Answer { bad: string; rest: string; because: string }
 
 // Returns the violations of guarantees that the design promises.
-export const brokenIn = (film: Film) => film.violations.filter((violation) => !violation.excused);
+export const brokenIn = (scene: Scene) => scene.violations.filter((violation) => !violation.waived);
 
 // Makes a sentence of a summary like "executed 1/8 where n3 ... (n1 at 2 s)",
 // in which 1/8 is the term and the index of an entry.
@@ -117,11 +117,11 @@ export function sentenceOf({ summary }: { summary: string }): string {
 }
 
 // Describes the harm in a few words; '' if there is none.
-export const harmOf = (film: Film) => (film.lost.size > 0 ? `${film.losses.count} lost` : film.wrong ? 'old answers'
-  : brokenIn(film).length > 0 ? 'a broken rule' : '');
+export const harmOf = (scene: Scene) => (scene.lost.size > 0 ? `${scene.losses.count} lost` : scene.wrong ? 'old answers'
+  : brokenIn(scene).length > 0 ? 'a broken rule' : '');
 
-export function readTime(film: Film): number {
-  const times = film.operations.filter((op) => !op.writes && op.answered).map((op) => op.end - op.at).sort((a, b) => a - b);
+export function readTime(scene: Scene): number {
+  const times = scene.operations.filter((op) => !op.writes && op.answered).map((op) => op.end - op.at).sort((a, b) => a - b);
   return times[Math.floor(times.length / 2)] ?? 0;
 }
 
@@ -136,15 +136,15 @@ const kClockFaults = ['clock', 'ahead', 'drift', 'still'];
 
 // Names a cause only if the run had a fault of that kind, and no other kind
 // explains the loss as well.
-function lossBecause(film: Film, design: Design): string {
+function lossBecause(scene: Scene, design: Design): string {
   const among = (kinds: string[]) => design.faults.filter((fault) => kinds.includes(fault.kind));
   const disks = among(kDiskLosses);
   const offs = design.store === 'memory' || design.bug !== 'none' ? among(kMemoryLosses) : [];
   const clocks = design.rule === 'clock' && leaderless(design) ? among(kClockFaults) : [];
   const all = [...disks, ...offs].some((fault) => fault.node === 'all');
-  const [id] = film.lost;
-  const holders = [...new Set(copiesOf(film, id).map((copy) => copy.node))];
-  const next = film.leaders.find((leader) => leader.at >= film.goneAt && !holders.includes(leader.node));
+  const [id] = scene.lost;
+  const holders = [...new Set(copiesOf(scene, id).map((copy) => copy.node))];
+  const next = scene.leaders.find((leader) => leader.at >= scene.goneAt && !holders.includes(leader.node));
   if (next && design.nodes > 1 && !all) {
     return `${holders.length > 0 ? `Only ${list(holders)} had them` : 'No log had them'}, and ${next.node} took over without them.`;
   }
@@ -157,10 +157,10 @@ function lossBecause(film: Film, design: Design): string {
 }
 
 // Completes the sentence "But for 2 s no client could write".
-function gapBecause(film: Film, design: Design): string {
-  const { gapFrom, gapTo } = film.costs;
-  const led = film.leaders.findLast((leader) => leader.at <= gapFrom);
-  const took = film.leaders.find((leader, i) => i > 0 && leader.at > gapFrom && leader.at <= gapTo);
+function gapBecause(scene: Scene, design: Design): string {
+  const { gapFrom, gapTo } = scene.costs;
+  const led = scene.leaders.findLast((leader) => leader.at <= gapFrom);
+  const took = scene.leaders.find((leader, i) => i > 0 && leader.at > gapFrom && leader.at <= gapTo);
   if (took && design.nodes === 1) return ': n1 had to start again.';
   if (took) return took.node === led?.node ? `: ${took.node} had to become leader again.` : ': a new leader had to take over.';
   const active = design.faults.filter((fault) => fault.at < gapTo && fault.at + fault.for > gapFrom - kNoticed);
@@ -170,23 +170,23 @@ function gapBecause(film: Film, design: Design): string {
   return `. What was broken: ${list(shownFaults(active).map(titleOf))}.`;
 }
 
-export function answerOf(film: Film, design: Design): Answer {
-  const { costs, losses } = film;
+export function answerOf(scene: Scene, design: Design): Answer {
+  const { costs, losses } = scene;
   if (losses.count > 0) {
     return {
       bad: count(losses.count, 'confirmed write'),
       rest: ` of ${losses.of} ${losses.count === 1 ? 'is' : 'are'} lost.`,
-      because: lossBecause(film, design),
+      because: lossBecause(scene, design),
     };
   }
-  const wrong = film.wrong;
+  const wrong = scene.wrong;
   if (wrong) {
     return {
       bad: 'A client reads an old value.', rest: '',
       because: `No write is lost, but client ${wrong.read.client} gets ${wrong.read.seen || 'nothing'} for ${wrong.read.key} when ${wrong.missed.id} was already confirmed.`,
     };
   }
-  const [broken] = brokenIn(film);
+  const [broken] = brokenIn(scene);
   if (broken) {
     const stuck = broken.id.startsWith('liveness/');
     return {
@@ -195,8 +195,8 @@ export function answerOf(film: Film, design: Design): Answer {
     };
   }
   const rest = 'No confirmed write is lost.';
-  const [move] = film.moves;
-  if (move && move.began < film.load) {
+  const [move] = scene.moves;
+  if (move && move.began < scene.load) {
     return {
       bad: '', rest,
       because: `Half of the keys went to group ${move.to}. For ${short(move.began - move.stopped)} no group served them.`,
@@ -204,7 +204,7 @@ export function answerOf(film: Film, design: Design): Answer {
   }
   if (costs.gap < kNoticed) {
     const broken = design.faults.length > 0;
-    const idle = film.faults.length > 0 && film.faults.every((fault) => !fault.effective);
+    const idle = scene.faults.length > 0 && scene.faults.every((fault) => !fault.effective);
     const links = design.faults.every((fault) => fault.kind === 'link');
     const because = idle && links ? 'No message was sent on this link: copies come from the leader.'
       : idle ? 'The fault met nothing that the nodes used. It may when a node starts again: break it twice.'
@@ -212,5 +212,5 @@ export function answerOf(film: Film, design: Design): Answer {
       : `Nothing is broken yet. A write takes ${short(costs.write)}.`;
     return { bad: '', rest, because };
   }
-  return { bad: '', rest, because: `But for ${short(costs.gap)} no client could write${gapBecause(film, design)}` };
+  return { bad: '', rest, because: `But for ${short(costs.gap)} no client could write${gapBecause(scene, design)}` };
 }

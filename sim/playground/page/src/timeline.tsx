@@ -4,14 +4,14 @@ import { useRef } from 'preact/hooks';
 import type { Design } from './design.ts';
 import { type Fault, kFaults, shownFaults, titleOf, whoText } from './faults.ts';
 import { type Runs, useNews } from './runs.ts';
-import { type Copy, type Film, type Operation, Role, copiesOf } from '@film/film.ts';
-import { count, seconds, short } from '@film/words.ts';
+import { type Copy, type Scene, type Operation, Role, copiesOf } from '@scene/scene.ts';
+import { count, seconds, short } from '@scene/words.ts';
 
 // Variants of the design in which `fault` happens at other times.
 export interface Others { runs: Runs; fault: Fault; designs: { at: number; design: Design }[] }
 
 interface Props {
-  film: Film;
+  scene: Scene;
   width: number;
   picked: number;
   faults: Fault[];
@@ -82,7 +82,7 @@ function FaultBar({ fault, props, x, time, y }: {
   const who = fault.kind === 'link' ? `${fault.node} | ${fault.other!.split('+').join(', ')}` : whoText(fault);
   const text = props.width < 700 ? kFaults[fault.kind].short : `${who} ${kFaults[fault.kind].short}`;
   const inside = width > text.length * 6.4 + 14 || left > props.width - 160;
-  const { from, load } = props.film;
+  const { from, load } = props.scene;
   const step = Math.max(1, Math.round((load - from) / 170));  // ms; an arrow key moves 5 steps
   const moveTo = (at: number) => props.move(fault, Math.round(Math.min(load - 5 * step, Math.max(from, at)) / step) * step);
   return (
@@ -113,11 +113,11 @@ function FaultBar({ fault, props, x, time, y }: {
 }
 
 function Call({ op, props, x, y }: { op: Operation; props: Props; x: (t: number) => number; y: number }) {
-  const { film, picked } = props;
+  const { scene, picked } = props;
   const left = x(op.at);
   const width = Math.max(2, x(op.end) - left);
   const it = op.id === picked;
-  const wrong = op === film.wrong?.read;
+  const wrong = op === scene.wrong?.read;
   const about = `${op.writes ? `write ${op.key} = ${op.id}` : `read ${op.key} → ${op.seen || 'nothing'}`}, ${
     op.answered ? short(op.end - op.at) : 'no answer'}${op.lost ? ', confirmed and lost' : ''}`;
   return (
@@ -150,16 +150,16 @@ function FixedFault({ fault, width, x, y }: {
 
 interface Span { kind: 'off' | 'leader' | 'follower'; from: number; to: number; term: number }
 
-function spansOf(film: Film): Map<string, Span[]> {
-  const spans = new Map<string, Span[]>(film.nodes.map((name) => [name, []]));
-  for (const { at, node, nodes } of film.states()) {
+function spansOf(scene: Scene): Map<string, Span[]> {
+  const spans = new Map<string, Span[]>(scene.nodes.map((name) => [name, []]));
+  for (const { at, node, nodes } of scene.states()) {
     const state = nodes.get(node)!;
     const kind = !state.up ? 'off' : state.role === Role.leader ? 'leader' : 'follower';
     const mine = spans.get(node)!;
     const last = mine.at(-1);
     if (last && last.kind === kind && (last.term === state.term || kind !== 'leader')) continue;
     if (last) last.to = at;
-    mine.push({ kind, from: at, to: film.load, term: state.term });
+    mine.push({ kind, from: at, to: scene.load, term: state.term });
   }
   return spans;
 }
@@ -178,8 +178,8 @@ function CopyLine({ copy, x, y }: { copy: Copy; x: (t: number) => number; y: num
   return <g>{parts}</g>;
 }
 
-function NodeLane({ name, spans, copies, film, x, y, phone }: {
-  name: string; spans: Span[]; copies: Copy[]; film: Film; x: (t: number) => number; y: number; phone: boolean;
+function NodeLane({ name, spans, copies, scene, x, y, phone }: {
+  name: string; spans: Span[]; copies: Copy[]; scene: Scene; x: (t: number) => number; y: number; phone: boolean;
 }) {
   const last = copies.at(-1);
   return (
@@ -188,7 +188,7 @@ function NodeLane({ name, spans, copies, film, x, y, phone }: {
       {spans.map((span) => {
         const width = x(span.to) - x(span.from);
         if (width < 0.5) return null;
-        const text = span.kind === 'leader' ? (film.nodes.length === 1 ? 'serves' : phone ? 'leads' : `leader, term ${span.term}`) : span.kind === 'off' ? 'off' : '';
+        const text = span.kind === 'leader' ? (scene.nodes.length === 1 ? 'serves' : phone ? 'leads' : `leader, term ${span.term}`) : span.kind === 'off' ? 'off' : '';
         return (
           <g key={span.from}>
             <rect class={span.kind} fill={span.kind === 'off' ? 'url(#off)' : undefined} x={x(span.from)} width={width} y={y} height="15" />
@@ -199,15 +199,15 @@ function NodeLane({ name, spans, copies, film, x, y, phone }: {
         );
       })}
       {copies.map((copy) => <CopyLine key={copy.from} copy={copy} x={x} y={y + 19} />)}
-      {last && last.to < film.load && <text class="fault" x={x(last.to) + 4} y={y + 23}>× gone</text>}
+      {last && last.to < scene.load && <text class="fault" x={x(last.to) + 4} y={y + 23}>× gone</text>}
     </g>
   );
 }
 
 export const Plot = memo((props: Props) => {
-  const { film, width } = props;
+  const { scene, width } = props;
   const phone = width < 700;
-  const { x, time } = scale(width, film);
+  const { x, time } = scale(width, scene);
   const faults = shownFaults(props.faults);
   const parts = [];
   let y = 20;
@@ -226,25 +226,25 @@ export const Plot = memo((props: Props) => {
     y += kRow;
   }
   y += 4;
-  for (const client of film.clients) {
+  for (const client of scene.clients) {
     parts.push(<text x="0" y={y + 10}>{phone ? `c${client}` : `client ${client}`}</text>);
-    for (const op of film.operations) {
+    for (const op of scene.operations) {
       if (op.client === client) parts.push(<Call op={op} props={props} x={x} y={y} />);
     }
     y += 16;
   }
   y += 4;
-  const spans = spansOf(film);
-  const copies = copiesOf(film, props.picked);
-  for (const name of film.nodes) {
+  const spans = spansOf(scene);
+  const copies = copiesOf(scene, props.picked);
+  for (const name of scene.nodes) {
     parts.push(<NodeLane name={name} spans={spans.get(name)!} copies={copies.filter((c) => c.node === name)}
-      film={film} x={x} y={y} phone={phone} />);
+      scene={scene} x={x} y={y} phone={phone} />);
     y += 27;
   }
   const ticks = [];
-  const about = (film.load - film.from) / (phone ? 3 : 7);
+  const about = (scene.load - scene.from) / (phone ? 3 : 7);
   const tick = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000].find((t) => t >= about) ?? 10_000;
-  for (let t = Math.ceil(film.from / tick) * tick; t <= film.load; t += tick) ticks.push(t);
+  for (let t = Math.ceil(scene.from / tick) * tick; t <= scene.load; t += tick) ticks.push(t);
   return (
     <svg class="lines" role="group" aria-label="Time line" viewBox={`0 0 ${width} ${y + 14}`} height={y + 14}>
       <defs>

@@ -4,7 +4,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/server/deploy/deployment.h"
-#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/request.h"
 
 namespace wringer::deploy {
 namespace {
@@ -232,10 +232,10 @@ TEST(Roster, ANodeThatIsBeingAddedCanBeGivenUp) {
 }
 
 TEST(Waits, GrowWithTheElectionTimeout) {
-  Order order;
-  EXPECT_EQ(WithElections(order, kElectionSeconds), kElectionSeconds);
-  order.settings.replication.raft.election = {20 * kSecond, 40 * kSecond};
-  EXPECT_EQ(WithElections(order, kElectionSeconds), 320);
+  Request request;
+  EXPECT_EQ(WithElections(request, kElectionSeconds), kElectionSeconds);
+  request.settings.replication.raft.election = {20 * kSecond, 40 * kSecond};
+  EXPECT_EQ(WithElections(request, kElectionSeconds), 320);
 }
 
 TEST(Roster, WhatIsImpossibleIsRefused) {

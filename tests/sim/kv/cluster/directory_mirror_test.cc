@@ -18,7 +18,7 @@ class DirectoryMirrorTest : public ::testing::Test {
   // begins a shard at `key`.
   std::string Split(const std::string& key) {
     shard::Directory after = mirror_.directory();
-    EXPECT_TRUE(after.Add({shard::Order::Kind::kSplit, key}).ok());
+    EXPECT_TRUE(after.Add({shard::Command::Kind::kSplit, key}).ok());
     wire::Command command;
     command.op = OpId{++ops_};
     command.kind = wire::OpKind::kBatch;

@@ -82,7 +82,7 @@ TEST(Design, AWitnessVotesAndKeepsNoData) {
   EXPECT_EQ(DesignOf(s).CopiesOfAKey(s), 2u);
   EXPECT_EQ(DesignOf(s).CopiesWhenAcknowledged(s), 1u);
   EXPECT_EQ(DesignOf(s).WitnessOf(s), NodeId(3));
-  EXPECT_EQ(DesignOf(s).Promises(s).witness, NodeId(3));
+  EXPECT_EQ(DesignOf(s).GuaranteesForOracles(s).witness, NodeId(3));
   EXPECT_EQ(DesignOf(s).Title(s), "Raft with a witness");
 }
 

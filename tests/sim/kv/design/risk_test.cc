@@ -316,7 +316,7 @@ TEST(Risk, DoesNotDependOnTheFaultsOfTheScenario) {
 
 // What the table of expectations allows for a fault is part of the risk, so
 // that advice never promises more than the verdict of a run.
-TEST(Risk, HoldsEveryLossThatAVerdictExcuses) {
+TEST(Risk, HoldsEveryLossThatAVerdictWaives) {
   for (const ReplicationModel model : AllModels()) {
     Scenario scenario;
     Kv(scenario).replication.model = model;

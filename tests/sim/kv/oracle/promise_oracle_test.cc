@@ -213,7 +213,7 @@ TEST_F(PromiseOracleTest, ASnapshotStoredBeforeTheCrashLowersThePromise) {
   }
 }
 
-TEST_F(PromiseOracleTest, AnInstalledSnapshotDoesNotExcuseLaterLosses) {
+TEST_F(PromiseOracleTest, AnInstalledSnapshotDoesNotWaiveLaterLosses) {
   for (const bool installed : {true, false}) {  // false: it was refused
     const std::size_t before = found();
     PromiseOracle oracle = Make(/*synced=*/true);
@@ -336,7 +336,7 @@ TEST_F(PromiseOracleTest, ThePageCacheMayHideDamageFromOneBoot) {
 
 // A node drops damaged entries that its state contains, and keeps the rest of
 // its log. It cannot do so if the last applied entry itself is damaged.
-TEST_F(PromiseOracleTest, OldDamageExcusesNoLossIfTheStateIsBeyondIt) {
+TEST_F(PromiseOracleTest, OldDamageWaivesNoLossIfTheStateIsBeyondIt) {
   const std::vector<LogIndex> damaged = {LogIndex(3)};
   for (const std::uint64_t applied : {3u, 4u}) {
     PromiseOracle oracle = Make(true);
@@ -398,7 +398,7 @@ TEST_F(PromiseOracleTest, ATruncationByTheSameLeaderIsFound) {
   EXPECT_EQ(found(), 1u);
 }
 
-TEST_F(PromiseOracleTest, WithoutSyncsAPowerLossExcusesAndACrashDoesNot) {
+TEST_F(PromiseOracleTest, WithoutSyncsAPowerLossWaivesAndACrashDoesNot) {
   for (const bool power : {true, false}) {
     PromiseOracle oracle = Make(false);
     Log(1, 9, 9);

@@ -131,7 +131,7 @@ TEST(HealthyCoreTest, FaultsOfNodesOutsideTheCoreDoNotEnd) {
 }
 
 // n1 and n2 have no link to each other. With n3 the cluster works. Without n3
-// it does not, and no fault excuses this.
+// it does not, and no fault waives this.
 TEST(HealthyCoreTest, ACoreThatDoesNotServeIsFound) {
   Scenario scenario = WithSmallCore(ReplicationModel::kRaft, 3);
   LinkSpec broken;

@@ -1,4 +1,4 @@
-// A film shows what happened: every message, and the log of each node.
+// A scene shows what happened: every message, and the log of each node.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -15,19 +15,19 @@ using reports::Scene;
 using reports::SceneEvent;
 using reports::SceneMessage;
 
-struct Filmed {
+struct Recorded {
   RunResult result;
   Scene scene;
 };
 
-Filmed FilmOf(const Scenario& scenario,
-              SceneRecorder::Options options = {.most_messages = 1'000'000}) {
+Recorded SceneJson(const Scenario& scenario, SceneRecorder::Options options = {
+                                                 .most_messages = 1'000'000}) {
   ClusterScene recorder(scenario, options);
   RunOptions run;
   run.run_observers.push_back(&recorder);
-  Filmed filmed{MustRun(scenario, std::move(run)), {}};
-  filmed.scene = recorder.Take(filmed.result.load_began);
-  return filmed;
+  Recorded recorded{MustRun(scenario, std::move(run)), {}};
+  recorded.scene = recorder.Take(recorded.result.load_began);
+  return recorded;
 }
 
 Scenario With(ReplicationModel model) {
@@ -57,42 +57,42 @@ std::map<std::int32_t, std::vector<std::uint64_t>> LogsOf(const Scene& scene) {
   return logs;
 }
 
-class Film : public testing::TestWithParam<ReplicationModel> {};
+class Scene : public testing::TestWithParam<ReplicationModel> {};
 
-TEST_P(Film, ARecordedRunIsTheSameRun) {
+TEST_P(Scene, ARecordedRunIsTheSameRun) {
   const Scenario scenario = With(GetParam());
-  EXPECT_EQ(FilmOf(scenario).result.digest, MustRun(scenario).digest);
+  EXPECT_EQ(SceneJson(scenario).result.digest, MustRun(scenario).digest);
 }
 
-TEST_P(Film, EveryMessageEndsAfterItWasSent) {
-  const Filmed filmed = FilmOf(With(GetParam()));
-  ASSERT_FALSE(filmed.scene.messages.empty());
-  std::int64_t before = filmed.scene.messages.front().sent_ns;
-  for (const SceneMessage& message : filmed.scene.messages) {
+TEST_P(Scene, EveryMessageEndsAfterItWasSent) {
+  const Recorded recorded = SceneJson(With(GetParam()));
+  ASSERT_FALSE(recorded.scene.messages.empty());
+  std::int64_t before = recorded.scene.messages.front().sent_ns;
+  for (const SceneMessage& message : recorded.scene.messages) {
     EXPECT_LE(before, message.sent_ns);
     EXPECT_LE(message.sent_ns, message.end_ns);
     before = message.sent_ns;
   }
 }
 
-TEST_P(Film, RequestsAndAnswersNameTheirOperations) {
-  const Filmed filmed = FilmOf(With(GetParam()));
+TEST_P(Scene, RequestsAndAnswersNameTheirOperations) {
+  const Recorded recorded = SceneJson(With(GetParam()));
   std::set<std::uint64_t> called;
-  for (const reports::Operation& op : filmed.result.history.ops()) {
+  for (const reports::Operation& op : recorded.result.history.ops()) {
     called.insert(op.op_id);
   }
   std::set<std::uint64_t> answered;
-  for (const SceneMessage& message : filmed.scene.messages) {
+  for (const SceneMessage& message : recorded.scene.messages) {
     if (message.kind == SceneMessage::kAnswer) answered.insert(message.first);
   }
-  for (const reports::Operation& op : filmed.result.history.ops()) {
+  for (const reports::Operation& op : recorded.result.history.ops()) {
     if (op.outcome != reports::Outcome::kOk) continue;
     EXPECT_TRUE(answered.contains(op.op_id)) << op.op_id;
   }
   EXPECT_GT(called.size(), 10u);
 }
 
-INSTANTIATE_TEST_SUITE_P(Models, Film,
+INSTANTIATE_TEST_SUITE_P(Models, Scene,
                          testing::Values(ReplicationModel::kPrimaryBackup,
                                          ReplicationModel::kRaft,
                                          ReplicationModel::kQuorum),
@@ -100,29 +100,29 @@ INSTANTIATE_TEST_SUITE_P(Models, Film,
                            return std::string(NameOf(instance.param));
                          });
 
-class FilmOfLogs : public testing::TestWithParam<ReplicationModel> {};
+class SceneOfLogs : public testing::TestWithParam<ReplicationModel> {};
 
-TEST_P(FilmOfLogs, EveryConfirmedWriteIsInTheLogOfEachNode) {
-  const Filmed filmed = FilmOf(With(GetParam()));
-  const auto logs = LogsOf(filmed.scene);
+TEST_P(SceneOfLogs, EveryConfirmedWriteIsInTheLogOfEachNode) {
+  const Recorded recorded = SceneJson(With(GetParam()));
+  const auto logs = LogsOf(recorded.scene);
   ASSERT_EQ(logs.size(), 3u);
-  for (const reports::Operation& op : filmed.result.history.ops()) {
+  for (const reports::Operation& op : recorded.result.history.ops()) {
     if (!op.WriteAcknowledged()) continue;
     for (const auto& [node, log] : logs) {
       EXPECT_EQ(std::count(log.begin(), log.end(), op.op_id), 1)
-          << op.op_id << " at " << filmed.scene.parties[std::size_t(node)];
+          << op.op_id << " at " << recorded.scene.parties[std::size_t(node)];
     }
   }
-  EXPECT_GT(Count(filmed.scene, SceneMessage::kEntries), 0u);
-  EXPECT_GT(Count(filmed.scene, SceneMessage::kHas), 0u);
+  EXPECT_GT(Count(recorded.scene, SceneMessage::kEntries), 0u);
+  EXPECT_GT(Count(recorded.scene, SceneMessage::kHas), 0u);
 }
 
-TEST_P(FilmOfLogs, APowerFailureIsSeenWithItsEnd) {
+TEST_P(SceneOfLogs, APowerFailureIsSeenWithItsEnd) {
   Scenario scenario = With(GetParam());
   scenario.faults.timeline = {At("off", FaultKind::kPowerLoss,
                                  300 * kMillisecond, {Target::Node(NodeId(2))},
                                  200 * kMillisecond)};
-  const Scene scene = FilmOf(scenario).scene;
+  const Scene scene = SceneJson(scenario).scene;
   const auto down = std::find_if(
       scene.events.begin(), scene.events.end(),
       [](const SceneEvent& event) { return event.kind == SceneEvent::kDown; });
@@ -135,18 +135,18 @@ TEST_P(FilmOfLogs, APowerFailureIsSeenWithItsEnd) {
   }));
 }
 
-INSTANTIATE_TEST_SUITE_P(Models, FilmOfLogs,
+INSTANTIATE_TEST_SUITE_P(Models, SceneOfLogs,
                          testing::Values(ReplicationModel::kPrimaryBackup,
                                          ReplicationModel::kRaft),
                          [](const auto& instance) {
                            return std::string(NameOf(instance.param));
                          });
 
-TEST(SceneRecorder, AFilmThatBeginsLaterKnowsTheLogsOfThen) {
+TEST(SceneRecorder, ASceneThatBeginsLaterKnowsTheLogsOfThen) {
   const Scenario scenario = With(ReplicationModel::kRaft);
-  const Filmed whole = FilmOf(scenario);
+  const Recorded whole = SceneJson(scenario);
   const Nanos from = whole.result.load_began + whole.result.load_ended / 2;
-  const Filmed late = FilmOf(scenario, {.from = from});
+  const Recorded late = SceneJson(scenario, {.from = from});
   EXPECT_LT(late.scene.messages.size(), whole.scene.messages.size());
   EXPECT_GE(late.scene.events.front().at_ns, whole.result.load_ended / 2);
   const auto logs = LogsOf(whole.scene);
@@ -165,19 +165,19 @@ TEST(SceneRecorder, AFilmThatBeginsLaterKnowsTheLogsOfThen) {
 
 TEST(SceneRecorder, SaysThatMessagesWereLeftOut) {
   const Scene scene =
-      FilmOf(With(ReplicationModel::kRaft), {.most_messages = 10}).scene;
+      SceneJson(With(ReplicationModel::kRaft), {.most_messages = 10}).scene;
   EXPECT_EQ(scene.messages.size(), 10u);
   EXPECT_TRUE(scene.cut);
 }
 
 TEST(SceneRecorder, KnowsWhatOfAFileAPowerFailureCannotTake) {
   Scenario scenario = With(ReplicationModel::kRaft);
-  EXPECT_TRUE(FilmOf(scenario).scene.files.empty());
-  const Filmed filmed = FilmOf(scenario, {.files = true});
-  EXPECT_EQ(filmed.result.digest, MustRun(scenario).digest);
+  EXPECT_TRUE(SceneJson(scenario).scene.files.empty());
+  const Recorded recorded = SceneJson(scenario, {.files = true});
+  EXPECT_EQ(recorded.result.digest, MustRun(scenario).digest);
   std::map<std::pair<std::int32_t, std::string>, reports::SceneFile> last;
   bool waited = false;
-  for (const reports::SceneFile& file : filmed.scene.files) {
+  for (const reports::SceneFile& file : recorded.scene.files) {
     EXPECT_LE(file.on_disk, std::max<std::int64_t>(0, file.bytes));
     waited |= file.on_disk < file.bytes;
     last[{file.node, file.path}] = file;
@@ -195,7 +195,7 @@ TEST(SceneRecorder, SeesAShardMoveBetweenGroups) {
   move.key = "k0";
   move.group = 3;
   scenario.faults.timeline = {move};
-  const Scene scene = FilmOf(scenario).scene;
+  const Scene scene = SceneJson(scenario).scene;
   ASSERT_EQ(scene.groups.size(), 2u);
   EXPECT_EQ(scene.groups[1].nodes,
             (std::vector<std::string>{"n4", "n5", "n6"}));
@@ -217,7 +217,7 @@ TEST(SceneRecorder, SeesAShardMoveBetweenGroups) {
                                         {2, SceneShards::kLeaves},
                                         {3, SceneShards::kOwned}}));
   EXPECT_GT(Count(scene, SceneMessage::kMove), 0u);
-  // The logs of both groups are in the film.
+  // The logs of both groups are in the scene.
   EXPECT_EQ(LogsOf(scene).size(), 6u);
 }
 

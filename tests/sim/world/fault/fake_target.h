@@ -111,19 +111,19 @@ class FakeTarget : public FaultTarget {
     Machine* const machine = MachineOf(node);
     return machine == nullptr ? nullptr : machine->node_disk.get();
   }
-  OrderResult ChangeConfig(ConfigAction, NodeId node,
-                           const std::vector<NodeId>&) override {
+  CommandResult ChangeConfig(ConfigAction, NodeId node,
+                             const std::vector<NodeId>&) override {
     if (refuses.contains(node)) {
       return {false, absl::StrCat(NodeName(node), " is not in sync")};
     }
     return {true, absl::StrCat("epoch 2 to ", NodeName(node))};
   }
-  OrderResult ChangeMembership(MembershipAction,
-                               const std::vector<NodeId>& nodes,
-                               GroupId) override {
+  CommandResult ChangeMembership(MembershipAction,
+                                 const std::vector<NodeId>& nodes,
+                                 GroupId) override {
     return {true, absl::StrCat(nodes.size(), " change")};
   }
-  OrderResult ChangeShards(const FaultSpec&) override {
+  CommandResult ChangeShards(const FaultSpec&) override {
     return {true, "a shard changed"};
   }
 

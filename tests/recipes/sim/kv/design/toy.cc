@@ -48,7 +48,7 @@ class Toy final : public Design {
   }
   bool TakesAdvice(const Scenario&) const override { return false; }
 
-  OracleGuarantees Promises(const Scenario&) const override {
+  OracleGuarantees GuaranteesForOracles(const Scenario&) const override {
     return {.only_copy = true};
   }
   Expectations ExpectationsOf(const Scenario&) const override {

@@ -155,7 +155,7 @@ TEST_F(HintOracleTest, WhatWasDurableIsThereAfterABoot) {
   EXPECT_EQ(Rule(), "store");
 }
 
-TEST_F(HintOracleTest, LostDisksAndUnsyncedBytesAreExcused) {
+TEST_F(HintOracleTest, LostDisksAndUnsyncedBytesAreWaived) {
   Judge(false, /*synced=*/false);
   Holds(1, kNew);
   Reboots(1, std::nullopt);
@@ -172,7 +172,7 @@ TEST_F(HintOracleTest, LostDisksAndUnsyncedBytesAreExcused) {
 }
 
 // The data of a node are an old copy, and it gets the others before it serves.
-TEST_F(HintOracleTest, ADamagedDiskIsExcusedIfTheNodeSaysThatItForgot) {
+TEST_F(HintOracleTest, ADamagedDiskIsWaivedIfTheNodeSaysThatItForgot) {
   for (const bool damaged : {false, true}) {
     for (const bool forgot : {false, true}) {
       Judge();

@@ -104,7 +104,7 @@ TEST_F(OverlapOracleTest, WithoutSyncsAPowerLossTakesCopiesAway) {
   EXPECT_FALSE(Wrote(kNew));
 }
 
-TEST_F(OverlapOracleTest, AWriteWithAnOlderVersionThanOneBeforeItIsExcused) {
+TEST_F(OverlapOracleTest, AWriteWithAnOlderVersionThanOneBeforeItIsWaived) {
   Holds(1, kNew);
   Acknowledges(kNew);
   Holds(2, kOld);

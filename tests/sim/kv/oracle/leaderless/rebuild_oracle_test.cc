@@ -98,7 +98,7 @@ TEST_F(RebuildOracleTest, TheOwnerMayCollectANewerTombstoneBeforeOthersDo) {
   EXPECT_EQ(FindingsOfAnswer(1, std::nullopt), 0u);
 }
 
-TEST_F(RebuildOracleTest, AnOlderTombstoneExcusesNothing) {
+TEST_F(RebuildOracleTest, AnOlderTombstoneWaivesNothing) {
   for (const std::uint32_t node : {1u, 2u, 3u}) Holds(node, kNew);
   Dies(1, /*wiped=*/true);
   Holds(1, kOld, /*tombstone=*/true);
@@ -106,7 +106,7 @@ TEST_F(RebuildOracleTest, AnOlderTombstoneExcusesNothing) {
   EXPECT_EQ(FindingsOfAnswer(1, std::nullopt), 1u);
 }
 
-TEST_F(RebuildOracleTest, ATombstoneThatWasLostAgainExcusesNothing) {
+TEST_F(RebuildOracleTest, ATombstoneThatWasLostAgainWaivesNothing) {
   for (const std::uint32_t node : {1u, 2u, 3u}) Holds(node, kOld);
   Dies(1, /*wiped=*/true);
   Holds(1, kNew, /*tombstone=*/true);

@@ -13,7 +13,7 @@ export const same = (a: Thing | null, b: Thing | null) =>
 
 export interface Hit { x0: number; x1: number; y: number; h: number; thing: Thing }
 
-export interface Scene {
+export interface Picture {
   doc: Document; ops: Operations; lanes: Lanes; messages: Messages;
   story: Story | null;
   from: number; to: number;  // the visible time range
@@ -25,16 +25,16 @@ export interface Scene {
   hits: Hit[];  // clickable areas as last drawn; later ones are on top
 }
 
-export const xOf = (s: Scene, t: number) =>
+export const xOf = (s: Picture, t: number) =>
   s.layout.gutter + (t - s.from) / (s.to - s.from) * (s.width - s.layout.gutter);
-export const timeAt = (s: Scene, x: number) =>
+export const timeAt = (s: Picture, x: number) =>
   s.from + (x - s.layout.gutter) / (s.width - s.layout.gutter) * (s.to - s.from);
 // True if the view is so short that operations get labels.
-export const isClose = (s: Scene) => (s.to - s.from) / (s.width - s.layout.gutter) < 60;
+export const isClose = (s: Picture) => (s.to - s.from) / (s.width - s.layout.gutter) < 60;
 
 // For a step, returns the operation, fault or role that it refers to. Returns
 // any other thing unchanged.
-export function target(s: Scene, thing: Thing | null): Thing | null {
+export function target(s: Picture, thing: Thing | null): Thing | null {
   if (thing?.kind !== 'step') return thing;
   const step = s.story!.steps[thing.at];
   if (step.op !== undefined) return { kind: 'op', at: step.op };

@@ -1,4 +1,4 @@
-// A Film holds the data for the animation of a run: operations, messages,
+// A Scene holds the data for the animation of a run: operations, messages,
 // changes of each log, and the state of the cluster at each moment. Times are
 // milliseconds since the load began.
 
@@ -69,8 +69,8 @@ export interface NodeState {
 // Background work of a node, such as "merges tables".
 export interface Work { node: string; from: number; to: number; text: string }
 
-// As sim/playground/film.h describes it; times are microseconds.
-export interface FilmData {
+// As sim/playground/scene_json.h describes it; times are microseconds.
+export interface SceneData {
   digest: string;
   passed: boolean;
   from?: number;
@@ -107,10 +107,10 @@ export interface Costs {
   gapTo: number;
 }
 
-export class Film {
+export class Scene {
   readonly digest: string;
   readonly passed: boolean;
-  readonly from: number;   // the film begins here
+  readonly from: number;   // the scene begins here
   readonly load: number;   // clients were active until here
   readonly operations: Operation[];
   readonly byId = new Map<number, Operation>();
@@ -122,7 +122,7 @@ export class Film {
   readonly sign: string;
   readonly works: Work[];
   readonly groups: Group[];
-  private readonly shards: NonNullable<FilmData['shards']>;
+  private readonly shards: NonNullable<SceneData['shards']>;
   private readonly keys: string[];
   readonly trip: number;  // median latency of a message
   private readonly highest: number;  // highest write id in any log
@@ -130,12 +130,12 @@ export class Film {
   readonly lost: Set<number>;
   // How many of all acknowledged writes are lost. `lost` may name only some.
   readonly losses: { count: number; of: number };
-  readonly violations: { id: string; summary: string; excused: boolean }[];
+  readonly violations: { id: string; summary: string; waived: boolean }[];
   // A read that returned an old value, and the write that it missed.
   readonly wrong?: { read: Operation; missed: Operation };
   readonly costs: Costs;
 
-  constructor(data: FilmData) {
+  constructor(data: SceneData) {
     this.digest = data.digest;
     this.passed = data.passed;
     this.from = ms(data.from ?? 0);
@@ -178,7 +178,7 @@ export class Film {
     this.trip = trips[trips.length >> 1] || 1;
     this.highest = this.events.reduce((n, e) => (e.kind === Event.append || e.kind === Event.hold ? Math.max(n, e.b) : n), 0);
     this.byKey = this.events.some((e) => e.kind === Event.hold);
-    this.violations = data.violations.map(([id, summary, excused]) => ({ id, summary, excused }));
+    this.violations = data.violations.map(([id, summary, waived]) => ({ id, summary, waived }));
     for (const [read, missed] of data.wrong) {
       const saw = this.byId.get(read);
       const write = this.byId.get(missed);
@@ -363,10 +363,10 @@ export interface Copy {
   off: [number, number][];  // intervals in which the node was down
 }
 
-export function copiesOf(film: Film, id: number): Copy[] {
+export function copiesOf(scene: Scene, id: number): Copy[] {
   const now = new Map<string, Copy>();
   const all: Copy[] = [];
-  for (const { at, node, kind, nodes } of film.states()) {
+  for (const { at, node, kind, nodes } of scene.states()) {
     const state = nodes.get(node)!;
     const place = state.log.indexOf(id);
     const has = place >= 0 || [...state.held.values()].includes(id);
@@ -389,13 +389,13 @@ export function copiesOf(film: Film, id: number): Copy[] {
 
 // Returns the times of the important events: a call, an answer, a write
 // reaching a disk, a fault, a new leader.
-export function steps(film: Film): number[] {
+export function steps(scene: Scene): number[] {
   const times = new Set<number>();
-  for (const op of film.operations) times.add(op.at).add(op.end);
-  for (const event of film.events) {
+  for (const op of scene.operations) times.add(op.at).add(op.end);
+  for (const event of scene.events) {
     const told: number[] = [Event.down, Event.up, Event.durable, Event.end];
     if (told.includes(event.kind) || (event.kind === Event.role && event.a === Role.leader)) times.add(event.at);
   }
-  for (const fault of film.faults) times.add(fault.from).add(fault.to);
-  return [...times].filter((t) => t > 0 && t < film.load).sort((a, b) => a - b);
+  for (const fault of scene.faults) times.add(fault.from).add(fault.to);
+  return [...times].filter((t) => t > 0 && t < scene.load).sort((a, b) => a - b);
 }

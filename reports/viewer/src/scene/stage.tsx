@@ -1,11 +1,11 @@
 // The picture of one moment: clients, nodes with their logs, links, messages.
 import type { ComponentChildren } from 'preact';
-import { type Film, type Group, Holds, type Message, type NodeState, Role, Say } from './film.ts';
+import { type Scene, type Group, Holds, type Message, type NodeState, Role, Say } from './scene.ts';
 import { type Places, ends } from './places.ts';
 import { short } from './words.ts';
 
 export interface Props {
-  film: Film;
+  scene: Scene;
   places: Places;
   time: number;
   picked: number;   // the write that is followed
@@ -19,7 +19,7 @@ const roleWords = (node: NodeState, narrow: boolean, alone: boolean) => {
   if (!node.up) return narrow ? 'off' : 'is down';
   if (alone) return node.role === Role.leader ? 'serves' : 'starting';
   if (node.role === Role.leader) return narrow ? `leads · ${node.term}` : `leader, term ${node.term}`;
-  if (node.role === Role.candidate) return 'asks for votes';
+  if (node.role === Role.candidate) return 'candidate';
   if (node.role === Role.peer) return 'equal';
   return node.role === Role.starting ? 'starting' : 'follower';
 };
@@ -80,22 +80,22 @@ function KeyShelves({ node, keys, mark }: { node: NodeState; keys: number[]; mar
 function NodeBox({ name, node, props, cells, most, gone }: {
   name: string; node: NodeState; props: Props; cells: number[]; most: number; gone: boolean;
 }) {
-  const { film, picked, places } = props;
+  const { scene, picked, places } = props;
   const box = places.boxes.get(name)!;
   const narrow = box.w < 240;
-  const mark = (id: number) => (id === picked ? ' it' : '') + (gone && film.lost.has(id) ? ' lost' : '');
-  const work = film.works.findLast((w) => w.node === name && w.from <= props.time && props.time <= w.to);
+  const mark = (id: number) => (id === picked ? ' it' : '') + (gone && scene.lost.has(id) ? ' lost' : '');
+  const work = scene.works.findLast((w) => w.node === name && w.from <= props.time && props.time <= w.to);
   const state = node.up ? (node.role === Role.leader ? ' leads' : '') : ' off';
   return (
     <div class={`party node${state}`} role="group" aria-label={name}
       style={{ left: `${box.x}px`, top: `${box.y}px`, width: `${box.w}px` }}>
       <div class="head">
         <b>{name}</b>
-        <span class="role">{roleWords(node, narrow, film.nodes.length === 1)}</span>
+        <span class="role">{roleWords(node, narrow, scene.nodes.length === 1)}</span>
         {props.tool?.(name, narrow)}
         {work && <span class="work">{work.text}</span>}
       </div>
-      {film.byKey ? <KeyShelves node={node} keys={cells} mark={mark} /> : (
+      {scene.byKey ? <KeyShelves node={node} keys={cells} mark={mark} /> : (
         <>
           <Shelf name="memory" node={node} places={cells} most={most}
             look={(id, at) => (!node.up ? '' : at <= node.begin ? 'none' : `mem${mark(id)}`)} />
@@ -112,16 +112,16 @@ function NodeBox({ name, node, props, cells, most, gone }: {
 }
 
 function Client({ name, props }: { name: string; props: Props }) {
-  const { film, time, places } = props;
+  const { scene, time, places } = props;
   const box = places.boxes.get(name)!;
   const number = Number(name.slice(1));
-  const op = film.operations.findLast((o) => o.client === number && o.at <= time);
-  const wrong = op !== undefined && op === film.wrong?.read && op.end <= time;
+  const op = scene.operations.findLast((o) => o.client === number && o.at <= time);
+  const wrong = op !== undefined && op === scene.wrong?.read && op.end <= time;
   let says = '';
   if (op && op.end > time) says = `waits ${short(time - op.at)}`;
   else if (op && !op.answered) says = op.failed ? 'was refused' : 'no answer';
-  else if (op) says = op.writes ? 'OK' : op.seen ? `gets ${film.sign}${op.seen}` : 'gets nothing';
-  const slow = op !== undefined && op.end > time && time - op.at > 7 * film.trip;
+  else if (op) says = op.writes ? 'OK' : op.seen ? `gets ${scene.sign}${op.seen}` : 'gets nothing';
+  const slow = op !== undefined && op.end > time && time - op.at > 7 * scene.trip;
   if (box.h < 40) {
     const sign = !op || op.end <= time ? (op?.answered === false ? '×' : '') : '…';
     return (
@@ -133,7 +133,7 @@ function Client({ name, props }: { name: string; props: Props }) {
   return (
     <div class="party client" style={{ left: `${box.x}px`, top: `${box.y}px`, width: `${box.w}px` }}>
       <b>client {number}</b>
-      <span class="now">{op && (op.deletes ? `deletes ${op.key}` : op.writes ? `writes ${op.key} = ${film.sign}${op.id}` : `reads ${op.key}`)}</span>
+      <span class="now">{op && (op.deletes ? `deletes ${op.key}` : op.writes ? `writes ${op.key} = ${scene.sign}${op.id}` : `reads ${op.key}`)}</span>
       <span class={`say${wrong || slow ? ' bad' : ''}`}>{says}{wrong && ', too old'}</span>
     </div>
   );
@@ -141,9 +141,9 @@ function Client({ name, props }: { name: string; props: Props }) {
 
 // Returns the label of a message. `it` is true if the message is about the
 // highlighted write.
-function labelOf(m: Message, film: Film, nodes: Map<string, NodeState>, picked: number) {
+function labelOf(m: Message, scene: Scene, nodes: Map<string, NodeState>, picked: number) {
   const log = nodes.get(m.from)?.log ?? [];
-  const op = film.byId.get(m.first);
+  const op = scene.byId.get(m.first);
   const label = (text: string, it = false, answers = false) => ({ text, it, answers });
   switch (m.kind) {
     case Say.entries: {
@@ -172,16 +172,16 @@ const kLostNear = 0.6;
 const kCrossStays = 0.5;
 
 function MessageSign({ m, nodes, props }: { m: Message; nodes: Map<string, NodeState>; props: Props }) {
-  const { film, time, places, picked } = props;
+  const { scene, time, places, picked } = props;
   const a = places.boxes.get(m.from);
   const b = places.boxes.get(m.to);
-  const label = labelOf(m, film, nodes, picked);
+  const label = labelOf(m, scene, nodes, picked);
   if (!a || !b || !label) return null;
   const [p, q] = ends(a, b);
   // A message that is lost at once (a cut link) stops in the sender's half of
   // the link. A message that is lost later travels all the way.
-  const far = m.end - m.at > 0.2 * film.trip;
-  const dies = m.lost ? (far ? m.end : m.at + kLostNear * film.trip) : Infinity;
+  const far = m.end - m.at > 0.2 * scene.trip;
+  const dies = m.lost ? (far ? m.end : m.at + kLostNear * scene.trip) : Infinity;
   const reach = far ? 1 : 0.42;
   const way = props.still ? 0.5
     : m.lost ? Math.min(reach, (reach * (time - m.at)) / (dies - m.at))
@@ -201,16 +201,16 @@ function MessageSign({ m, nodes, props }: { m: Message; nodes: Map<string, NodeS
 }
 
 // Pairs of nodes that copy from each other.
-export const linksOf = (film: Film): [string, string][] => film.nodes.flatMap((a, i) =>
-  film.nodes.slice(i + 1).filter((b) => film.nodesWith(a).includes(b)).map((b): [string, string] => [a, b]));
+export const linksOf = (scene: Scene): [string, string][] => scene.nodes.flatMap((a, i) =>
+  scene.nodes.slice(i + 1).filter((b) => scene.nodesWith(a).includes(b)).map((b): [string, string] => [a, b]));
 
 const kHolds: Record<number, string> = { [Holds.arrives]: 'arrives', [Holds.owned]: 'owned', [Holds.leaves]: 'leaves' };
 
 // The frame of a group, with the keys that it holds.
 function GroupFrame({ group, props }: { group: Group; props: Props }) {
-  const { film, places, time } = props;
+  const { scene, places, time } = props;
   const box = places.boxes.get(`g${group.number}`)!;
-  const held = film.heldAt(time, group.number);
+  const held = scene.heldAt(time, group.number);
   return (
     <div class="group" role="group" aria-label={`Group ${group.number}`}
       style={{ left: `${box.x}px`, top: `${box.y}px`, width: `${box.w}px`, height: `${box.h}px` }}>
@@ -226,12 +226,12 @@ function GroupFrame({ group, props }: { group: Group; props: Props }) {
 }
 
 function Links({ props }: { props: Props }) {
-  const { film, places, time } = props;
-  const cut = (a: string, b: string) => film.faults.some((f) => f.kind === 'partition' && f.from <= time && time < f.to
+  const { scene, places, time } = props;
+  const cut = (a: string, b: string) => scene.faults.some((f) => f.kind === 'partition' && f.from <= time && time < f.to
     && separates(f.target, a, b));
   return (
     <g>
-      {linksOf(film).map(([a, b]) => {
+      {linksOf(scene).map(([a, b]) => {
         const [p, q] = ends(places.boxes.get(a)!, places.boxes.get(b)!);
         return <line key={a + b} class={`wire${cut(a, b) ? ' cut' : ''}`} x1={p[0]} y1={p[1]} x2={q[0]} y2={q[1]} />;
       })}
@@ -251,31 +251,31 @@ function separates(target: string, a: string, b: string) {
 }
 
 export function Stage(props: Props) {
-  const { film, places, time } = props;
-  const nodes = film.stateAt(time);
+  const { scene, places, time } = props;
+  const nodes = scene.stateAt(time);
   // Each group has a log of its own.
-  const logs = (film.groups.length > 1 ? film.groups : [{ nodes: film.nodes }]).map((group) => {
+  const logs = (scene.groups.length > 1 ? scene.groups : [{ nodes: scene.nodes }]).map((group) => {
     const mine = group.nodes.map((name) => nodes.get(name)!);
-    const cells = film.byKey ? film.keysAround(props.picked, places.cells) : window(mine, places.cells, props.picked);
+    const cells = scene.byKey ? scene.keysAround(props.picked, places.cells) : window(mine, places.cells, props.picked);
     return { nodes: group.nodes, cells, most: Math.max(0, ...mine.map((n) => n.log.length)) };
   });
-  const gone = time >= film.goneAt;
-  const seen = film.messages.filter((m) => m.at <= time
-    && time <= (m.lost ? Math.max(m.end, m.at + kLostNear * film.trip) + kCrossStays * film.trip : m.end));
+  const gone = time >= scene.goneAt;
+  const seen = scene.messages.filter((m) => m.at <= time
+    && time <= (m.lost ? Math.max(m.end, m.at + kLostNear * scene.trip) + kCrossStays * scene.trip : m.end));
   return (
     <div class="scene" style={{ height: `${places.height}px`, '--cell-width': `${places.cell - 2}px` }}>
-      {film.groups.length > 1 && film.groups.map((group) => <GroupFrame key={group.number} group={group} props={props} />)}
+      {scene.groups.length > 1 && scene.groups.map((group) => <GroupFrame key={group.number} group={group} props={props} />)}
       <svg aria-hidden="true">
         <Links props={props} />
         {seen.map((m, i) => <MessageSign key={i} m={m} nodes={nodes} props={props} />)}
       </svg>
-      {film.clients.map((client) => <Client key={client} name={`c${client}`} props={props} />)}
+      {scene.clients.map((client) => <Client key={client} name={`c${client}`} props={props} />)}
       {logs.flatMap(({ nodes: names, cells, most }) => names.map((name) => (
         <NodeBox key={name} name={name} node={nodes.get(name)!} props={props} cells={cells} most={most} gone={gone} />
       )))}
       {props.children}
       {props.unsure && <p class="dashed">Dashed: perhaps on disk.</p>}
-      {!film.byKey && logs.some(({ nodes: names, cells }) => names.some((name) => cells.some((at) => at > 0 && at <= nodes.get(name)!.begin)))
+      {!scene.byKey && logs.some(({ nodes: names, cells }) => names.some((name) => cells.some((at) => at > 0 && at <= nodes.get(name)!.begin)))
         && <p class="dashed">Underlined: in the snapshot, no longer in the log.</p>}
     </div>
   );

@@ -1,4 +1,4 @@
-#include "sim/playground/film.h"
+#include "sim/playground/scene_json.h"
 
 #include <cstdint>
 #include <set>
@@ -131,7 +131,7 @@ void WriteVerdict(const cli::PrintedRun& run, JsonWriter* json) {
     json->Array()
         .String(violation.id)
         .String(SummaryOf(run.judged(), violation));
-    json->Bool(violation.excused).End();
+    json->Bool(violation.waived).End();
   }
   json->End().Key("checks").Array();
   for (const reports::CheckResult& check : run.verdict.checks) {
@@ -153,10 +153,10 @@ std::string VerdictOf(const cli::PrintedRun& run) {
   return out;
 }
 
-std::string FilmOf(const cli::PrintedRun& run, const reports::Scene& scene) {
+std::string SceneJson(const cli::PrintedRun& run, const reports::Scene& scene) {
   std::string out;
   JsonWriter json(&out);
-  json.Object().Field("format", "wringer-film-1");
+  json.Object().Field("format", "wringer-scene-1");
   json.Field("load", Micros(run.result.load_ended));
   json.Field("end", Micros(run.result.ended - run.result.load_began));
   WriteOperations(run.result.history, &json);

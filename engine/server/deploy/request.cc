@@ -1,4 +1,4 @@
-#include "engine/server/deploy/order.h"
+#include "engine/server/deploy/request.h"
 
 #include <algorithm>
 
@@ -9,25 +9,25 @@
 
 namespace wringer::deploy {
 
-std::string Order::CommandFor(Slice verb) const {
+std::string Request::CommandFor(Slice verb) const {
   return absl::StrCat(program, " deploy ", verb, " ", file);
 }
 
-void Order::Complain(Slice what, Slice remedy) const { report(what, remedy); }
+void Request::Complain(Slice what, Slice remedy) const { report(what, remedy); }
 
-Outcome Order::Refuse(Slice what, Slice remedy) const {
+Outcome Request::Refuse(Slice what, Slice remedy) const {
   Complain(what, remedy);
   return Outcome::kRefused;
 }
 
-Outcome Order::Fail(const absl::Status& status) const {
+Outcome Request::Fail(const absl::Status& status) const {
   Complain(status.message());
   return Outcome::kFailed;
 }
 
-absl::Status HashPasswords(Order* order) {
-  DeploymentSpec& spec = order->spec;
-  const std::string& binary = order->deployment.binary;
+absl::Status HashPasswords(Request* request) {
+  DeploymentSpec& spec = request->spec;
+  const std::string& binary = request->deployment.binary;
   bool failed = false;
   const auto hash = [&](Slice user, Slice password) {
     const posix::Ended ended =
@@ -41,63 +41,66 @@ absl::Status HashPasswords(Order* order) {
   spec.users = daemon::ReplacePasswords(spec.users, hash);
   if (failed)
     return absl::FailedPreconditionError(binary + " cannot hash passwords");
-  order->deployment.nodes = NodesOf(spec, order->settings, order->roster);
+  request->deployment.nodes = NodesOf(spec, request->settings, request->roster);
   return absl::OkStatus();
 }
 
-int WithElections(const Order& order, int seconds) {
-  if (order.settings.model() != "raft") return seconds;
+int WithElections(const Request& request, int seconds) {
+  if (request.settings.model() != "raft") return seconds;
   // After a split vote, the nodes wait for another timeout.
   constexpr int kRounds = 8;
-  const Nanos timeout =
-      std::min(order.settings.replication.raft.election.high, 86'400 * kSecond);
+  const Nanos timeout = std::min(
+      request.settings.replication.raft.election.high, 86'400 * kSecond);
   return std::max(seconds, int(kRounds * timeout / kSecond));
 }
 
-std::size_t Spare(const Order& order, std::size_t nodes) {
-  const replication::QuorumOptions& copies = order.settings.replication.quorum;
-  if (order.settings.model() == "raft") return (nodes - 1) / 2;
+std::size_t Spare(const Request& request, std::size_t nodes) {
+  const replication::QuorumOptions& copies =
+      request.settings.replication.quorum;
+  if (request.settings.model() == "raft") return (nodes - 1) / 2;
   // Leaderless: assume that all failed nodes store the same key. Reads and
   // writes need max(w, r) of its n copies, and one of the w copies of a write
   // must survive.
   return std::min(copies.n - std::max(copies.w, copies.r), copies.w - 1);
 }
 
-std::size_t SpareFolders(const Order& order) {
-  const replication::QuorumOptions& copies = order.settings.replication.quorum;
+std::size_t SpareFolders(const Request& request) {
+  const replication::QuorumOptions& copies =
+      request.settings.replication.quorum;
   // Leaderless: one of the w copies of a write must be left. With a larger
   // r + w, older keys may have been written with a lower w (CheckQuorum).
-  if (order.settings.model() != "raft" && copies.r + copies.w == copies.n + 1) {
+  if (request.settings.model() != "raft" &&
+      copies.r + copies.w == copies.n + 1) {
     return copies.w - 1;
   }
-  return Spare(order, order.deployment.nodes.size());
+  return Spare(request, request.deployment.nodes.size());
 }
 
-bool ComplainAbout(const Order& order, const Plan& plan) {
+bool ComplainAbout(const Request& request, const Plan& plan) {
   for (const Refusal& refusal : plan.refusals) {
-    order.Complain(refusal.what, refusal.remedy);
+    request.Complain(refusal.what, refusal.remedy);
   }
   return !plan.refusals.empty();
 }
 
-bool ComplainAboutChange(const Order& order) {
-  if (!order.roster.changing()) return false;
-  order.Complain(
+bool ComplainAboutChange(const Request& request) {
+  if (!request.roster.changing()) return false;
+  request.Complain(
       "a node is being added or removed",
-      absl::StrCat("repeat the command that began this: ", order.program,
-                   " deploy ", CommandOf(order.roster, order.file)));
+      absl::StrCat("repeat the command that began this: ", request.program,
+                   " deploy ", CommandOf(request.roster, request.file)));
   return true;
 }
 
-Plan PlanOf(const Order& order, const std::vector<NodeState>& states) {
-  const std::vector<DeployedNode>& nodes = order.deployment.nodes;
-  Plan plan = MakePlan(nodes, states, SpareFolders(order));
-  const std::optional<Refusal> served = CheckNeverServed(order);
+Plan PlanOf(const Request& request, const std::vector<NodeState>& states) {
+  const std::vector<DeployedNode>& nodes = request.deployment.nodes;
+  Plan plan = MakePlan(nodes, states, SpareFolders(request));
+  const std::optional<Refusal> served = CheckNeverServed(request);
   if (served && plan.Has(Step::kCreate)) {
     // A leaderless node has no data before its first write. If few folders are
     // lost, the empty others prove that there was none.
     const auto lost = std::size_t(absl::c_count(plan.steps, Step::kCreate));
-    if (order.settings.model() == "raft" || lost > SpareFolders(order)) {
+    if (request.settings.model() == "raft" || lost > SpareFolders(request)) {
       plan.refusals.push_back(*served);
     }
     absl::c_replace(plan.steps, Step::kCreate, Step::kRestore);
@@ -107,16 +110,18 @@ Plan PlanOf(const Order& order, const std::vector<NodeState>& states) {
         plan.steps[i] == Step::kAway) {
       continue;
     }
-    const std::optional<Refusal> taken = CheckPorts(order.deployment, nodes[i]);
+    const std::optional<Refusal> taken =
+        CheckPorts(request.deployment, nodes[i]);
     if (taken) plan.refusals.push_back(*taken);
   }
   return plan;
 }
 
-std::string HowToEnd(const Order& order, const DeployedNode& node, int pid) {
+std::string HowToEnd(const Request& request, const DeployedNode& node,
+                     int pid) {
   return absl::StrCat("  ! ", node.name, " does not answer (pid ", pid,
                       "). To start it again: kill -9 ", pid, ", then ",
-                      order.CommandFor("up"), "\n");
+                      request.CommandFor("up"), "\n");
 }
 
 }  // namespace wringer::deploy

@@ -1,6 +1,6 @@
-// Builds the Film (the data of the animation) for the recorded part of the run.
+// Builds the Scene (the data of the animation) for the recorded part of the run.
 import { Outcome, type Document, type Messages, type Operations, type Story, firstClient } from './document';
-import { Film, type FilmData, copiesOf } from './film/film';
+import { Scene, type SceneData, copiesOf } from './scene/scene';
 import { scripted, workNames } from './words';
 
 const clientsMost = 4;
@@ -58,7 +58,7 @@ function lostOf(ops: Operations, story: Story | null): number[] {
   return story.copies.every(([, from, , end]) => from < 0 || end !== '') ? [ops.id[story.subject]] : [];
 }
 
-export function filmOf(doc: Document, ops: Operations, messages: Messages, logs: Log[], story: Story | null): Film {
+export function sceneOf(doc: Document, ops: Operations, messages: Messages, logs: Log[], story: Story | null): Scene {
   const [from, to] = doc.scene;
   const id = (write: number) => (write < scripted ? write : 0);
   const nodes = nodesOf(doc, logs);
@@ -66,7 +66,7 @@ export function filmOf(doc: Document, ops: Operations, messages: Messages, logs:
   const parties = [...nodes.map((node) => doc.nodes[node]), ...clients.map((client) => `c${client}`)];
   const places = new Map([...nodes.map((node) => node + 1), ...clients.map((client) => firstClient + client)]
     .map((party, i) => [party, i]));
-  // Renumber log indexes from each group's first append in the film, to keep
+  // Renumber log indexes from each group's first append in the scene, to keep
   // the logs short.
   const groupOf = new Map(groupsOf(doc).toReversed().flatMap(([group, names]) => names.map((name) => [doc.nodes.indexOf(name) + 1, group])));
   const first = new Map<number, number>();
@@ -78,7 +78,7 @@ export function filmOf(doc: Document, ops: Operations, messages: Messages, logs:
     const least = first.get(groupOf.get(node) ?? 0);
     return kinds.includes(kind) && least !== undefined ? Math.max(0, index - least + 1) : index;
   };
-  const data: FilmData = {
+  const data: SceneData = {
     digest: '', passed: doc.verdict === 'pass', from, load: to, end: doc.end, parties, keys: doc.keys, clients, sign: 'v',
     groups: groupsOf(doc), shards: doc.shards,
     ops: [], messages: [], violations: [], lost: lostOf(ops, story), wrong: [],
@@ -94,7 +94,7 @@ export function filmOf(doc: Document, ops: Operations, messages: Messages, logs:
   };
   for (let i = 0; i < ops.count; i++) {
     if (ops.end[i] < from || ops.call[i] > to) continue;
-    if (ops.texts.has(i)) continue;  // the film can only show operations on one key
+    if (ops.texts.has(i)) continue;  // the scene can only show operations on one key
     data.ops.push([ops.id[i], ops.client[i], ops.kind[i], ops.key[i], ops.call[i], ops.end[i] - ops.call[i],
       ops.refused[i] ? Outcome.Failed : ops.outcome[i],
       ops.node[i] ? doc.nodes[ops.node[i] - 1] : '', id(ops.seen[i])]);
@@ -109,25 +109,25 @@ export function filmOf(doc: Document, ops: Operations, messages: Messages, logs:
   }
   const wrong = story?.steps.find((step) => step.weight === 'wrong' && step.op !== undefined);
   if (wrong && story!.subject >= 0) data.wrong.push([ops.id[wrong.op!], ops.id[story!.subject]]);
-  return new Film(data);
+  return new Scene(data);
 }
 
 // Returns the write that the animation highlights: the subject of the
 // explanation, or else the first write that was answered after a fault.
-export function writeOf(film: Film, ops: Operations, story: Story | null): number {
+export function writeOf(scene: Scene, ops: Operations, story: Story | null): number {
   if (story && story.subject >= 0) return ops.id[story.subject];
-  const first = Math.min(...film.faults.map((fault) => fault.from).filter((from) => from >= film.from), film.load);
-  const writes = film.operations.filter((op) => op.writes && film.clients.includes(op.client));
+  const first = Math.min(...scene.faults.map((fault) => fault.from).filter((from) => from >= scene.from), scene.load);
+  const writes = scene.operations.filter((op) => op.writes && scene.clients.includes(op.client));
   return (writes.find((op) => op.end > first) ?? writes.at(-1))?.id ?? 0;
 }
 
-// The important moments of the film, in ms.
-export function momentsOf(film: Film, write: number, story: Story | null): number[] {
+// The important moments of the scene, in ms.
+export function momentsOf(scene: Scene, write: number, story: Story | null): number[] {
   const times = (story?.steps ?? []).map((step) => step.t / 1000);
-  const followed = film.byId.get(write);
+  const followed = scene.byId.get(write);
   if (followed) times.push(followed.at, followed.end);
-  for (const copy of copiesOf(film, write)) times.push(copy.from, copy.disk, copy.to);
-  for (const leader of film.leaders) times.push(leader.at);
-  for (const fault of film.faults) times.push(fault.from, fault.to);
-  return [...new Set(times)].filter((t) => t > film.from && t < film.load).sort((a, b) => a - b);
+  for (const copy of copiesOf(scene, write)) times.push(copy.from, copy.disk, copy.to);
+  for (const leader of scene.leaders) times.push(leader.at);
+  for (const fault of scene.faults) times.push(fault.from, fault.to);
+  return [...new Set(times)].filter((t) => t > scene.from && t < scene.load).sort((a, b) => a - b);
 }

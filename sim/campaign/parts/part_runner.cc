@@ -1,4 +1,4 @@
-#include "sim/campaign/shards/shard_runner.h"
+#include "sim/campaign/parts/part_runner.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -25,7 +25,7 @@ namespace wringer::sim {
 namespace {
 
 constexpr std::int64_t kCollectEvery = 1'000'000'000;
-constexpr timespec kShardPause = {0, 50'000'000};
+constexpr timespec kPartPause = {0, 50'000'000};
 
 // A child program that runs in the background and ends with this process.
 class BackgroundProgram {
@@ -94,14 +94,13 @@ void CancelJobs(const std::string& log) {
 
 }  // namespace
 
-ShardRunner::ShardRunner(ShardRunnerOptions options, Campaign* campaign,
-                         const ResultsDir* results)
+PartRunner::PartRunner(PartRunnerOptions options, Campaign* campaign,
+                       const ResultsDir* results)
     : options_(std::move(options)), campaign_(campaign), results_(*results) {}
 
-absl::Status ShardRunner::Run(const Campaign::OnRecord& on_record,
-                              const OnShards& tick,
-                              const KeepGoing& keep_going) {
-  const bool slurm = options_.starter == ShardStarter::kSlurm;
+absl::Status PartRunner::Run(const Campaign::OnRecord& on_record,
+                             const OnParts& tick, const KeepGoing& keep_going) {
+  const bool slurm = options_.starter == PartStarter::kSlurm;
   WR_RETURN_IF_ERROR(Prepare());
   const std::vector<Start> starts = Starts();
   BackgroundProgram program;
@@ -109,7 +108,7 @@ absl::Status ShardRunner::Run(const Campaign::OnRecord& on_record,
   std::int64_t collected_ns = HostNanos();
   while (keep_going()) {
     const std::size_t missing = Missing().size();
-    tick(options_.shards - missing);
+    tick(options_.parts - missing);
     // `sbatch --wait` notices late that its jobs have ended.
     if (slurm && missing == 0) break;
     if (!program.Running()) {
@@ -117,7 +116,7 @@ absl::Status ShardRunner::Run(const Campaign::OnRecord& on_record,
       program.Start(starts[next].words, starts[next].log);
       ++next;
     }
-    ::nanosleep(&kShardPause, nullptr);
+    ::nanosleep(&kPartPause, nullptr);
     if (HostNanos() - collected_ns >= kCollectEvery) {
       WR_RETURN_IF_ERROR(campaign_->Collect(on_record));
       collected_ns = HostNanos();
@@ -128,32 +127,32 @@ absl::Status ShardRunner::Run(const Campaign::OnRecord& on_record,
   return campaign_->Collect(on_record);
 }
 
-std::vector<Shard> ShardRunner::Missing() const {
-  std::vector<Shard> missing;
+std::vector<Part> PartRunner::Missing() const {
+  std::vector<Part> missing;
   std::error_code error;
-  for (const Shard& shard : All()) {
-    if (!std::filesystem::exists(results_.EndPath(shard), error)) {
-      missing.push_back(shard);
+  for (const Part& part : All()) {
+    if (!std::filesystem::exists(results_.EndPath(part), error)) {
+      missing.push_back(part);
     }
   }
   return missing;
 }
 
-std::vector<Shard> ShardRunner::All() const {
-  std::vector<Shard> all;
-  for (std::uint64_t k = 1; k <= options_.shards; ++k) {
-    all.push_back({k, options_.shards});
+std::vector<Part> PartRunner::All() const {
+  std::vector<Part> all;
+  for (std::uint64_t k = 1; k <= options_.parts; ++k) {
+    all.push_back({k, options_.parts});
   }
   return all;
 }
 
-// Removes the files that say that a shard is complete, so that every shard runs
-// again: this campaign may have a larger budget than an earlier one. A shard
+// Removes the files that say that a part is complete, so that every part runs
+// again: this campaign may have a larger budget than an earlier one. A part
 // with no missing runs ends at once.
-absl::Status ShardRunner::Prepare() const {
+absl::Status PartRunner::Prepare() const {
   std::error_code error;
-  for (const Shard& shard : All()) {
-    std::filesystem::remove(results_.EndPath(shard), error);
+  for (const Part& part : All()) {
+    std::filesystem::remove(results_.EndPath(part), error);
   }
   std::filesystem::create_directory(results_.File("logs"), error);
   if (!error) return absl::OkStatus();
@@ -161,11 +160,11 @@ absl::Status ShardRunner::Prepare() const {
       "cannot make \"", results_.File("logs"), "\": ", error.message()));
 }
 
-std::vector<ShardRunner::Start> ShardRunner::Starts() const {
-  if (options_.starter == ShardStarter::kSlurm) return {SlurmStart()};
-  if (options_.starter == ShardStarter::kParallel) return {ParallelStart()};
+std::vector<PartRunner::Start> PartRunner::Starts() const {
+  if (options_.starter == PartStarter::kSlurm) return {SlurmStart()};
+  if (options_.starter == PartStarter::kParallel) return {ParallelStart()};
   std::vector<Start> starts;
-  for (std::uint64_t k = 1; k <= options_.shards; ++k) {
+  for (std::uint64_t k = 1; k <= options_.parts; ++k) {
     const std::string number = absl::StrCat(k);
     starts.push_back(
         {{"sh", "-c",
@@ -175,12 +174,12 @@ std::vector<ShardRunner::Start> ShardRunner::Starts() const {
   return starts;
 }
 
-// Slurm gives a shard one CPU per worker. If a machine fails, Slurm restarts
-// the shard on another machine.
-ShardRunner::Start ShardRunner::SlurmStart() const {
+// Slurm gives a part one CPU per worker. If a machine fails, Slurm restarts
+// the part on another machine.
+PartRunner::Start PartRunner::SlurmStart() const {
   const int workers = std::max(1, options_.workers);
   return {{"sbatch", "--wait", "--parsable", "--requeue", "--job-name=wringer",
-           "--open-mode=append", absl::StrCat("--array=1-", options_.shards),
+           "--open-mode=append", absl::StrCat("--array=1-", options_.parts),
            absl::StrCat("--cpus-per-task=", workers),
            absl::StrCat("--output=", results_.File("logs/%a.log")),
            absl::StrCat("--wrap=exec ",
@@ -188,8 +187,8 @@ ShardRunner::Start ShardRunner::SlurmStart() const {
           results_.File("logs/runner.log")};
 }
 
-// GNU parallel starts a shard again on another host if it fails.
-ShardRunner::Start ShardRunner::ParallelStart() const {
+// GNU parallel starts a part again on another host if it fails.
+PartRunner::Start PartRunner::ParallelStart() const {
   const int workers = std::max(1, options_.workers);
   std::vector<std::string> words = {
       "parallel",  "--tag",
@@ -203,7 +202,7 @@ ShardRunner::Start ShardRunner::ParallelStart() const {
   }
   words.push_back(options_.command("{}", workers));
   words.push_back(":::");
-  for (std::uint64_t k = 1; k <= options_.shards; ++k) {
+  for (std::uint64_t k = 1; k <= options_.parts; ++k) {
     words.push_back(absl::StrCat(k));
   }
   return {words, results_.File("logs/runner.log")};

@@ -1,10 +1,10 @@
-"""wringer sweep|compare with shards: the result is that of one process, also
-if shards are killed, made twice or missing.
+"""wringer sweep|compare with parts: the result is that of one process, also
+if parts are killed, made twice or missing.
 
-Slurm and GNU parallel are fakes on PATH, which start the shards one after
+Slurm and GNU parallel are fakes on PATH, which start the parts one after
 another. scripts/slurm-test tests the real Slurm.
 
-Usage: shards_test.py PATH_OF_WRINGER SOURCE_DIR
+Usage: parts_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import glob
 import json
@@ -22,7 +22,7 @@ from house import MUTANT, InScratch, records
 
 SEEDS = ["--seeds", "1..30"]
 
-# Logs its arguments. Then runs the job of each shard that is not in $SKIP.
+# Logs its arguments. Then runs the job of each part that is not in $SKIP.
 SBATCH = """#!/bin/sh
 printf '%s\\n' "$@" > "$LOG"
 echo 4711
@@ -97,72 +97,72 @@ class Sweep(WithFakes):
         self.assertEqual((code, doc["runs"], self.indexed()), (1, 30, 30))
 
     def test_the_result_is_that_of_one_process(self):
-        self.check(*self.sweep_json(*self.plan, "--shards", "3"))
+        self.check(*self.sweep_json(*self.plan, "--parts", "3"))
 
-    def test_shards_started_by_hand_may_run_twice(self):
+    def test_parts_started_by_hand_may_run_twice(self):
         self.sweep(*self.plan, "--runs", "0")
         for k in (1, 2, 2, 3):
-            done = self.sweep("--resume", self.latest(), "--shard", f"{k}/3")
+            done = self.sweep("--resume", self.latest(), "--part", f"{k}/3")
             self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertIn(f"shard {k}/3 is complete", done.stdout)
+            self.assertIn(f"part {k}/3 is complete", done.stdout)
         self.assertEqual(set(records(self.latest())[1].values()), {1})
         code, doc = self.sweep_json("--resume", self.latest())
         self.assertEqual(doc["resumed"], 30)
         self.check(code, doc)
 
-    def test_a_killed_shard_goes_on_where_it_was(self):
+    def test_a_killed_part_goes_on_where_it_was(self):
         self.sweep(*self.plan, "--runs", "0")
-        shard = ["sweep", "--resume", self.latest(), "--shard"]
-        with subprocess.Popen([house.WRINGER, *shard, "1/2", "-j", "1"],
+        part = ["sweep", "--resume", self.latest(), "--part"]
+        with subprocess.Popen([house.WRINGER, *part, "1/2", "-j", "1"],
                               cwd=house.SOURCE, stdout=subprocess.DEVNULL,
                               env=house.environment()) as first:
             while not records(self.latest())[0] and first.poll() is None:
                 time.sleep(0.002)
             first.kill()
         for k in (1, 2):
-            self.assertEqual(house.wringer(*shard, f"{k}/2").returncode, 0)
+            self.assertEqual(house.wringer(*part, f"{k}/2").returncode, 0)
         self.check(*self.sweep_json("--resume", self.latest()))
 
     def test_slurm_gets_a_job_array(self):
-        code, doc = self.sweep_json(*self.plan, "--runner", "slurm", "--shards",
+        code, doc = self.sweep_json(*self.plan, "--runner", "slurm", "--parts",
                                     "3", "-j", "2", env=self.env)
         self.check(code, doc)
         for word in ("--wait", "--requeue", "--array=1-3", "--cpus-per-task=2"):
             self.assertIn(word, self.arguments())
 
-    def test_a_missing_shard_is_named_with_the_command_that_repeats_it(self):
-        done = self.sweep(self.tiny, *SEEDS, "--runner", "slurm", "--shards",
+    def test_a_missing_part_is_named_with_the_command_that_repeats_it(self):
+        done = self.sweep(self.tiny, *SEEDS, "--runner", "slurm", "--parts",
                           "3", env=dict(self.env, SKIP="2"))
         self.assertEqual(done.returncode, 5, done.stdout)
-        self.assertIn("1 of 3 shards has not ended: 2", done.stderr)
+        self.assertIn("1 of 3 parts has not ended: 2", done.stderr)
         commands = [line.split()[1:] for line in done.stderr.splitlines()
                     if " sweep --resume " in line]
-        self.assertEqual(commands[0][-2:], ["--shard", "2/3"])
+        self.assertEqual(commands[0][-2:], ["--part", "2/3"])
         for command in commands:
             done = house.wringer(*command)
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("30 runs", done.stdout)
         self.assertIn("30 were done before", done.stdout)
 
-    def test_collecting_does_not_pass_while_a_shard_is_missing(self):
-        # The shards get --for from the first start, or they would never end.
+    def test_collecting_does_not_pass_while_a_part_is_missing(self):
+        # The parts get --for from the first start, or they would never end.
         self.sweep(self.tiny, "--seeds", "1..99999999", "--for", "200ms", "--runs", "0")
-        self.sweep("--resume", self.latest(), "--shard", "1/2", "-j", "1")
+        self.sweep("--resume", self.latest(), "--part", "1/2", "-j", "1")
         done = self.sweep("--resume", self.latest(), "--for", "0s")
         self.assertEqual(done.returncode, 5, done.stdout)
-        self.assertIn("1 of 2 shards has not ended: 2", done.stderr)
+        self.assertIn("1 of 2 parts has not ended: 2", done.stderr)
         before = len(records(self.latest())[0])
         commands = [line.split()[1:] for line in done.stderr.splitlines()
                     if " sweep --resume " in line]
         self.assertEqual([house.wringer(*c).returncode for c in commands], [0, 0])
         self.assertGreater(len(records(self.latest())[0]), before)
 
-    def test_local_shards_share_the_time(self):
-        code, doc = self.sweep_json(self.tiny, "--for", "500ms", "--shards", "5", "-j", "1")
+    def test_local_parts_share_the_time(self):
+        code, doc = self.sweep_json(self.tiny, "--for", "500ms", "--parts", "5", "-j", "1")
         self.assertEqual(code, 0, doc)
-        # Only the last run of a shard may end after the shard's time.
+        # Only the last run of a part may end after the part's time.
         for k in range(1, 6):
-            [path] = glob.glob(self.latest(f"shards/{k}-of-5.*.jsonl"))
+            [path] = glob.glob(self.latest(f"parts/{k}-of-5.*.jsonl"))
             with open(path, encoding="utf-8") as file:
                 times = re.findall(r'"real_ns":(\d+)', file.read())
             self.assertLess(sum(map(int, times[:-1])), 100e6)
@@ -170,7 +170,7 @@ class Sweep(WithFakes):
     def test_an_interrupted_sweep_cancels_its_jobs(self):
         with subprocess.Popen(
                 [house.WRINGER, "sweep", *self.plan, "--out", self.results,
-                 "--runner", "slurm", "--shards", "3"],
+                 "--runner", "slurm", "--parts", "3"],
                 cwd=house.SOURCE, stdout=subprocess.PIPE, text=True,
                 env=house.environment(dict(self.env, HANG="1"))) as sweep:
             log = self.latest("logs/runner.log")
@@ -179,14 +179,14 @@ class Sweep(WithFakes):
             sweep.send_signal(signal.SIGINT)
             out = sweep.communicate(timeout=600)[0]
         self.assertEqual(sweep.returncode, 130, out)
-        self.assertIn("--runner slurm --shards 3", out)
+        self.assertIn("--runner slurm --parts 3", out)
         with open(self.path("log.cancelled"), encoding="utf-8") as file:
             self.assertEqual(file.read(), "4711\n")
 
     def test_parallel_gets_the_hosts(self):
         hosts = self.write("hosts", "one\ntwo\n")
         code, doc = self.sweep_json(*self.plan, "--runner", "parallel",
-                                    "--shards", "3", "--sshlogin", hosts,
+                                    "--parts", "3", "--sshlogin", hosts,
                                     env=self.env)
         self.check(code, doc)
         words = self.arguments()
@@ -197,18 +197,18 @@ class Sweep(WithFakes):
         os.mkdir(self.path("empty"))
         bare = {"PATH": self.path("empty")}
         for args, words in [
-                (["--runner", "slurm"], "needs --shards"),
-                (["--runner", "slurm", "--shards", "2"], "slurm-client"),
-                (["--runner", "parallel", "--shards", "2"], "package parallel"),
-                (["--runner", "cloud", "--shards", "2"], "cloud"),
-                (["--shards", "2", "--sshlogin", self.tiny], "parallel"),
-                (["--shard", "1/2"], "--resume"),
-                (["--shard", "1/2", "--shards", "2"], "omit --shard")]:
+                (["--runner", "slurm"], "needs --parts"),
+                (["--runner", "slurm", "--parts", "2"], "slurm-client"),
+                (["--runner", "parallel", "--parts", "2"], "package parallel"),
+                (["--runner", "cloud", "--parts", "2"], "cloud"),
+                (["--parts", "2", "--sshlogin", self.tiny], "parallel"),
+                (["--part", "1/2"], "--resume"),
+                (["--part", "1/2", "--parts", "2"], "omit --part")]:
             done = self.sweep(self.tiny, *args, env=bare)
             self.assertEqual((done.returncode, done.stdout), (2, ""), args)
             self.assertIn(words, done.stderr)
         self.assertFalse(os.path.exists(self.results))
-        done = self.sweep("--resume", "x", "--shard", "3/2")
+        done = self.sweep("--resume", "x", "--part", "3/2")
         self.assertEqual(done.returncode, 2)
         self.assertIn("3/8", done.stderr)
 
@@ -222,11 +222,11 @@ class Compare(WithFakes):
     def test_the_output_is_that_of_one_process(self):
         plain = self.compare().stdout
         self.assertIn("raft", plain)
-        self.assertEqual(self.compare("--shards", "2").stdout, plain)
-        done = self.compare("--runner", "slurm", "--shards", "2",
+        self.assertEqual(self.compare("--parts", "2").stdout, plain)
+        done = self.compare("--runner", "slurm", "--parts", "2",
                             env=dict(self.env, SKIP="1"))
         self.assertEqual(done.returncode, 5, done.stdout)
-        self.assertIn("--shard 1/2", done.stderr)
+        self.assertIn("--part 1/2", done.stderr)
         self.assertEqual(self.compare("--resume", self.latest()).stdout, plain)
 
 

@@ -1,5 +1,5 @@
 // Writes a run and its verdict as one JSON document for the playground, in the
-// format "wringer-film-1":
+// format "wringer-scene-1":
 //
 //   format, digest, passed, command
 //   load, end: when the load and the run ended. All times are microseconds
@@ -20,10 +20,10 @@
 //   lost: ids of the acknowledged writes that no node has at the end. The check
 //         "lost-acks" may count more writes than it names
 //   wrong: [[id of the read, id of the write that it should have seen], ..]
-//   violations: [[id, summary, excused], ..]
+//   violations: [[id, summary, waived], ..]
 //   checks: [[id, name, status, violations, coverage], ..]
-#ifndef WR_SIM_PLAYGROUND_FILM_H_
-#define WR_SIM_PLAYGROUND_FILM_H_
+#ifndef WR_SIM_PLAYGROUND_SCENE_JSON_H_
+#define WR_SIM_PLAYGROUND_SCENE_JSON_H_
 
 #include <string>
 
@@ -35,8 +35,8 @@ namespace wringer::playground {
 // Returns only the verdict: one line of JSON with the fields digest, passed,
 // command, lost, wrong, violations and checks.
 std::string VerdictOf(const cli::PrintedRun& run);
-std::string FilmOf(const cli::PrintedRun& run, const reports::Scene& scene);
+std::string SceneJson(const cli::PrintedRun& run, const reports::Scene& scene);
 
 }  // namespace wringer::playground
 
-#endif  // WR_SIM_PLAYGROUND_FILM_H_
+#endif  // WR_SIM_PLAYGROUND_SCENE_JSON_H_

@@ -1,8 +1,8 @@
 // The manager of a deployment: creates, starts, changes and rescues the real
-// nodes of one cluster. `wringer deploy` parses the command line into an Order
+// nodes of one cluster. `wringer deploy` parses the command line into a Request
 // and prints the results.
-#ifndef WR_ENGINE_SERVER_DEPLOY_ORDER_H_
-#define WR_ENGINE_SERVER_DEPLOY_ORDER_H_
+#ifndef WR_ENGINE_SERVER_DEPLOY_REQUEST_H_
+#define WR_ENGINE_SERVER_DEPLOY_REQUEST_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -27,7 +27,7 @@ enum class Outcome : std::uint8_t {
   kFailed,     // an error on this machine or on that of a node
 };
 
-struct Order {
+struct Request {
   std::string name;  // the cluster's name, for printed results
   DeploymentSpec spec;
   std::uint32_t first_nodes = 0;  // initial number of nodes
@@ -57,42 +57,42 @@ struct Order {
   Outcome Fail(const absl::Status& status) const;
 };
 
-// Replaces the passwords in `order->spec` and in the options of its nodes by
+// Replaces the passwords in `request->spec` and in the options of its nodes by
 // their hashes, so that no password reaches a node. The hashes are the same in
 // every call. REQUIRES: CheckSettings has accepted the nodes.
-absl::Status HashPasswords(Order* order);
+absl::Status HashPasswords(Request* request);
 
 // The limit for a wait that may include elections: `seconds`, or more if the
 // election timeout is long.
-int WithElections(const Order& order, int seconds);
+int WithElections(const Request& request, int seconds);
 
 // How many of `nodes` may fail while the others serve and have all data.
-std::size_t Spare(const Order& order, std::size_t nodes);
+std::size_t Spare(const Request& request, std::size_t nodes);
 // How many nodes may lose their folders while the others have all data.
-std::size_t SpareFolders(const Order& order);
+std::size_t SpareFolders(const Request& request);
 
 // Returns the steps that `up` must take, and any reasons to refuse.
-Plan PlanOf(const Order& order, const std::vector<NodeState>& states);
+Plan PlanOf(const Request& request, const std::vector<NodeState>& states);
 
 // A line that tells the user how to kill and restart a hanging node.
-std::string HowToEnd(const Order& order, const DeployedNode& node, int pid);
+std::string HowToEnd(const Request& request, const DeployedNode& node, int pid);
 
-Outcome Up(const Order& order);
-Outcome Restart(const Order& order);
-Outcome Down(const Order& order);
-Outcome Rescue(const Order& order);
-Outcome Rotate(const Order& order);
+Outcome Up(const Request& request);
+Outcome Restart(const Request& request);
+Outcome Down(const Request& request);
+Outcome Rescue(const Request& request);
+Outcome Rotate(const Request& request);
 // REQUIRES: order.backups is not empty.
-Outcome BackUp(const Order& order);
-Outcome Restore(const Order& order);
+Outcome BackUp(const Request& request);
+Outcome Restore(const Request& request);
 // The commands add, replace and remove. REQUIRES: order.change is set.
-Outcome ChangeNodes(const Order& order);
+Outcome ChangeNodes(const Request& request);
 
 // Reports an error and returns true if a node is being added or removed.
-bool ComplainAboutChange(const Order& order);
+bool ComplainAboutChange(const Request& request);
 
 // Reports the plan's refusals. Returns true if there are any.
-bool ComplainAbout(const Order& order, const Plan& plan);
+bool ComplainAbout(const Request& request, const Plan& plan);
 
 }  // namespace wringer::deploy
 

@@ -1,7 +1,7 @@
 // The positions of nodes and clients in the picture. n1 is next to the clients,
 // and the other nodes are to its right. On a phone the clients are above.
 
-import type { Group } from './film.ts';
+import type { Group } from './scene.ts';
 
 export interface Box { x: number; y: number; w: number; h: number }
 export interface Places {
@@ -77,8 +77,8 @@ function groupPlaces(width: number, groups: Group[], clients: string[], cell: nu
 }
 
 // `digits` is the number of characters that a log cell must hold.
-export function placesFor(width: number, film: { nodes: string[]; groups: Group[] }, clients: string[], digits = 2): Places {
-  const { nodes, groups } = film;
+export function placesFor(width: number, scene: { nodes: string[]; groups: Group[] }, clients: string[], digits = 2): Places {
+  const { nodes, groups } = scene;
   const cell = Math.max(22, 8 + 7 * digits);
   if (groups.length > 1) return groupPlaces(width, groups, clients, width < 700 ? cell - 1 : cell);
   if (width < 700) return phonePlaces(width, nodes, clients, cell - 1);

@@ -1,4 +1,4 @@
-// Tests campaigns whose runs are made by several shards.
+// Tests campaigns whose runs are made by several parts.
 #include <filesystem>
 #include <map>
 
@@ -7,14 +7,14 @@
 namespace wringer::sim {
 namespace {
 
-TEST(Shard, EachRunBelongsToOneAndAllHaveEqualWork) {
+TEST(Part, EachRunBelongsToOneAndAllHaveEqualWork) {
   for (const std::uint64_t count : {1u, 2u, 3u, 64u}) {
     std::map<std::uint64_t, int> sizes;
     for (const char* scenario : {"a.toml", "b.toml"}) {
       for (std::uint64_t seed = 1; seed <= 10 * count; ++seed) {
         int owners = 0;
         for (std::uint64_t k = 1; k <= count; ++k) {
-          if (!Shard{k, count}.Has(scenario, seed)) continue;
+          if (!Part{k, count}.Has(scenario, seed)) continue;
           ++owners;
           ++sizes[k];
         }
@@ -25,32 +25,32 @@ TEST(Shard, EachRunBelongsToOneAndAllHaveEqualWork) {
   }
 }
 
-TEST(Shard, IsReadFromText) {
-  const auto shard = ParseShard("3/8");
-  ASSERT_TRUE(shard.ok()) << shard.status();
-  EXPECT_EQ(shard->Name(), "3-of-8");
+TEST(Part, IsReadFromText) {
+  const auto part = ParsePart("3/8");
+  ASSERT_TRUE(part.ok()) << part.status();
+  EXPECT_EQ(part->Name(), "3-of-8");
   for (const char* wrong :
        {"", "3", "0/8", "9/8", "-1/8", "1/0", "a/b", "1/2/3"}) {
-    EXPECT_FALSE(ParseShard(wrong).ok()) << wrong;
+    EXPECT_FALSE(ParsePart(wrong).ok()) << wrong;
   }
 }
 
-class ShardedCampaign : public testing::Test {
+class DividedCampaign : public testing::Test {
  protected:
-  ShardedCampaign() : results_(*ResultsDir::Create(scratch_.path(), "t")) {}
+  DividedCampaign() : results_(*ResultsDir::Create(scratch_.path(), "t")) {}
 
-  // Makes a shard, or its first runs, as a process of its own would.
-  void Make(const Shard& shard, std::uint64_t runs = 60) {
-    const auto joined = ResultsDir::Join(results_.path(), shard);
+  // Makes a part, or its first runs, as a process of its own would.
+  void Make(const Part& part, std::uint64_t runs = 60) {
+    const auto joined = ResultsDir::Join(results_.path(), part);
     ASSERT_TRUE(joined.ok()) << joined.status();
     CampaignOptions options = TwoWorkers();
-    options.shard = shard;
+    options.part = part;
     options.runs = runs;
     Campaign campaign(options, &plan_, &*joined, Passes);
     ASSERT_TRUE(campaign.Resume(false).ok());
     ASSERT_TRUE(campaign.Run(kIgnore, kGoOn).ok());
     if (runs < 60) return;
-    ASSERT_TRUE(campaign.EndShard().ok());
+    ASSERT_TRUE(campaign.EndPart().ok());
   }
 
   const Scratch scratch_;
@@ -58,7 +58,7 @@ class ShardedCampaign : public testing::Test {
   const SeedPlan plan_ = OneScenario(1, 60);
 };
 
-TEST_F(ShardedCampaign, TheCollectorCountsEachRunOnce) {
+TEST_F(DividedCampaign, TheCollectorCountsEachRunOnce) {
   Campaign collector(TwoWorkers(), &plan_, &results_, Passes);
   ASSERT_TRUE(collector.Resume(false).ok());
   Make({1, 3});
@@ -67,11 +67,11 @@ TEST_F(ShardedCampaign, TheCollectorCountsEachRunOnce) {
   Make({2, 3}, 30);  // killed after half of its runs
   Make({2, 3});
   Make({3, 3});
-  // A process that was believed to be dead has made the third shard as well.
+  // A process that was believed to be dead has made the third part as well.
   for (const std::string& path : results_.RecordFiles()) {
     const std::string copy =
         std::filesystem::path(path).filename().string() + ".again.jsonl";
-    std::filesystem::copy_file(path, results_.File("shards/" + copy));
+    std::filesystem::copy_file(path, results_.File("parts/" + copy));
   }
   ASSERT_TRUE(collector.Collect(kIgnore).ok());
   collector.FindLost();
@@ -81,7 +81,7 @@ TEST_F(ShardedCampaign, TheCollectorCountsEachRunOnce) {
   EXPECT_TRUE(std::filesystem::exists(results_.EndPath({3, 3})));
 }
 
-TEST_F(ShardedCampaign, ARunWithoutARecordIsLost) {
+TEST_F(DividedCampaign, ARunWithoutARecordIsLost) {
   Make({1, 2});
   Campaign collector(TwoWorkers(), &plan_, &results_, Passes);
   ASSERT_TRUE(collector.Resume(false).ok());
