@@ -1,6 +1,6 @@
 # Wringer: options, packages, and the folders with the targets.
 cmake_minimum_required(VERSION 3.25)
-project(wringer VERSION 0.1.0 LANGUAGES CXX C)
+project(wringer VERSION 0.2.0 LANGUAGES CXX C)
 
 option(WR_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(WR_BUILD_BENCHMARKS "Build tests/bench" OFF)
@@ -19,6 +19,7 @@ set(WR_PROFILE "" CACHE FILEPATH "A profile that guides the optimiser of clang")
 set(WR_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/scripts/cmake)
+include(wringer_embed)
 include(wringer_options)
 include(wringer_readme)
 include(wringer_static)

@@ -1,13 +1,17 @@
 #include "engine/settings/names.h"
 
+#include <algorithm>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 
 namespace wringer::settings {
 
 std::optional<std::size_t> EnumNames::Find(Slice name) const {
+  // Reports write "primary-backup" for primary_backup, so both must be valid.
+  const auto plain = [](char c) { return c == '_' ? '-' : c; };
   for (std::size_t i = 0; i < choices.size(); ++i) {
-    if (choices[i].name == name) return i;
+    if (std::ranges::equal(choices[i].name, name, {}, plain, plain)) return i;
   }
   return std::nullopt;
 }

@@ -157,7 +157,8 @@ const MeasureInfo& Info(Measure measure) {
 
 std::optional<Measure> FindMeasure(Slice id) {
   for (std::size_t i = 0; i < kMeasureCount; ++i) {
-    if (id == Slice(kMeasures[i].id)) return Measure(i);
+    if (id == Slice(kMeasures[i].id) || id == Slice(kMeasures[i].title))
+      return Measure(i);
   }
   return std::nullopt;
 }

@@ -7,6 +7,7 @@
     wr goto EVENT       forward, or back to a kept place and forward from there
     wr keep             keep this place (a gdb checkpoint: a fork of the process)
     wr places           the kept places
+    continue            run on, to a breakpoint of yours or to the end
 
 Needs only line tables, because it calls the plain functions of
 sim/cli/reproduce/stop_point.h. Going back uses forked processes, so it works
@@ -23,6 +24,7 @@ import gdb
 SAVED = ["r12", "r13", "r14", "r15", "rbx", "rbp", "rip"]
 STARTS = [0x10, 0x08]
 FRAMES_SHOWN = 12
+HELP = __doc__.split("\n\n")[1]
 
 
 def number(expression):
@@ -154,9 +156,8 @@ def fibers(node):
 
 
 class Wr(gdb.Command):
-    """wr where|nodes|fibers|next|goto|keep|places"""
-
     def __init__(self):
+        self.__doc__ = HELP
         super().__init__("wr", gdb.COMMAND_USER)
 
     def invoke(self, argument, from_tty):
@@ -186,6 +187,14 @@ class Wr(gdb.Command):
                                "goto EVENT | keep | places")
 
 
+def has_variables():
+    """Whether the program was compiled with full debug information."""
+    try:
+        return gdb.selected_frame().read_var("stop") is not None
+    except (ValueError, RuntimeError):
+        return False
+
+
 Wr()
 for setting in ("confirm off", "pagination off", "breakpoint pending on"):
     gdb.execute(f"set {setting}")
@@ -194,3 +203,6 @@ gdb.execute("run")
 if WORLD.stop != 0:
     WORLD.keep()
     print("stopped: " + WORLD.where() + "   `help wr` lists the commands")
+    if not has_variables():
+        print("This build has lines but no variables. In a checkout, `scripts/wringer "
+              "replay --gdb`\nbuilds one that has them. Compile a program of your own with -g.")

@@ -38,6 +38,7 @@ wringer_library(
     commands.h
     crashcheck_program.h
     maelstrom_flags.h
+    start/embedded_files.h
   DEPS
     $<BUILD_INTERFACE:CLI11::CLI11>
     sim_report
@@ -53,6 +54,7 @@ wringer_library(
     sim_scenario
     sim_sweep
     sim_verdict)
+wringer_embed(sim_cli EmbeddedGdbScript scripts/gdb/wringer.py)
 
 # The commands that only `wringer` has. They may use our database.
 wringer_library(
@@ -71,12 +73,19 @@ wringer_library(
     run/crashcheck_scenario.cc
     score/score_command.cc
     score/score_text.cc
+    start/init_command.cc
+    start/mutants_command.cc
   DEPS
     sim_cli
     sim_crashcheck
     sim_guest
     sim_kv_doctor
     sim_score)
+wringer_embed(
+  sim_cli_tools EmbeddedScenarios scenarios/first.toml scenarios/deploy/*.toml
+  scenarios/gallery/*.toml scenarios/mutants/*.toml scenarios/questions/*.toml
+  scenarios/smoke/*.toml scenarios/swarm/*.toml sim/programs/first.toml
+  sim/programs/gallery/*)
 
 add_subdirectory(compare)
 add_subdirectory(deploy)
@@ -86,7 +95,7 @@ add_subdirectory(program)
 # CLI11 takes seconds to compile: the files that use it become one source.
 wringer_library(
   sim_cli_main
-  SOURCES campaign_flags.cc help_texts.cc main.cc
+  SOURCES campaign_flags.cc help_texts.cc main.cc hints.cc
   HEADERS command_line.h
   DEPS sim_cli
   PRIVATE_DEPS $<BUILD_INTERFACE:CLI11::CLI11>)

@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "engine/settings/units.h"
 #include "sim/cli/terminal.h"
 #include "sim/scenario/names.h"
@@ -78,8 +79,9 @@ void AddOff(CLI::App* app, const char* flag, bool* on, const char* about) {
 
 void AddSweep(CommandLine* line) {
   const auto sweep = std::make_shared<SweepOptions>();
-  CLI::App* app = line->Add("sweep", "Run many seeds in worker processes",
-                            CheckAndSweep, sweep);
+  CLI::App* app =
+      line->Add("sweep", "Run many seeds, and sort the failures into buckets",
+                CheckAndSweep, sweep);
   app->add_option("scenarios", sweep->scenarios, "Files or directories");
   AddParsed(app, "--seeds", "A..B, both included; N: the first N",
             [sweep](const std::string& text) {
@@ -100,6 +102,7 @@ void AddSweep(CommandLine* line) {
   AddDuration(app, "--run-limit", &sweep->run_ns,
               "Real-time limit of a run; exceeding it is a finding");
   AddSettings(app, &sweep->settings);
+  AddMutants(app, &sweep->settings);
   AddSwarm(app, &sweep->swarm);
   app->add_flag("--guided", sweep->guided,
                 "With --swarm: prefer seeds that may reach something new")
@@ -143,6 +146,19 @@ void AddSettings(CLI::App* app, std::vector<std::string>* settings) {
               "KEY=VALUE, such as replication.model=raft");
 }
 
+void AddMutants(CLI::App* app, std::vector<std::string>* settings) {
+  if (sim::DefaultSystem().table().Find("mutants") == nullptr) return;
+  const auto add = [settings](const std::vector<std::string>& names) {
+    settings->push_back(
+        absl::StrCat("mutants=[\"", absl::StrJoin(names, "\",\""), "\"]"));
+  };
+  app->add_option_function<std::vector<std::string>>(
+         "--mutant", add, "Switch on a planted bug; `mutants` lists them")
+      ->take_all()
+      ->expected(1)
+      ->allow_extra_args(false);
+}
+
 void AddParts(CLI::App* app, PartFlags* flags) {
   app->add_option("--runner", flags->runner,
                   "Who starts the parts: local (one after another), slurm, or "
@@ -155,6 +171,9 @@ void AddParts(CLI::App* app, PartFlags* flags) {
       ->check(CLI::ExistingFile);
   app->add_option("--part", flags->part,
                   "K/N: make only the runs of part K, with --resume");
+  for (const char* flag : {"--runner", "--parts", "--sshlogin", "--part"}) {
+    app->get_option(flag)->group("On many machines");
+  }
 }
 
 void AddSwarm(CLI::App* app, SwarmFlags* flags) {
@@ -166,7 +185,11 @@ void AddSwarm(CLI::App* app, SwarmFlags* flags) {
       ->needs(swarm);
   const sim::SwarmNames names = sim::DefaultSystem().swarm_names();
   if (names.models.empty()) return;
-  app->add_option("--model", flags->model, "Draw only this replication model")
+  app->add_option("--replication", flags->model,
+                  "Draw only this replication model")
+      ->transform([](std::string name) {
+        return absl::StrReplaceAll(name, {{"-", "_"}});
+      })
       ->check(CLI::IsMember(names.models))
       ->needs(swarm);
   AddFeature(app, &flags->feature)->needs(swarm);
@@ -225,9 +248,13 @@ void CommandLine::AddCommon(CLI::App* app) {
   app->add_flag("--ascii", common_.ascii, "Print only ASCII characters");
   app->add_flag("--json", common_.json, "One JSON document on stdout");
   app->add_flag("-q,--quiet", common_.quiet, "Print only problems");
-  app->add_flag("-v", common_.verbose, "Print more");
+  app->add_flag("-v", common_.verbose, "Print internal detail, too");
   app->add_option_function<std::string>(
       "--out", set_out, "Directory for findings ($WRINGER_OUT, or results)");
+  for (const char* flag :
+       {"--color", "--ascii", "--json", "-q", "-v", "--out"}) {
+    app->get_option(flag)->group("Output");
+  }
 }
 
 int CommandLine::Run() const {

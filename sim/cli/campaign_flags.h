@@ -33,10 +33,13 @@ void AddOff(CLI::App* app, const char* flag, bool* on, const char* about);
 // --set KEY=VALUE.
 void AddSettings(CLI::App* app, std::vector<std::string>* settings);
 
+// --mutant NAME, which adds to `settings`. Call it after AddSettings.
+void AddMutants(CLI::App* app, std::vector<std::string>* settings);
+
 // --runner, --parts, --sshlogin, --part.
 void AddParts(CLI::App* app, PartFlags* flags);
 
-// --swarm, --beyond, --model, --feature.
+// --swarm, --beyond, --replication, --feature.
 void AddSwarm(CLI::App* app, SwarmFlags* flags);
 CLI::Option* AddFeature(CLI::App* app, std::string* feature);
 

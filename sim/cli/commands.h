@@ -164,6 +164,15 @@ struct ScenarioOptions {
   std::vector<std::string> settings;
 };
 
+struct InitOptions {
+  std::string what = "kv";  // kv | programs | gallery
+  std::string output;       // -o; empty: first.toml, or the current folder
+};
+
+struct MutantsOptions {
+  std::string word;  // empty: all mutants
+};
+
 struct PlaygroundOptions {
   std::string folder;  // empty: the output of scripts/playground
   int port = 8931;
@@ -222,6 +231,9 @@ int ShrinkScenario(const CommonOptions& common,
                    const ShrinkOptionsCli& options);
 int CheckHistoryFile(const CommonOptions& common,
                      const CheckOptionsCli& options);
+// Writes scenarios that are part of the program. Never replaces a file.
+int Init(const CommonOptions& common, const InitOptions& options);
+int ListMutants(const CommonOptions& common, const MutantsOptions& options);
 int ServePlayground(const PlaygroundOptions& options);
 int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options);
 

@@ -11,8 +11,13 @@ struct Example {
 };
 
 constexpr Example kExamples[] = {
+    {"init", "-o first.toml"},
+    {"init", "programs"},
+    {"init", "gallery"},
+    {"mutants", "raft"},
+    {"run", "first.toml --mutant wal_ack_before_sync"},
     {"run", "scenarios/gallery/async-failover.toml --seed 7"},
-    {"run", "--swarm --model raft --seed 0x3c8 --html page.html"},
+    {"run", "--swarm --replication raft --seed 0x3c8 --html page.html"},
     {"run", "scenarios/swarm/raft.toml --log n2,replication"},
     {"replay", "results/latest/findings/NAME/capsule.toml"},
     {"replay", "CAPSULE --trace-window 7.0s..7.5s --log n2,network"},
@@ -28,7 +33,7 @@ constexpr Example kExamples[] = {
     {"doctor", "--deep"},
     {"corpus", "add results/latest/findings/NAME/capsule.toml --name late-ack"},
     {"corpus", "verify"},
-    {"bisect", "scenarios/regressions/FILE.toml --good v0.1"},
+    {"bisect", "scenarios/regressions/FILE.toml --good v0.2.0"},
     {"compare", "scenarios/questions/async-or-sync.toml"},
     {"compare", "FILE --axis storage.engine=btree,lsm --best write_p99"},
     {"compare", "FILE --seeds 500 --runner parallel --parts 16"},

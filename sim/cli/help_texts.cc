@@ -5,9 +5,11 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/check.h"
 #include "engine/base/suggest.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/terminal.h"
@@ -38,6 +40,44 @@ std::string VerbsOf(const CLI::App& command) {
   if (verb == nullptr) return "";
   return absl::StrReplaceAll(verb->get_option_text(), {{"|", " "}});
 }
+
+// ---- the list of commands ----
+
+// A heading, and the commands below it.
+constexpr std::pair<Slice, Slice> kGroups[] = {
+    {"Run a scenario", "init run scenario mutants"},
+    {"Find failures", "sweep corpus"},
+    {"Understand a failure", "explain shrink replay verify bisect"},
+    {"Test other programs and databases", "maelstrom crashcheck check"},
+    {"Choose a design, and learn", "compare playground query"},
+    {"Run the database for real", "deploy"},
+    {"Help", "help"},
+    {"For the maintainers of Wringer", "doctor score"},
+};
+
+class GroupingFormatter final : public CLI::Formatter {
+ public:
+  std::string make_subcommands(const CLI::App* app,
+                               CLI::AppFormatMode) const override {
+    std::string out;
+    std::size_t listed = 0;
+    const std::vector<const CLI::App*> commands = app->get_subcommands({});
+    for (const auto& [heading, names] : kGroups) {
+      std::string lines;
+      for (const Slice name : absl::StrSplit(names, ' ')) {
+        for (const CLI::App* command : commands) {
+          if (command->get_name() != name) continue;
+          absl::StrAppendFormat(&lines, "  %-12s%s\n", name,
+                                command->get_description());
+          ++listed;
+        }
+      }
+      if (!lines.empty()) absl::StrAppend(&out, "\n", heading, ":\n", lines);
+    }
+    WR_CHECK_MSG(listed == commands.size(), "a command is missing in kGroups");
+    return out;
+  }
+};
 
 // ---- the man page ----
 
@@ -196,7 +236,8 @@ int PrintHelp(const CLI::App& top, const HelpOptions& options) {
 
 }  // namespace
 
-void AddHelp(const CLI::App* top, CommandLine* line) {
+void AddHelp(CLI::App* top, CommandLine* line) {
+  top->formatter(std::make_shared<GroupingFormatter>());
   const auto run = [top](const CommonOptions&, const HelpOptions& given) {
     return PrintHelp(*top, given);
   };

@@ -10,7 +10,7 @@
 namespace wringer::cli {
 
 // Adds the command `help`, which describes the commands of `top`.
-void AddHelp(const CLI::App* top, CommandLine* line);
+void AddHelp(CLI::App* top, CommandLine* line);
 
 }  // namespace wringer::cli
 

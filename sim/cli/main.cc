@@ -1,6 +1,8 @@
-// Parses the command line, with the commands that every system has. Only this
-// file, wringer.cc, campaign_flags.cc and help_texts.cc use CLI11.
+// Parses the command line, with the commands that every system has. Only the
+// files of the library sim_cli_main and wringer.cc use CLI11.
 #include <CLI/CLI.hpp>
+#include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <sstream>
 #include <string>
@@ -8,7 +10,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/suggest.h"
 #include "engine/settings/units.h"
 #include "sim/cli/campaign_flags.h"
 #include "sim/cli/command_line.h"
@@ -16,6 +17,7 @@
 #include "sim/cli/errors.h"
 #include "sim/cli/finding_folder.h"
 #include "sim/cli/help_texts.h"
+#include "sim/cli/hints.h"
 #include "sim/cli/terminal.h"
 
 namespace wringer::cli {
@@ -87,6 +89,7 @@ void AddChosenRun(CLI::App* app, Options* options,
   AddSwarm(app, &options->swarm);
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);
+  AddMutants(app, &options->settings);
 }
 
 void AddRun(CommandLine* line) {
@@ -113,6 +116,7 @@ void AddReplay(CommandLine* line, const Extras& extras) {
       ->required();
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);
+  AddMutants(app, &options->settings);
   line->AddCommon(app);
   AddRunOutput(app, options.get());
   app->add_flag("--force", options->force,
@@ -173,49 +177,19 @@ void AddScenario(CommandLine* line) {
   line->AddCommon(app);
 }
 
-std::string Suggestion(const CLI::App& app, const std::string& word) {
-  std::vector<std::string> names;
-  if (word.size() > 1 && word[0] == '-') {
-    for (const CLI::Option* option : app.get_options()) {
-      for (const std::string& name : option->get_lnames()) {
-        names.push_back("--" + name);
-      }
-    }
-  } else {
-    for (const CLI::App* sub : app.get_subcommands({})) {
-      names.push_back(sub->get_name());
-    }
-  }
-  std::vector<Slice> known(names.begin(), names.end());
-  const std::string bare = word.substr(0, word.find('='));
-  return DidYouMean(bare, known, "known: " + Listed(known));
-}
-
-// CLI11's error messages are written for programmers. Ours name the wrong word
-// and suggest a correction.
-int ComplainOf(const CLI::App& top, const std::vector<std::string>& words,
-               const CLI::ParseError& error) {
-  const CLI::App* app = &top;
-  if (!top.get_subcommands().empty()) app = top.get_subcommands().front();
-  const bool unknown_command =
-      app == &top && !words.empty() && words[0][0] != '-';
-  if (unknown_command) {
-    return Complain(absl::StrCat("unknown command \"", words[0], "\""),
-                    Suggestion(top, words[0]));
-  }
-  if (app == &top && words.empty()) {
-    return Complain("a command is needed", Suggestion(top, ""));
-  }
-  const std::vector<std::string> extra = app->remaining(true);
-  for (const std::string& word : extra) {
-    if (word.size() > 1 && word[0] == '-') {
-      return Complain(
-          absl::StrCat("unknown option \"", word, "\" of ", app->get_name()),
-          Suggestion(*app, word));
-    }
-  }
-  return Complain(error.what(), absl::StrCat("see ", ProgramName(), " ",
-                                             app->get_name(), " --help"));
+// The words after the program's name. `wringer FILE` means `wringer run FILE`.
+std::vector<std::string> WordsOf(const CLI::App& top, int argc, char** argv) {
+  std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  if (words.empty() || words[0].starts_with('-')) return words;
+  const auto is_named = [&words](const CLI::App* command) {
+    return command->get_name() == words[0];
+  };
+  std::error_code error;
+  const bool is_file = words[0].ends_with(".toml") ||
+                       std::filesystem::is_regular_file(words[0], error);
+  if (is_file && absl::c_none_of(top.get_subcommands({}), is_named))
+    words.insert(words.begin(), "run");
+  return words;
 }
 
 // With --json, a program that reads stdout must find the errors there.
@@ -228,7 +202,7 @@ int Finish(int code, bool json) {
 
 int Main(int argc, char** argv, const Extras& extras) {
   SetProgramName(argc > 0 ? argv[0] : "wringer");
-  CLI::App top("Puts a distributed database through the wringer.");
+  CLI::App top("Breaks distributed systems in a simulated world, repeatably.");
   top.name(ProgramName());
   top.require_subcommand(1);
   top.set_version_flag("--version", BuildLine());
@@ -243,10 +217,10 @@ int Main(int argc, char** argv, const Extras& extras) {
   AddScenario(&line);
   AddHelp(&top, &line);
   extras.describe(&top);
-  const std::vector<std::string> words(argv + 1, argv + argc);
+  const std::vector<std::string> words = WordsOf(top, argc, argv);
   const bool json = absl::c_linear_search(words, "--json");
   try {
-    top.parse(argc, argv);
+    top.parse(std::vector<std::string>(words.rbegin(), words.rend()));
   } catch (const CLI::Success& done) {  // --help, --version
     std::ostringstream text;
     const int code = top.exit(done, text, text) == 0 ? kHeld : kUsage;

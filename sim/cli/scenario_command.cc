@@ -171,7 +171,7 @@ std::vector<reports::GalleryItem> GalleryOf(
          .about = entry.about,
          .tags = entry.tags,
          .shows = entry.violation.value_or(""),
-         .command = absl::StrCat("scripts/wringer run ", entry.path),
+         .command = absl::StrCat(ProgramName(), " run ", entry.path),
          .page = has_page ? own : ""});
   }
   return items;
@@ -188,8 +188,7 @@ int List(const CommonOptions& common, const ScenarioOptions& options) {
       options.paths.empty() ? "scenarios" : options.paths[0];
   auto entries = sim::ListScenarios(place);
   if (!entries.ok()) {
-    return Complain(entries.status().message(),
-                    "give a directory of scenarios or one file");
+    return Complain(entries.status().message(), sim::kWhereScenariosAre);
   }
   const auto tags = KeepTagged(options.tags, &*entries);
   if (entries->empty() && !options.tags.empty()) {

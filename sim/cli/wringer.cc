@@ -8,9 +8,32 @@
 #include "sim/cli/crashcheck_program.h"
 #include "sim/cli/examples.h"
 #include "sim/cli/maelstrom_flags.h"
+#include "sim/cli/terminal.h"
 
 namespace wringer::cli {
 namespace {
+
+void AddInit(CommandLine* line) {
+  const auto options = std::make_shared<InitOptions>();
+  CLI::App* app = line->Add("init", "Write a commented scenario to begin with",
+                            Init, options);
+  app->add_option("verb", options->what,
+                  "kv (the default): our database; programs: unmodified Linux "
+                  "programs; gallery: all scenarios that the documents name")
+      ->option_text("kv|programs|gallery");
+  app->add_option(
+      "-o", options->output,
+      "The file to write (first.toml); for gallery, the folder (.)");
+}
+
+void AddMutantList(CommandLine* line) {
+  const auto options = std::make_shared<MutantsOptions>();
+  CLI::App* app =
+      line->Add("mutants", "List the planted bugs that --mutant switches on",
+                ListMutants, options);
+  app->add_option("word", options->word, "Only those that mention this word");
+  line->AddCommon(app);
+}
 
 void AddScore(CommandLine* line) {
   const auto score = std::make_shared<ScoreOptions>();
@@ -197,7 +220,7 @@ void AddCompare(CommandLine* line) {
   AddRepeated(app, "--axis", &options->axes,
               "KEY=A,B: what to vary, such as storage.engine=btree,lsm (the "
               "file's [matrix])");
-  AddRepeated(app, "--baseline", &options->baseline,
+  AddRepeated(app, "--relative-to", &options->baseline,
               "KEY=VALUE: the design that others are compared with");
   AddSettings(app, &options->settings);
   app->add_option("--seeds", options->seeds, "Runs of each design")
@@ -322,6 +345,8 @@ void AddCheck(CommandLine* line) {
 }
 
 void AddExamples(CLI::App* top) {
+  top->footer(absl::StrCat("To begin:\n  ", ProgramName(), " init\n  ",
+                           ProgramName(), " first.toml"));
   for (CLI::App* app : top->get_subcommands({})) {
     const std::string more = app->get_footer();
     app->footer(absl::StrCat(more, more.empty() ? "" : "\n\n",
@@ -330,6 +355,8 @@ void AddExamples(CLI::App* top) {
 }
 
 void AddTools(CommandLine* line) {
+  AddInit(line);
+  AddMutantList(line);
   AddScore(line);
   AddDoctor(line);
   AddCorpus(line);

@@ -61,7 +61,7 @@ Trial Experiments::RunOne(const Scenario& scenario) const {
   const Verdict verdict = Judge(scenario, *result);
   // The limits of [expect] were chosen for the original design.
   const auto fails = [](const Violation& violation) {
-    return !violation.excused &&
+    return !violation.waived &&
            Info(violation.result.rule).kind != RuleKind::kExpectation;
   };
   const auto violated = [](const reports::CheckResult& check) {

@@ -41,7 +41,7 @@ const reports::Finding* EasiestFinding(const JudgedRun& run, Slice wanted) {
   int least = 0;
   for (const reports::CheckResult& check : run.verdict.checks) {
     for (const reports::Finding& finding : check.findings) {
-      if (!check.promised && IdOf(finding) != wanted) continue;
+      if (!check.guaranteed && IdOf(finding) != wanted) continue;
       const int effort = EffortToFollow(run, finding, wanted);
       if (best != nullptr && effort >= least) continue;
       best = &finding;
@@ -127,7 +127,7 @@ std::optional<Incident> IncidentOf(const JudgedRun& run) {
         finding == nullptr ? nullptr : FindViolation(verdict, IdOf(*finding));
     const bool stated = Info(failing->result.rule).kind == RuleKind::kInvariant;
     return IncidentOf(
-        run, seen && !seen->excused && !stated ? seen->id : failing->id);
+        run, seen && !seen->waived && !stated ? seen->id : failing->id);
   }
   if (verdict.expected_seen) return IncidentOf(run, verdict.expected);
   if (!verdict.passed() || run.result.stuck_waived) return std::nullopt;

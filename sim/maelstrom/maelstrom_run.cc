@@ -190,7 +190,6 @@ DeathReport ExerciseRun::StopNode(Machine* host, Death death,
     host->runtime().Fence();
     return report;
   }
-  report.fibers = Up(node) ? 1 : 0;
   if (death != Death::kProcess) {
     guests_->PowerOff(node,
                       [&](SimDisk&) { host->HitDisk(death, choice, &report); });

@@ -266,8 +266,7 @@ Outcome BackUp(const Request& request) {
   const std::string& folder = request.backups.front();
   std::error_code error;
   if (fs::exists(folder, error)) {
-    return request.Refuse(absl::StrCat(folder, " exists already"),
-                          "name a folder that does not exist");
+    return request.Refuse(folder + " exists already", "name a new folder");
   }
   std::vector<std::string> after;
   if (request.backups.size() > 1) {

@@ -79,7 +79,7 @@ std::vector<std::string> ChangedBySwarm(
 std::string SwarmWords(const SwarmFlags& flags) {
   if (!flags.on) return "";
   return absl::StrCat(" --swarm", flags.beyond ? " --beyond" : "",
-                      flags.model.empty() ? "" : " --model ", flags.model,
+                      flags.model.empty() ? "" : " --replication ", flags.model,
                       flags.feature.empty() ? "" : " --feature ",
                       flags.feature);
 }
@@ -100,7 +100,8 @@ bool ReadRunWords(const std::vector<std::string>& words, SwarmFlags* flags,
       flags->on = true;
     } else if (words[i] == "--beyond") {
       flags->beyond = true;
-    } else if (words[i] == "--model" && more) {
+    } else if ((words[i] == "--replication" || words[i] == "--model") && more) {
+      // A corpus from before 0.2.0 says --model.
       flags->model = words[++i];
     } else if (words[i] == "--feature" && more) {
       flags->feature = words[++i];

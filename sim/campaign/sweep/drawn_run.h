@@ -37,11 +37,11 @@ std::vector<std::string> ChangedBySwarm(
     const std::vector<std::string>& settings, const sim::Scenario& drawn);
 
 // The swarm flags for a command line that the user may paste, such as " --swarm
-// --model raft". Returns "" without --swarm.
+// --replication raft". Returns "" without --swarm.
 std::string SwarmWords(const SwarmFlags& flags);
 
 // The arguments, other than scenario and seed, that define a run: {"--swarm",
-// "--model", "raft", "--set", "a=b"}.
+// "--replication", "raft", "--set", "a=b"}.
 std::vector<std::string> RunWords(const SwarmFlags& flags,
                                   const std::vector<std::string>& settings);
 

@@ -13,7 +13,7 @@ namespace wringer::cli {
 struct SwarmFlags {
   bool on = false;        // --swarm
   bool beyond = false;    // --beyond: also more faults than the design survives
-  std::string model;      // --model: draw only this replication model
+  std::string model;      // --replication: draw only this replication model
   std::string feature{};  // --feature: give all runs to this feature
   bool operator==(const SwarmFlags&) const = default;
 };
@@ -31,7 +31,7 @@ struct CompareOptions {
   std::string scenario;
   std::vector<std::string> axes;      // --axis KEY=A,B; instead of the [matrix]
   std::vector<std::string> settings;  // --set KEY=VALUE, for every design
-  std::vector<std::string> baseline;  // --baseline KEY=VALUE
+  std::vector<std::string> baseline;  // --relative-to KEY=VALUE
   std::vector<std::string> needs;     // --where: what a design must meet
   std::vector<std::string> best;      // --best: measures to choose by
   std::string rates;                  // --a-year: how often nodes fail

@@ -454,7 +454,7 @@ class Sweep {
     if (common_.json) {
       Out(SweepJson(outcome) + "\n");
     } else if (!options_.jsonl) {
-      Out(SweepText(outcome, StyleFor(common_, 1)));
+      Out(SweepText(outcome, StyleFor(common_, 1), common_.verbose > 0));
       if (outcome.interrupted) {
         Out(absl::StrCat("  ", ResumeLine(), PartWords(options_.parts), "\n"));
       }

@@ -51,7 +51,7 @@ bool AddScenarios(const CommonOptions& common, const SweepOptions& options,
   const bool folder = std::filesystem::is_directory(place, error);
   const auto entries = sim::ListScenarios(place);
   if (!entries.ok()) {
-    Complain(entries.status().message());
+    Complain(entries.status().message(), sim::kWhereScenariosAre);
     return false;
   }
   for (const sim::ScenarioEntry& entry : *entries) {

@@ -65,6 +65,7 @@ std::string FaultsLine(const SweepOutcome& o) {
     if (n.effective > 0) ++effective;
     if (n.fired > 0 && n.effective == 0) quiet.push_back(kind);
   }
+  if (fired == 0) return "";
   std::string line = absl::StrCat(" faults   ", Plural(fired, "kind"),
                                   " fired, ", effective, " had an effect");
   if (!quiet.empty()) absl::StrAppend(&line, "   no effect: ", SomeOf(quiet));
@@ -108,10 +109,6 @@ std::string ChecksLine(const SweepOutcome& o) {
   if (!tested.empty() && tested[0].second < o.tally->runs) {
     absl::StrAppend(&text, "; in the fewest runs: ", CountsText(tested));
   }
-  if (const auto never = o.tally->NeverChecked(); !never.empty()) {
-    absl::StrAppend(&text,
-                    "\n          in no run: ", absl::StrJoin(never, ", "));
-  }
   sim::NamedCounts waivers(o.tally->waivers.begin(), o.tally->waivers.end());
   if (waivers.empty()) return text + "\n";
   std::ranges::stable_sort(waivers, std::greater<>(),
@@ -119,11 +116,19 @@ std::string ChecksLine(const SweepOutcome& o) {
   return absl::StrCat(text, "\n waivers  in runs: ", CountsText(waivers), "\n");
 }
 
-// Shows the share of answers that would have failed the run if they were wrong.
-// For the other answers, a fault would have waived the mistake.
+// The rules that no run has tested.
+std::string UntestedLine(const SweepOutcome& o) {
+  const auto never = o.tally->NeverChecked();
+  if (never.empty()) return "";
+  return absl::StrCat(" untested ", absl::StrJoin(never, ", "), "\n");
+}
+
+// Shows the percentage of answers that would have failed the run if they were
+// wrong. For the other answers, a fault would have waived the mistake.
 std::string JudgedLine(const SweepOutcome& o) {
   std::string line;
   for (const auto& [model, judged] : o.tally->judged) {
+    if (judged.share() == 1'000'000) continue;
     absl::StrAppend(&line, line.empty() ? " checked  " : ", ", model, " ",
                     reports::ShareText(judged.share()));
   }
@@ -351,11 +356,12 @@ std::string SweepVerdict(const SweepOutcome& o) {
                       kinds == 1 ? " was" : " were", " in the baseline, too");
 }
 
-std::string SweepText(const SweepOutcome& o, const Style& style) {
+std::string SweepText(const SweepOutcome& o, const Style& style, bool verbose) {
   std::string text = CountsLine(o);
   if (o.tally->runs > 0) {
-    absl::StrAppend(&text, SpeedLines(o), FaultsLine(o), MarksLine(o),
-                    ChecksLine(o), JudgedLine(o));
+    if (verbose)
+      absl::StrAppend(&text, SpeedLines(o), MarksLine(o), ChecksLine(o));
+    absl::StrAppend(&text, FaultsLine(o), JudgedLine(o), UntestedLine(o));
   }
   absl::StrAppend(&text, ResultsLine(o));
   for (const ComparedKind& kind : o.kinds) {

@@ -11,7 +11,9 @@
 namespace wringer::cli {
 
 // The statistics, the failure buckets and, as the last line, the verdict.
-std::string SweepText(const SweepOutcome& outcome, const reports::Style& style);
+// `verbose` adds the speed, coverage probes, and how often rules were tested.
+std::string SweepText(const SweepOutcome& outcome, const reports::Style& style,
+                      bool verbose);
 // One document (format wringer-sweep-1).
 std::string SweepJson(const SweepOutcome& outcome);
 // Markdown for the page of a pull request.

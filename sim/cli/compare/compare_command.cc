@@ -287,7 +287,9 @@ class Compare {
     usual_needs_ = std::ssize(usual);
     for (const std::string& list :
          options_.best.empty() ? spec.best : options_.best) {
-      for (const Slice id : absl::StrSplit(list, ',')) {
+      // The name of a row may have a comma: "write, p99".
+      const char separator = reports::FindMeasure(list) ? '\n' : ',';
+      for (const Slice id : absl::StrSplit(list, separator)) {
         const std::optional<Measure> measure = reports::FindMeasure(id);
         if (!measure) {
           return Complain(absl::StrCat("\"", id, "\" is not a measure"),
@@ -374,7 +376,7 @@ class Compare {
     };
     add("--set", options_.settings);
     add("--axis", options_.axes);
-    add("--baseline", options_.baseline);
+    add("--relative-to", options_.baseline);
     add("--where", options_.needs);
     add("--best", options_.best);
     if (!options_.rates.empty()) add("--a-year", {options_.rates});

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <filesystem>
+#include <cstdlib>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +18,7 @@
 #include "sim/cli/load.h"
 #include "sim/cli/reproduce/stop_point.h"
 #include "sim/cli/run/one_run.h"
+#include "sim/cli/start/embedded_files.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
@@ -38,18 +39,6 @@ std::string DefaultStop(const sim::Scenario& scenario) {
       std::max<Nanos>(1, scenario.capsule->at - kBeforeViolation), "ns");
 }
 
-std::string GdbScript() {
-  std::error_code error;
-  // Searches the parent folders for the source tree that contains the build.
-  for (auto folder = OwnPath().parent_path(); !folder.empty() && !error;
-       folder = folder.parent_path()) {
-    const auto script = folder / "scripts" / "gdb" / "wringer.py";
-    if (std::filesystem::exists(script, error)) return script.string();
-    if (folder == folder.root_path()) break;
-  }
-  return "scripts/gdb/wringer.py";
-}
-
 // Replaces this process by gdb, which runs this program. Returns only if gdb
 // could not be started.
 int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
@@ -57,13 +46,16 @@ int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
   const std::string stop =
       options.stop_at.empty() ? DefaultStop(scenario) : options.stop_at;
 
-  std::vector<std::string> words = {"gdb",       "-q",
-                                    "-x",        GdbScript(),
-                                    "--args",    OwnPath().string(),
-                                    "replay",    options.scenario,
-                                    "--seed",    SeedText(seed),
-                                    "--stop-at", stop,
-                                    "--color",   "never"};
+  // The environment carries the script, so that no file is left behind.
+  ::setenv("WRINGER_GDB", std::string(EmbeddedGdbScript()[0].text).c_str(), 1);
+  std::vector<std::string> words = {
+      "gdb",       "-q",
+      "-ex",       "python import os; exec(os.environ['WRINGER_GDB'])",
+      "--args",    OwnPath().string(),
+      "replay",    options.scenario,
+      "--seed",    SeedText(seed),
+      "--stop-at", stop,
+      "--color",   "never"};
   AppendSetFlags(options.settings, &words);
   if (!options.expect) words.push_back("--no-expect");
   std::vector<char*> args;

@@ -1,9 +1,11 @@
 #include "sim/cli/reproduce/stop_point.h"
 
+#include <limits>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "engine/base/check.h"
 #include "engine/settings/units.h"
 #include "sim/cli/reproduce/node_lines.h"
@@ -24,7 +26,9 @@ std::optional<StopPoint> StopPoint::Parse(const std::string& text,
                                           const sim::Scenario& scenario) {
   StopPoint stop(scenario);
   std::uint64_t event = 0;
-  if (absl::SimpleAtoi(text, &event) && event > 0) {
+  // Reports print an event as "#48,123".
+  const std::string digits = absl::StrReplaceAll(text, {{"#", ""}, {",", ""}});
+  if (absl::SimpleAtoi(digits, &event) && event > 0) {
     stop.event_ = event;
     return stop;
   }
@@ -47,6 +51,9 @@ void StopPoint::AfterEvent(const sim::EventRecord& event) {
   if (event.number < event_ || (event_ == 0 && early)) return;
   now_ = event;
   now_.at = at;
+  // `continue` goes on to the next breakpoint, unless the debugger asks for
+  // another event.
+  set_event(std::numeric_limits<std::uint64_t>::max());
   WringerStopHere(this);
 }
 

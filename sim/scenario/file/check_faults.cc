@@ -334,7 +334,7 @@ void CheckFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const std::vector<FaultSpec>& timeline = s.faults.timeline;
   Ids ids;
   for (std::size_t i = 0; i < timeline.size(); ++i) {
-    if (timeline[i].id.empty()) continue;  // the missing id is already reported
+    if (timeline[i].id.empty()) continue;  // already reported
     const std::string path = absl::StrCat("faults.timeline.", i);
     const auto [first, is_new] = ids.emplace(timeline[i].id, i);
     if (!is_new) {

@@ -1,5 +1,6 @@
 #include "engine/settings/dump.h"
 
+#include "absl/strings/str_cat.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/system/system.h"
 
@@ -7,8 +8,10 @@ namespace wringer::sim {
 
 std::string DumpDifferences(const Scenario& scenario) {
   const settings::Table& table = SystemOf(scenario).table();
-  std::string out =
-      settings::DumpDifferences(table, &scenario, table.defaults());
+  // A reader may omit the format, but a file that we write must name it.
+  std::string out = absl::StrCat(
+      "format = ", scenario.format, "\n",
+      settings::DumpDifferences(table, &scenario, table.defaults()));
   const ParseResult read = ParseScenario(out, "short form");
   return read.scenario == scenario ? out : DumpScenario(scenario);
 }

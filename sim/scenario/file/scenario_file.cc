@@ -1,5 +1,6 @@
 #include "sim/scenario/file/scenario_file.h"
 
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -10,6 +11,7 @@
 #include "engine/settings/parse_toml.h"
 #include "engine/settings/passwords.h"
 #include "sim/scenario/file/settings.h"
+#include "sim/scenario/names.h"
 #include "sim/scenario/regions.h"
 #include "sim/system/system.h"
 
@@ -81,6 +83,28 @@ std::vector<CrossCheck> CrossChecks(const System& system) {
   return all;
 }
 
+// Gives each fault without an id the name of its kind: "crash", "crash-2" ...
+void NameFaults(DocValue* document) {
+  DocEntry* const faults = document->Find("faults");
+  DocEntry* const timeline = faults ? faults->value.Find("timeline") : nullptr;
+  if (timeline == nullptr) return;
+  std::set<std::string> taken;
+  for (const DocValue& row : timeline->value.items) {
+    if (const DocEntry* id = row.Find("id")) taken.insert(id->value.text);
+  }
+  for (DocValue& row : timeline->value.items) {
+    if (!row.is_table() || row.Find("id") != nullptr) continue;
+    const DocEntry* const kind = row.Find("do");
+    const bool known = kind && FindName<FaultKind>(kind->value.text);
+    const std::string stem = known ? kind->value.text : "fault";
+    std::string id = stem;
+    for (int n = 2; !taken.insert(id).second; ++n) {
+      id = absl::StrCat(stem, "-", n);
+    }
+    row.entries.push_back({"id", row.span, DocValue::String(id, row.span)});
+  }
+}
+
 // Null, with an error, if this program lacks the system that is named.
 const System* SystemNamedIn(const DocValue& document, DiagnosticLog* log) {
   const DocEntry* const entry = document.Find("system");
@@ -146,9 +170,11 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
         DiagnosticsToShow(log, /*malformed=*/true, text, file, options);
     return result;
   }
+  NameFaults(&document);
   for (std::size_t i = 0; i < options.settings.size(); ++i) {
     ApplySetting(system->table(), options.settings[i],
                  static_cast<std::uint32_t>(i) + 1, &document, &log);
+    NameFaults(&document);
   }
   Scenario scenario;
   Bind(system->table(), document, &scenario, &log);

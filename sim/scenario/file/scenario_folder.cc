@@ -61,7 +61,7 @@ ParseResult LoadScenario(const std::string& path, const ParseOptions& options) {
   d.help = absl::IsFailedPrecondition(text.status())
                ? absl::StrCat("`wringer scenario list ", path,
                               "` shows its files; `wringer sweep` runs all")
-               : "`wringer scenario list` shows what there is";
+               : std::string(kWhereScenariosAre);
   result.diagnostics.push_back(std::move(d));
   return result;
 }

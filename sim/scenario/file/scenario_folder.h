@@ -12,6 +12,11 @@
 
 namespace wringer::sim {
 
+// The remedy for a scenario that does not exist.
+inline constexpr Slice kWhereScenariosAre =
+    "`wringer init` writes a first scenario, and `wringer init gallery` those "
+    "that the documents name";
+
 // Reads a scenario from a file. An unreadable file is reported as a diagnostic.
 ParseResult LoadScenario(const std::string& path,
                          const ParseOptions& options = {});

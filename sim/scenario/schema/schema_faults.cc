@@ -1,6 +1,9 @@
 // The keys of [faults]: the timeline and its triggers. Which keys a fault takes
 // depends on its kind.
 
+#include <utility>
+
+#include "absl/strings/str_cat.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
@@ -99,16 +102,49 @@ Field WhenField() {
   return f;
 }
 
+// What other tools call our faults, and how to write that here.
+constexpr std::pair<Slice, Slice> kUsualWords[] = {
+    {"kill",
+     "write do = \"crash\" to kill the process, or \"power-loss\" for the "
+     "machine"},
+    {"restart",
+     "write do = \"crash\", for = \"1s\": the node starts again after that "
+     "time"},
+    {"reboot",
+     "write do = \"power-loss\", for = \"1s\": the node starts again after "
+     "that time"},
+    {"stop",
+     "write do = \"crash\" to kill the process, or \"pause\" to suspend it"},
+    {"start", "give the crash a `for`, or end it with do = \"heal\""},
+    {"isolate", "write do = \"partition\", isolate = \"n1\""},
+    {"delay", "write do = \"link\", with `delay`"},
+    {"drop", "write do = \"link\", with `loss`"},
+    {"skew", "write do = \"clock-step\", or \"clock-drift\""},
+    {"corrupt", "write do = \"bit-rot\", or \"bad-sector\""},
+};
+
+struct FaultKindCodec : ChoiceCodec<FaultKind> {
+  static void Read(const DocValue& value, const Field& field, FaultKind* out,
+                   DiagnosticLog* log) {
+    for (const auto& [word, help] : kUsualWords) {
+      if (!value.is_string() || value.text != word) continue;
+      log->Error(value.span, absl::StrCat("unknown fault \"", word, "\""),
+                 std::string(help));
+      return;
+    }
+    ChoiceCodec::Read(value, field, out, log);
+  }
+};
+
 const std::vector<Field>& CommonFields() {
   using S = FaultSpec;
   static const std::vector<Field> kFields = {
-      Value<TextCodec, &S::id>("id", "unique; used by ledger, shrinker, report",
-                               "\"cut\"")
-          .Required(),
+      Value<TextCodec, &S::id>(
+          "id", "a unique name; unset: its kind, as crash, crash-2", "\"cut\""),
       Value<AtCodec, &S::trigger>("at", "when, in simulated time", "\"2s\""),
       WhenField(),
-      Value<ChoiceCodec<FaultKind>, &S::kind>("do", "the kind of fault",
-                                              "\"partition\"")
+      Value<FaultKindCodec, &S::kind>("do", "the kind of fault",
+                                      "\"partition\"")
           .Required(),
       Value<TargetListCodec, &S::nodes>("node", "the nodes to hit",
                                         "\"leader\"")

@@ -420,8 +420,7 @@ const Table& CommonTable() {
   using S = Scenario;
   static const Table kTable = Section<S>(
       "The file itself.",
-      {Value<FormatCodec, &S::format>("format", "version of the format")
-           .Required(),
+      {Value<FormatCodec, &S::format>("format", "version of the format"),
        Value<Maybe<TextCodec>, &S::system>(
            "system", "the system under test; unset: that of the program",
            "\"kv\""),

@@ -37,6 +37,7 @@ foreach(
   cases
   causes
   stories
+  first_steps
   histories
   one_failure
   options

@@ -140,7 +140,7 @@ class Streams(InScratch):
 
 class Help(unittest.TestCase):
     def test_every_command_has_examples_with_its_own_options(self):
-        top = wringer("--help").stdout.lower().partition("subcommands:")[2]
+        top = wringer("--help").stdout.partition("To begin:")[0]
         commands = re.findall(r"(?m)^  ([a-z]+) ", top)
         self.assertGreater(len(commands), 12)
         for command in commands:

@@ -51,7 +51,7 @@ class Score(unittest.TestCase):
         self.assertEqual(doc["effort"]["runs_p95"], runs[2])
 
     def again(self, row, setting):
-        model = [] if row["model"] == "any" else ["--model", row["model"]]
+        model = [] if row["model"] == "any" else ["--replication", row["model"]]
         done = wringer("run", "--swarm", *model, "--seed", row["seed"],
                        "--set", setting, "--json", "--no-keep")
         return json.loads(done.stdout)

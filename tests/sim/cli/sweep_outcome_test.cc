@@ -43,7 +43,7 @@ class SweepOutcomeTest : public testing::Test {
   std::string Text() const {
     reports::Style style;
     style.ascii = true;
-    return SweepText(outcome_, style);
+    return SweepText(outcome_, style, /*verbose=*/false);
   }
   bool Says(const std::string& words) const {
     return Text().find(words) != std::string::npos;
@@ -109,7 +109,7 @@ TEST_F(SweepOutcomeTest, RunsThatTestedNothingDoNotPass) {
 TEST_F(SweepOutcomeTest, ACheckThatNeverHadAnythingToCheckIsNamed) {
   AddRun("", &tally_);
   EXPECT_TRUE(Says("1 of 2 tested")) << Text();
-  EXPECT_TRUE(Says("in no run: converges")) << Text();
+  EXPECT_TRUE(Says("untested converges")) << Text();
   EXPECT_NE(SweepJson(outcome_).find("\"converges\":{\"runs\":1,\"tested\":0}"),
             std::string::npos);
   EXPECT_NE(SweepPage(outcome_, ".").find("anything to check: converges."),

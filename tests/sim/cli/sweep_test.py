@@ -70,7 +70,7 @@ class Results(InScratch):
     def test_the_summary_says_how_fast_it_was(self):
         done = self.sweep(self.tiny, "--seeds", "1..4")
         self.assertEqual(done.returncode, 0, done.stderr)
-        for words in ("runs/s", "events/s", "x real time", "marks", "faults"):
+        for words in ("runs/s", "events/s", "x real time", "probes", "rules"):
             self.assertIn(words, done.stdout)
 
     def test_runs_are_counted_and_numbers_of_runs_are_kept_to(self):
@@ -106,7 +106,7 @@ class Results(InScratch):
 
 class NotTested(InScratch):
     def test_a_setting_that_the_swarm_always_changes_is_no_pass(self):
-        words = ["--swarm", "--model", "primary_backup", "--set",
+        words = ["--swarm", "--replication", "primary_backup", "--set",
                  "cluster.groups=3", "--set", "run.length=2s", "--set",
                  "run.length=1s"]
         done = self.sweep(*words, "--runs", "2")
@@ -391,12 +391,12 @@ class Kinds(InScratch):
     def test_seeds_of_a_swarm_are_drawn_again(self):
         seeds = self.path("a file of seeds")
         bug = ["--set", 'mutants=["raft_truncates_always"]']
-        swarm = ["--swarm", "--model", "raft"]
+        swarm = ["--swarm", "--replication", "raft"]
         self.sweep(*swarm, *bug, "--seeds", "1..8", "--corpus", seeds)
         with open(seeds, encoding="utf-8") as file:
             kept = [line for line in file if not line.startswith("#")]
         self.assertTrue(kept)
-        self.assertIn(" --swarm --model raft --set ", kept[0])
+        self.assertIn(" --swarm --replication raft --set ", kept[0])
         for verb in ("verify", "prune"):
             done = house.wringer("corpus", verb, "--seeds-file", seeds)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -265,6 +265,16 @@ class Debugger(InScratch):
         self.assertEqual(set(re.findall(r"#\d+  (n\d)  ", done.stdout)), {"n2"})
         self.assertIn("#110  checkpoint", done.stdout)
 
+    def test_continue_goes_on_to_the_verdict(self):
+        done = subprocess.run(
+            [house.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "100"],
+            input="help wr\ncontinue\n", capture_output=True, text=True, timeout=600,
+            cwd=self.folder, check=False)
+        if "stopped: event" not in done.stdout:
+            self.skipTest("gdb cannot run the program here")
+        self.assertIn("wr goto EVENT", done.stdout)
+        self.assertIn("PASS", done.stdout)
+
     def test_a_time_counts_from_the_end_of_the_preload(self):
         done = subprocess.run(
             [house.WRINGER, "replay", self.tiny, "--seed", "1", "--gdb", "--stop-at", "1ns",

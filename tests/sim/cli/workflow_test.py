@@ -98,7 +98,7 @@ class Asks(unittest.TestCase):
 
     def test_every_command_and_flag_of_wringer_is_known(self):
         top = wringer("--help").stdout
-        commands = set(re.findall(r"^  (\w+)\s", top.split("Subcommands:")[1],
+        commands = set(re.findall(r"^  (\w+)\s", top,
                                   re.MULTILINE))
         self.assertIn("sweep", commands)
         seen = 0

@@ -57,14 +57,14 @@ std::map<std::int32_t, std::vector<std::uint64_t>> LogsOf(const Scene& scene) {
   return logs;
 }
 
-class Scene : public testing::TestWithParam<ReplicationModel> {};
+class SceneOfRun : public testing::TestWithParam<ReplicationModel> {};
 
-TEST_P(Scene, ARecordedRunIsTheSameRun) {
+TEST_P(SceneOfRun, ARecordedRunIsTheSameRun) {
   const Scenario scenario = With(GetParam());
   EXPECT_EQ(SceneJson(scenario).result.digest, MustRun(scenario).digest);
 }
 
-TEST_P(Scene, EveryMessageEndsAfterItWasSent) {
+TEST_P(SceneOfRun, EveryMessageEndsAfterItWasSent) {
   const Recorded recorded = SceneJson(With(GetParam()));
   ASSERT_FALSE(recorded.scene.messages.empty());
   std::int64_t before = recorded.scene.messages.front().sent_ns;
@@ -75,7 +75,7 @@ TEST_P(Scene, EveryMessageEndsAfterItWasSent) {
   }
 }
 
-TEST_P(Scene, RequestsAndAnswersNameTheirOperations) {
+TEST_P(SceneOfRun, RequestsAndAnswersNameTheirOperations) {
   const Recorded recorded = SceneJson(With(GetParam()));
   std::set<std::uint64_t> called;
   for (const reports::Operation& op : recorded.result.history.ops()) {
@@ -92,7 +92,7 @@ TEST_P(Scene, RequestsAndAnswersNameTheirOperations) {
   EXPECT_GT(called.size(), 10u);
 }
 
-INSTANTIATE_TEST_SUITE_P(Models, Scene,
+INSTANTIATE_TEST_SUITE_P(Models, SceneOfRun,
                          testing::Values(ReplicationModel::kPrimaryBackup,
                                          ReplicationModel::kRaft,
                                          ReplicationModel::kQuorum),

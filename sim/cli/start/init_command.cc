@@ -1,0 +1,88 @@
+// wringer init: writes a first scenario, or the whole gallery.
+#include <filesystem>
+#include <system_error>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "engine/base/suggest.h"
+#include "sim/campaign/sweep/files.h"
+#include "sim/cli/commands.h"
+#include "sim/cli/start/embedded_files.h"
+#include "sim/cli/terminal.h"
+
+namespace wringer::cli {
+namespace {
+
+bool IsThere(const std::filesystem::path& path) {
+  std::error_code error;
+  return std::filesystem::exists(std::filesystem::symlink_status(path, error));
+}
+
+int WriteFirst(Slice source, const std::string& path) {
+  if (IsThere(path)) {
+    return Complain(absl::StrCat("\"", path, "\" exists already"),
+                    "choose another name with -o FILE");
+  }
+  const auto all = EmbeddedScenarios();
+  const auto file = absl::c_find_if(
+      all, [source](const EmbeddedFile& one) { return one.path == source; });
+  WR_CHECK(file != all.end());
+  const absl::Status written = WriteFile(path, file->text);
+  if (!written.ok()) {
+    return Complain(
+        written.message(),
+        "give -o a file in a directory that exists and can be written");
+  }
+  Out(absl::StrCat("Wrote ", path,
+                   ". Its comments say what to try. To run it:\n  ",
+                   ProgramName(), " ", ShellQuoted(path), "\n"));
+  return kHeld;
+}
+
+// The files get the paths that they have in the source tree, so that the
+// commands of the documents work as they stand.
+int WriteGallery(const std::filesystem::path& folder) {
+  std::size_t kept = 0;
+  for (const EmbeddedFile& file : EmbeddedScenarios()) {
+    const std::filesystem::path path = folder / std::string(file.path);
+    if (IsThere(path)) {
+      ++kept;
+      continue;
+    }
+    absl::Status status = MakeFolder(path.parent_path());
+    if (status.ok()) status = WriteFile(path, file.text);
+    if (!status.ok()) {
+      return Complain(status.message(),
+                      "give -o a directory that can be written");
+    }
+  }
+  Out(absl::StrCat(
+      "Wrote ", Plural(EmbeddedScenarios().size() - kept, "file"), " into ",
+      (folder / "scenarios").string(), " and ",
+      (folder / "sim/programs").string(),
+      kept == 0 ? "" : absl::StrCat("; kept ", kept, " that were there"),
+      ". To see them by topic:\n  ", ProgramName(), " scenario list ",
+      ShellQuoted((folder / "scenarios/gallery").string()), "\n"));
+  return kHeld;
+}
+
+}  // namespace
+
+int Init(const CommonOptions&, const InitOptions& options) {
+  if (options.what == "gallery") return WriteGallery(options.output);
+  // `init mine.toml` needs no -o.
+  const bool named = options.what.ends_with(".toml") && options.output.empty();
+  const std::string path = named                    ? options.what
+                           : options.output.empty() ? "first.toml"
+                                                    : options.output;
+  if (named || options.what == "kv")
+    return WriteFirst("scenarios/first.toml", path);
+  if (options.what == "programs")
+    return WriteFirst("sim/programs/first.toml", path);
+  return Complain(absl::StrCat("init cannot write \"", options.what, "\""),
+                  WithSuggestion(options.what, {"kv", "programs", "gallery"},
+                                 "known: kv, programs, gallery"));
+}
+
+}  // namespace wringer::cli

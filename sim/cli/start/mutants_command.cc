@@ -1,0 +1,66 @@
+// wringer mutants: lists the planted bugs.
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/planted.h"
+#include "reports/history/json_writer.h"
+#include "sim/cli/commands.h"
+#include "sim/cli/terminal.h"
+
+namespace wringer::cli {
+namespace {
+
+std::string MutantsJson(const std::vector<MutantInfo>& mutants) {
+  std::string out;
+  reports::JsonWriter json(&out);
+  json.Object().Field("format", "wringer-mutants-1").Key("mutants").Array();
+  for (const MutantInfo& one : mutants) {
+    json.Object().Field("name", one.name).Field("source", one.source);
+    json.Field("about", one.about).End();
+  }
+  json.End().End();
+  return out + "\n";
+}
+
+std::string MutantsText(const std::vector<MutantInfo>& mutants,
+                        const reports::Style& style) {
+  std::string out;
+  for (const MutantInfo& one : mutants) {
+    absl::StrAppend(
+        &out, style.Paint(reports::Color::kBold, one.name),
+        one.source == "house" ? "" : absl::StrCat("   as in ", one.source),
+        "\n");
+    for (const std::string& line :
+         reports::Fold(one.about, style.Columns() - 4)) {
+      absl::StrAppend(&out, "    ", line, "\n");
+    }
+  }
+  return absl::StrCat(out, "\nTo hunt one:\n  ", ProgramName(),
+                      " score --mutant ", mutants[0].name, "\n");
+}
+
+}  // namespace
+
+int ListMutants(const CommonOptions& common, const MutantsOptions& options) {
+  const std::string word = absl::AsciiStrToLower(options.word);
+  std::vector<MutantInfo> mutants;
+  for (std::size_t i = 0; i < kAllMutants; ++i) {
+    const MutantInfo& one = Info(Mutant(i));
+    const std::string all =
+        absl::StrCat(one.name, " ", one.source, " ", one.about);
+    if (absl::StrContains(absl::AsciiStrToLower(all), word))
+      mutants.push_back(one);
+  }
+  if (mutants.empty()) {
+    return Complain(
+        absl::StrCat("no planted bug mentions \"", options.word, "\""),
+        "leave the word out to see all");
+  }
+  Out(common.json ? MutantsJson(mutants)
+                  : MutantsText(mutants, StyleFor(common, 1)));
+  return kHeld;
+}
+
+}  // namespace wringer::cli

@@ -1,0 +1,86 @@
+"""What a new user types: it works, or the error says what to type instead.
+
+Usage: first_steps_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import json
+import re
+import sys
+import unittest
+
+import house
+from house import InScratch, wringer
+
+CRASHES = """name = "no ids, no format"
+[run]
+length = "300ms"
+[faults]
+timeline = [
+  { at = "50ms", do = "crash", node = "n2", for = "10ms" },
+  { at = "100ms", do = "crash", node = "n2", for = "10ms" },
+  { id = "crash-2", at = "200ms", do = "pause", node = "n3", for = "10ms" },
+]
+"""
+
+
+class FirstSteps(InScratch):
+    def call(self, code, *words):
+        done = wringer(*words, cwd=self.folder)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def test_init_writes_scenarios_that_are_valid_and_replaces_none(self):
+        self.call(0, "init")
+        self.assertIn("PASS", self.call(0, "first.toml"))
+        self.assertIn("-o FILE", self.call(2, "init", "programs"))
+        self.call(0, "init", "programs", "-o", "redis.toml")
+        self.call(0, "scenario", "check", "redis.toml")
+
+    def test_the_gallery_is_inside_the_program(self):
+        path = "scenarios/gallery/async-failover.toml"
+        self.assertIn("init gallery", self.call(2, path))
+        self.call(0, "init", "gallery")
+        with open(f"{house.SOURCE}/{path}", encoding="utf-8") as original, \
+                open(self.path(path), encoding="utf-8") as copy:
+            self.assertEqual(copy.read(), original.read())
+        self.assertIn("Wrote 0 files", self.call(0, "init", "gallery"))
+
+    def test_a_fault_without_an_id_is_named_after_its_kind(self):
+        path = self.write("crashes.toml", CRASHES)
+        dump = self.call(0, "scenario", "dump", path, "--set", "faults.timeline.crash-3.at=120ms")
+        self.assertEqual(re.findall(r'id = "(.*?)", at = "(.*?)"', dump),
+                         [("crash", "50ms"), ("crash-3", "120ms"), ("crash-2", "200ms")])
+        self.assertIn("format = 1", dump)
+
+    def test_a_listed_mutant_and_a_printed_bucket_are_valid_input(self):
+        [listed] = json.loads(self.call(0, "mutants", "ack_before_sync", "--json"))["mutants"]
+        said = self.call(1, "sweep", self.tiny, "--mutant", listed["name"], "--seeds", "2")
+        bucket = re.search(r"(\S+)   seen", said)[1]
+        for name in bucket, f"results/latest/findings/{bucket}":
+            self.assertIn("same verdict", self.call(1, "replay", name))
+
+    def test_a_printed_design_is_valid_input(self):
+        self.call(0, "scenario", "check", self.tiny, "--set", "replication.model=primary-backup")
+        self.call(0, "scenario", "dump", "--swarm", "--replication", "primary-backup", "--seed", "1")
+
+    def test_usual_words_get_the_right_hint(self):
+        for words, hint in ((["run", self.tiny, "--seeds", "1..9"], "`sweep` runs many"),
+                            (["sweep", "--swarm", "--model", "raft"], "--replication"),
+                            (["sweep", self.tiny, "--ledger"], "an option of run, replay"),
+                            (["minimize", self.tiny], '"shrink"')):
+            self.assertIn(hint, self.call(2, *words))
+        for word in "kill", "restart":
+            path = self.write("usual.toml", CRASHES.replace('"pause"', f'"{word}"'))
+            self.assertIn('write do = "crash"', self.call(2, path))
+
+    def test_help_begins_with_init_and_ends_with_the_maintainers(self):
+        commands = re.findall(r"(?m)^  ([a-z]+)  ", self.call(0, "--help"))
+        self.assertEqual((commands[0], commands[-1]), ("init", "score"))
+
+    def test_internal_detail_needs_v(self):
+        for words in ["run", self.tiny], ["sweep", self.tiny, "--seeds", "1"]:
+            self.assertNotIn("events", self.call(0, *words))
+            self.assertIn("events", self.call(0, *words, "-v"))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
