@@ -38,7 +38,7 @@ function resultOfFile({ open, result }) {
 
 function resultOfDesign(lab, task) {
   const design = { ...designOfLab(lab), ...task.go };
-  const look = { design, scene: sceneOf(design), time: task.time ?? kLength, tried: new Set([1400, 1500, 1600]) };
+  const look = { design, scene: sceneOf(design), time: task.time ?? kLength, tried: new Set() };
   if (task.text.startsWith('Run 40')) {
     const harms = Array.from({ length: 40 }, (_, i) => harmOf(sceneOf({ ...design, seed: i + 1 })));
     look.seeds = { bad: harms.filter(Boolean).length, all: harms.length };
@@ -62,7 +62,7 @@ const lessons = {
   forgetful: [lost, safe],
   'last-writer': [lost, safe],
   moving: [/no group owns them/, safe, /both own/],
-  find: [/^[1-9] of 40/, /other contents/, /all copies agree/],
+  find: [/^[1-9] of 40/, /different entries/, /all copies agree/],
 };
 
 for (const lab of kLabs) {

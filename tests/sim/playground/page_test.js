@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { root, serve, wringer } from './site.js';
+import { folder, root, serve, wringer } from './site.js';
 
 const require = createRequire(join(root, 'tests/reports/viewer/package.json'));
 const { chromium } = require('playwright-core');
@@ -40,6 +40,27 @@ const says = (page, words) => page.waitForFunction(
   (text) => new RegExp(text).test(document.querySelector('h1').textContent), words, { timeout: 20_000 });
 const name = (text) => `[aria-label="${text}"]`;
 const bothLinks = 'link:n1-n2@800+1200,link:n1-n3@800+1200';
+
+test('the page that is one file runs the simulator without a server', async () => {
+  const page = await (await browser.newContext({ offline: true })).newPage();
+  page.on('pageerror', (error) => problems.push(String(error)));
+  await page.goto(`file://${join(folder, 'playground.html')}`);
+  await page.locator('.try button').nth(1).click();
+  await page.waitForSelector('h1 .bad', { timeout: 120_000 });
+  await page.getByText('Open a scenario …').click();
+  await page.getByText('gallery/torn-wal.toml').waitFor();
+});
+
+test('on a phone, a task shows its picture, and the next lab gets the focus', async () => {
+  const page = await open('', { viewport: { width: 375, height: 667 }, hasTouch: true, isMobile: true });
+  assert.equal(await page.textContent(name('Cut the power of n1')), 'unplug');
+  await page.locator('.try button').nth(2).tap();
+  await page.waitForSelector('.try li:nth-child(3).done');
+  await page.waitForFunction(() => Math.abs(document.querySelector('main').getBoundingClientRect().top) < 2);
+  await page.getByText('Show it now').tap();
+  await page.getByText('Next lab').tap();
+  await page.waitForFunction(() => document.activeElement.textContent === 'What does waiting cost?');
+});
 
 test('two failures must meet before a write is lost', async () => {
   const page = await open();

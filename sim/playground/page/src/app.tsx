@@ -103,6 +103,12 @@ function useDrop(open: (file: FileRun) => void) {
   }, []);
 }
 
+// On a narrow screen the lab stands below the picture.
+function bringPictureIntoView() {
+  const main = document.querySelector('main:not([hidden])')!;
+  if (main.getBoundingClientRect().top < 0) main.scrollIntoView({ behavior: still.matches ? 'auto' : 'smooth' });
+}
+
 function besideNode({ boxes, width }: Places) {
   const box = boxes.get('n1')!;
   const left = box.x + box.w + 36;
@@ -197,6 +203,7 @@ export function App({ runs }: { runs: Runs }) {
     player.seek(kFirstView);
   });
   const showTask = useAction((task: Task) => {
+    requestAnimationFrame(bringPictureIntoView);
     if (task.open) return setFile(task.open);
     setFile(undefined);
     const first = task.go.faults?.find((fault) => fault.kind === 'power') ?? task.go.faults?.[0];

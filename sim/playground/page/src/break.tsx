@@ -34,7 +34,7 @@ export function Break({ name, narrow, design, scene, add, remove }: Breaking & {
         <button type="button" aria-label={`Undo: ${kFaults[last.kind].now(whoText(last))}`} onClick={() => remove(last)}>undo</button>
       ) : (
         <button type="button" aria-label={`Cut the power of ${name}`} onClick={() => add('power', name)}>
-          {narrow ? 'off' : 'cut power'}
+          {narrow ? 'unplug' : 'cut power'}
         </button>
       )}
       <select aria-label={`Other faults of ${name}`} value="" onChange={(e) => choose(e.currentTarget.value)}>
@@ -101,7 +101,7 @@ export function BreakMore(props: Breaking) {
       ))}
       {scene.nodes.length > 1 && (
         <button type="button" class="allcut" onClick={() => (all ? remove(all) : add('power', 'all'))}>
-          {all ? 'undo' : places.phone ? 'all off' : 'cut all power'}
+          {all ? 'undo' : places.phone ? 'unplug all' : 'cut all power'}
         </button>
       )}
       {moves && (

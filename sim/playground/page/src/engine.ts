@@ -25,6 +25,7 @@ async function load(download: Promise<Response>): Promise<WebAssembly.Module> {
 }
 
 export class Engine {
+  private readonly newWorker: () => Worker;
   private program?: WebAssembly.Module;
   private readonly idle: Worker[] = [];
   private readonly busy = new Map<Worker, Waiting>();
@@ -33,7 +34,8 @@ export class Engine {
   private broken?: Error;  // the program could not be loaded
 
   // `ask` may be called at once; runs begin when the program has loaded.
-  constructor(download: Promise<Response>) {
+  constructor(download: Promise<Response>, newWorker: () => Worker) {
+    this.newWorker = newWorker;
     load(download).then((program) => {
       this.program = program;
       const cores = navigator.hardwareConcurrency || 2;
@@ -46,7 +48,7 @@ export class Engine {
   }
 
   private start() {
-    const worker = new Worker(new URL('./worker.ts', import.meta.url), { type: 'module' });
+    const worker = this.newWorker();
     worker.postMessage(this.program);
     worker.onmessage = ({ data }: MessageEvent<Reply>) => {
       const job = this.busy.get(worker);

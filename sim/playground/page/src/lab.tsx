@@ -1,6 +1,6 @@
 // The lab beside the picture: question, guess, things to try, explanation.
 import { memo } from 'preact/compat';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { kLabs, type Task } from './labs.ts';
 
 export interface Progress { guess?: number; results: (string | undefined)[]; shown?: boolean }
@@ -19,6 +19,9 @@ export const LabPanel = memo(({ lab: number, progress, open, guess, show }: Prop
   const tried = lab.tasks.every((_, i) => progress.results[i] !== undefined);
   const explained = asked === number || (tried && progress.guess !== undefined);
   const next = kLabs[number + 1];
+  // The button disappears with its lab, so the focus moves to the new title.
+  const title = useRef<HTMLHeadingElement>(null);
+  const openNext = () => { open(number + 1); title.current!.focus(); };
   return (
     <aside class="lab" aria-label="Lab">
       <label class="quiet">Lab
@@ -26,7 +29,7 @@ export const LabPanel = memo(({ lab: number, progress, open, guess, show }: Prop
           {kLabs.map((l, i) => <option key={l.id} value={i}>{i + 1}. {l.name}</option>)}
         </select>
       </label>
-      <h2>{lab.name}</h2>
+      <h2 ref={title} tabIndex={-1}>{lab.name}</h2>
       {lab.text.map((text) => <p key={text}>{text}</p>)}
       <fieldset>
         <legend>Before you try: {lab.question}</legend>
@@ -55,7 +58,7 @@ export const LabPanel = memo(({ lab: number, progress, open, guess, show }: Prop
         <div class="why" role="status">
           <h3>{progress.guess === undefined ? 'Why?' : progress.guess === lab.right ? 'You were right. Why?' : 'Not quite. Why?'}</h3>
           {lab.why.map((text) => <p key={text}>{text}</p>)}
-          {next && <p><button type="button" onClick={() => open(number + 1)}>Next lab: {next.name}</button></p>}
+          {next && <p><button type="button" onClick={openNext}>Next lab: {next.name}</button></p>}
         </div>
       ) : (
         <p class="quiet">

@@ -156,7 +156,8 @@ export const kLabs: Lab[] = [
       {
         text: 'Drag the power failure along the time line. When does it cost nothing?',
         go: { rule: 'leader', faults: [...both, power('n1', 2200)] },
-        done: (look) => cuts(look) === 2 && look.tried.size >= 3,
+        done: (look) => cuts(look) === 2 && (look.tried.size >= 3
+          || (off(look, 'n1') && look.design.rule === 'leader' && look.scene.lost.size === 0)),
         result: () => 'Only while the copies do not lag behind. The longer they lag, the more is lost.',
       },
       {
