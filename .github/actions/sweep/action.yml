@@ -1,0 +1,73 @@
+# Sweeps the scenarios of another repository (guides/ci.md).
+name: Wringer sweep
+description: Runs scenarios with many seeds, and fails for failures that the main branch did not have.
+
+inputs:
+  scenarios:
+    description: Files or folders, separated by spaces
+    default: scenarios/
+  duration:
+    description: Real time to sweep
+    default: 3min
+  arguments:
+    description: More flags of `wringer sweep`
+    default: ""
+  program:
+    description: A program of your own that uses the library. If empty, the release is downloaded
+    default: ""
+  name:
+    description: Names the baseline and the artifact. Each sweep of a repository needs its own
+    default: wringer
+
+runs:
+  using: composite
+  steps:
+    - name: Download Wringer
+      if: inputs.program == ''
+      shell: bash
+      env:
+        GH_TOKEN: ${{ github.token }}
+        REPOSITORY: ${{ github.action_repository }}
+        TAG: ${{ github.action_ref }}
+      run: |
+        mkdir -p "$RUNNER_TEMP/wringer"
+        gh release download "$TAG" --repo "$REPOSITORY" --pattern 'wringer-*-linux-x86_64.tar.gz' --output - |
+          tar xz --strip-components=1 -C "$RUNNER_TEMP/wringer"
+
+    - name: Restore the baseline
+      uses: actions/cache/restore@v4
+      with:
+        path: .wringer/baseline
+        key: ${{ inputs.name }}-baseline-${{ github.sha }}
+        restore-keys: ${{ inputs.name }}-baseline-
+
+    - name: Sweep
+      shell: bash
+      env:
+        PROGRAM: ${{ inputs.program }}
+        SCENARIOS: ${{ inputs.scenarios }}
+        DURATION: ${{ inputs.duration }}
+        ARGUMENTS: ${{ inputs.arguments }}
+        WRINGER_BRANCH: ${{ github.ref_name }}
+        WRINGER_MAIN_BRANCH: ${{ github.event.repository.default_branch }}
+      run: |
+        read -ra words <<< "$SCENARIOS $ARGUMENTS"
+        WRINGER=${PROGRAM:-$RUNNER_TEMP/wringer/bin/wringer} \
+          "$GITHUB_ACTION_PATH/../../../scripts/ci/wringer-ci" "${words[@]}" --for "$DURATION" --github
+
+    - name: Save the baseline
+      if: always() && github.ref_name == github.event.repository.default_branch
+      uses: actions/cache/save@v4
+      with:
+        path: .wringer/baseline
+        key: ${{ inputs.name }}-baseline-${{ github.sha }}-${{ github.run_attempt }}
+
+    - name: Attach pages and capsules
+      if: always()
+      uses: actions/upload-artifact@v4
+      with:
+        name: ${{ inputs.name }}-findings
+        path: |
+          wringer-findings/
+          junit.xml
+        if-no-files-found: ignore

@@ -1,0 +1,51 @@
+# A tag such as v0.2.0 makes a release, with the files of scripts/release.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    runs-on: ubuntu-latest
+    # The oldest system that we support, because programs run on newer ones.
+    container: debian:bookworm
+    timeout-minutes: 180
+    steps:
+      # Before the checkout, so that it is a git checkout and not a copy.
+      - name: Install git
+        run: |
+          apt-get -q update
+          apt-get -q -y install --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - name: Trust the checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+
+      - name: Test
+        run: scripts/test
+      - name: Pack
+        run: scripts/release --tag "$GITHUB_REF_NAME"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: build/dist
+
+  publish:
+    needs: build
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+      - name: Publish
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --notes-file NOTES.txt ./*

@@ -1,0 +1,10 @@
+# Sweeps the scenarios of a repository on GitLab (guides/ci.md).
+wringer:
+  image: $CI_REGISTRY_IMAGE/wringer:0.2.0
+  variables: {WRINGER_BRANCH: $CI_COMMIT_BRANCH, WRINGER_MAIN_BRANCH: $CI_DEFAULT_BRANCH}
+  script: wringer-ci scenarios/ --for 3min
+  cache: {key: wringer-baseline, paths: [.wringer/baseline], when: always}
+  artifacts:
+    when: always
+    paths: [wringer-findings]
+    reports: {junit: junit.xml}
