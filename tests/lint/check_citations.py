@@ -6,7 +6,8 @@ which tells of earlier versions:
 * a cited file exists: `engine/wal/log_format.h` at the top of the tree, a .md
   file without a folder beside the text or at the top, other names anywhere;
 * a section number behind the name of a document is in one of its headings;
-* a code (three letters and a number) is explained: it is in a .md or .def file, too.
+* a code (three letters and a number) is explained: it is in a .md or .def file, too;
+* a link of a document leads to a file of the tree, and to a heading of that file.
 """
 import ast
 import collections
@@ -17,7 +18,7 @@ import tokenize
 import check_violations
 import house
 
-FOLDERS = (*house.TOP_FOLDERS, "scenarios", "scripts", ".ci", ".github")
+FOLDERS = (*house.TOP_FOLDERS, "guides", "scenarios", "scripts", ".ci", ".github")
 SLASH_SUFFIXES = (".h", ".cc", ".def", ".ts", ".tsx", ".js")
 HASH_SUFFIXES = (".toml", ".cmake", ".sh", ".yml")
 
@@ -32,6 +33,8 @@ SECTION = re.compile(r"`?,?[\s/#]+(?:section )?([A-Z]?\d+(?:\.\d+)*)\b")
 CODE = re.compile(r"(?<![\w-])(?:I-[A-Z]{3,}|[A-Z]{3}-\d\d)(?![\w-])")
 # Names of standards look like codes.
 STANDARD = re.compile(r"(?:UTF|ISO|RFC|CRC|SHA)-")
+LINK = re.compile(r"\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)")
+FENCED = re.compile(r"(?ms)^```.*?^```")
 WAY_OUT = "cite what exists, or say here what it said"
 
 
@@ -142,6 +145,25 @@ def find_codes(tree, text):
                           "here what it means")
 
 
+def anchors_of(page):
+    """The names that GitHub gives to the headings of a document."""
+    headings = re.findall(r"(?m)^#+ (.*)", FENCED.sub("", house.read(page)))
+    return {re.sub(r"[^\w -]", "", text.lower()).replace(" ", "-") for text in headings}
+
+
+def find_links(file, text):
+    """(match, finding) of links that lead nowhere."""
+    if file.suffix != ".md":
+        return
+    for match in LINK.finditer(FENCED.sub(lambda code: " " * len(code[0]), text)):
+        path, anchor = match.groups()
+        target = file.parent / path if path else file
+        if not target.exists():
+            yield match, f"the link to {path} leads nowhere: {WAY_OUT}"
+        elif anchor and target.suffix == ".md" and anchor not in anchors_of(target):
+            yield match, f"{target.name} has no heading #{anchor}: {WAY_OUT}"
+
+
 def main():
     root = house.parse_root(__doc__).root
     findings = house.Findings(root)
@@ -156,7 +178,8 @@ def main():
         for offset, part in prose(file, text):
             for match, finding in (*find_paths(tree, part),
                                    *find_names(tree, file, part),
-                                   *find_codes(tree, part)):
+                                   *find_codes(tree, part),
+                                   *find_links(file, part)):
                 findings.add(file, house.line_of(text, offset + match.start()),
                              finding)
     return findings.finish(f"citations, {len(tree.files)} files")

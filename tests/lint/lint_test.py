@@ -408,6 +408,13 @@ const char* s = "gone.md";
                                     "say here what it said")
                 self.tree.write(path, "")
 
+    def test_a_link_must_lead_to_a_file_and_a_heading(self):
+        self.tree.write("README.md", "# One, two\n[a](#one-two) [b](engine) [c](https://x.org)\n")
+        self.expect_clean("citations")
+        for link in "gone.png", "README.md#three":
+            self.tree.write("README.md", f"[a]({link})\n")
+            self.expect_finding("citations", "README.md:1: ", link.split("#")[-1])
+
     def test_a_document_is_beside_the_text_or_at_the_top(self):
         self.tree.write("engine/wal/FORMAT.md", "# Format\n")
         self.tree.append("engine/base/a.cc", "// See FORMAT.md.\n")

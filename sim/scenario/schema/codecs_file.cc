@@ -88,7 +88,7 @@ void FormatCodec::Read(const DocValue& value, const Field& field,
                absl::StrCat("this build does not read format ", value.integer),
                absl::StrCat("it reads format ", kScenarioFormat,
                             "; the changes of each format are in "
-                            "scenarios/README.md"));
+                            "CHANGELOG.md"));
   } else {
     *out = kScenarioFormat;
   }

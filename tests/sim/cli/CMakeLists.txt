@@ -38,6 +38,7 @@ foreach(
   causes
   stories
   first_steps
+  guides
   histories
   one_failure
   options

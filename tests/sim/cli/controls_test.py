@@ -1,4 +1,4 @@
-"""Positive controls: scenarios/README.md lists cells of the expectation matrix
+"""Positive controls: scenarios/controls/README.md lists cells of the expectation matrix
 with a scenario for each. The scenario must show the violations of its cell.
 
 Usage: controls_test.py PATH_OF_WRINGER SOURCE_DIR
@@ -67,8 +67,7 @@ def matrix():
 
 def controls():
     """The rows of the table, (design, class, hazards, scenario)."""
-    text = read("scenarios", "README.md")
-    section = text.split("## Positive controls")[1].split("\n## ")[0]
+    section = read("scenarios", "controls", "README.md")
     found = re.findall(r"^\| ([^|]+) \| ([^|]+) \| ([^|]+) \| `([^`|]+)` \|$",
                        section, re.MULTILINE)
     return [(design, name, set(shown.split(" + ")), path)

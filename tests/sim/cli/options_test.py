@@ -185,7 +185,7 @@ class Documents(unittest.TestCase):
             with open(os.path.join(house.SOURCE, folder, "README.md"),
                       encoding="utf-8") as file:
                 text += file.read().replace("\\\n", " ")
-        lines = re.findall(r"(?m)^scripts/(wringer .*)$", text)
+        lines = re.findall(r"(?m)^(?:scripts/)?(wringer .*)$", text)
         for command in ("run", "verify", "crashcheck", "compare", "sweep"):
             lines += re.findall(r"(?m)^  (wringer .*)$",
                                 wringer(command, "--help").stdout)
