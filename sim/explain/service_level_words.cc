@@ -232,7 +232,7 @@ std::string LagText(const JudgedRun& run) {
       absl::StrCat(reports::CountText(*spec.max), unit, " behind");
   const std::string judged = JudgedText(spec.outside_faults, run.result);
   const Nanos length = behind.time.length();
-  if (length == 0) return absl::StrCat("never more than ", limit, checked);
+  if (length == 0) return absl::StrCat("never more than ", limit, judged);
   return absl::StrCat(NodeName(behind.node), " was more than ", limit, " for ",
                       length == 1 ? "a moment" : ShortDuration(length),
                       " from ", ShortDuration(behind.time.from_ns), " on",

@@ -131,7 +131,7 @@ timeline = [
         self.assertIn("late was planned, but fired in no run", done.stdout)
 
     def test_a_sweep_counts_the_runs_of_each_waiver(self):
-        done = self.sweep("tests/testdata/cases/waits-for-its-operator.toml", "--seeds", "1..2")
+        done = self.sweep("tests/testdata/cases/waits-for-its-operator.toml", "--seeds", "1..2", "-v")
         self.assertEqual(done.returncode, 0, done.stdout)
         self.assertRegex(done.stdout, r"waivers[^$]* needs-operator 2")
 

@@ -68,7 +68,7 @@ class Results(InScratch):
         self.assertFalse(os.path.exists(self.latest("findings")))
 
     def test_the_summary_says_how_fast_it_was(self):
-        done = self.sweep(self.tiny, "--seeds", "1..4")
+        done = self.sweep(self.tiny, "--seeds", "1..4", "-v")
         self.assertEqual(done.returncode, 0, done.stderr)
         for words in ("runs/s", "events/s", "x real time", "probes", "rules"):
             self.assertIn(words, done.stdout)
