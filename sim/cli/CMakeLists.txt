@@ -66,7 +66,6 @@ wringer_library(
     check/check_command.cc
     check/check_page.cc
     check/check_txns.cc
-    playground_command.cc
     query/query_command.cc
     query/query_text.cc
     run/crashcheck_command.cc
@@ -75,6 +74,7 @@ wringer_library(
     score/score_text.cc
     start/init_command.cc
     start/mutants_command.cc
+    start/playground_command.cc
   DEPS
     sim_cli
     sim_crashcheck
