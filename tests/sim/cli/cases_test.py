@@ -91,11 +91,11 @@ class Sweeps(house.InScratch):
             self.assertEqual(done.returncode, code, done.stdout)
             self.assertEqual("now also safety/" in done.stdout, code == 1, done.stdout)
 
-    def test_missing_records_of_an_ended_shard_are_no_pass(self):
+    def test_missing_records_of_an_ended_part_are_no_pass(self):
         self.sweep(self.tiny, "--seeds", "1..4", "--for", "10min", "--runs", "0")
-        for shard in ("1/2", "2/2"):
-            self.sweep("--resume", self.latest(), "--shard", shard)
-        for path in glob.glob(self.latest("shards/2-of-2*.jsonl")):
+        for part in ("1/2", "2/2"):
+            self.sweep("--resume", self.latest(), "--part", part)
+        for path in glob.glob(self.latest("parts/2-of-2*.jsonl")):
             os.remove(path)
         done = self.sweep("--resume", self.latest(), "--for", "0s")
         self.assertEqual(done.returncode, 5, done.stdout)
