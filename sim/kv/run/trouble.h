@@ -46,7 +46,7 @@ Trouble FindTrouble(const std::vector<NodeId>& servers,
 //
 // The goal is fixed when the faults change: the newest entry that a replica had
 // executed then. So a replica that never catches up with the load, or that
-// makes no progress, is not excused for long.
+// makes no progress, is not waived for long.
 class CatchUp {
  public:
   // `cluster` must outlive this object.
