@@ -83,7 +83,7 @@ class Guides(WithArchive):
                     self.assertRegex(said, pattern_of(line), command)
                 fails = any(line.startswith("FAIL") for line in shown)
                 self.assertEqual(done.returncode, int(fails), command + done.stdout + done.stderr)
-                bucket = (re.findall(r"(\S+) seen \d", said) or [bucket])[0]
+                bucket = (re.findall(r"(\S+) seen \d+x", said) or [bucket])[0]
                 count += 1
         self.assertGreater(count, 2)
 
