@@ -62,7 +62,8 @@ std::string Header(const RunReport& r) {
     absl::StrAppend(&out, " <b>Why:</b> ", HtmlEscaped(r.why));
   }
   if (!r.causes.needed.empty()) {
-    absl::StrAppend(&out, "</p><p>", Element("b", "", r.causes.needed));
+    absl::StrAppend(&out, "</p><p><b>Causes:</b> ",
+                    HtmlEscaped(r.causes.needed));
   }
   absl::StrAppend(&out,
                   "</p></div>\n<div class=\"repro\"><span>Reproduce</span>"

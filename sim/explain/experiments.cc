@@ -36,6 +36,14 @@ Price PriceOf(const RunResult& result) {
   return price;
 }
 
+Nanos LeastOutage(const RunResult& result, const Incident& incident) {
+  constexpr Nanos kLongOutage = kSecond;
+  if (!incident.waited_from || incident.id == Info(Rule::kExpectLag).id)
+    return 0;
+  const Nanos outage = PriceOf(result).outage;
+  return outage >= kLongOutage ? outage / 2 : 0;
+}
+
 // Unlike the shrinker, this ignores the node's role and earlier violations. A
 // report must not call a fault needed if the same rule breaks without it.
 bool Experiments::Shows(const RunResult& result, const Verdict& verdict) const {
@@ -67,13 +75,14 @@ Trial Experiments::RunOne(const Scenario& scenario) const {
   const auto violated = [](const reports::CheckResult& check) {
     return check.status == reports::CheckStatus::kViolated;
   };
+  const Price price = PriceOf(*result);
   const bool shows = Shows(*result, verdict);
-  return {.shows = shows,
+  return {.shows = shows && price.outage >= LeastOutage(run_.result, incident_),
           .passes = !shows && !verdict.inconclusive &&
                     absl::c_none_of(verdict.violations, fails),
           .all_checks_hold = absl::c_none_of(verdict.checks, violated),
           .events = result->events,
-          .price = PriceOf(*result)};
+          .price = price};
 }
 
 std::optional<Trial> Experiments::Try(

@@ -21,6 +21,11 @@ struct Price {
 };
 Price PriceOf(const RunResult& result);
 
+// If the incident is a long outage, a variant shows it only if its own outage
+// is at least this long: half as long. Otherwise 0. A limit that is just missed
+// has other causes than a cluster that is dead.
+Nanos LeastOutage(const RunResult& result, const Incident& incident);
+
 // The result of one experiment. It has no pointers, so that a worker process
 // can send its bytes.
 struct Trial {

@@ -40,14 +40,11 @@ bool IsCutOff(const RunResult& result, std::uint32_t client,
 
 std::string AbandonedLocksText(const RunResult& result,
                                const reports::Interval& time) {
-  if (!HasReached(result, Mark::kTxnResolved) ||
-      !(HasReached(result, Mark::kTxnLockMet) ||
-        HasReached(result, Mark::kTxnConflict))) {
-    return "";
-  }
+  if (!HasReached(result, Mark::kTxnLockMet)) return "";
   // The keys of transactions that were under way when their client was cut off.
   std::set<reports::KeyId> abandoned;
   std::set<reports::KeyId> awaited;  // by other clients
+  bool restarted = false;
   const Nanos middle = time.from_ns + time.length() / 2;
   for (const reports::Transaction& txn : result.history.transactions()) {
     if (txn.call_ns > middle || txn.return_ns < middle ||
@@ -56,15 +53,21 @@ std::string AbandonedLocksText(const RunResult& result,
       continue;
     }
     const bool cut_off = IsCutOff(result, txn.client, time);
+    restarted |= !cut_off && txn.attempts > 1;
     for (const reports::TxnAccess& access : txn.accesses) {
-      if (cut_off) abandoned.insert(access.key);
-      if (!cut_off && txn.attempts > 1) awaited.insert(access.key);
+      (cut_off ? abandoned : awaited).insert(access.key);
     }
   }
   const auto is_awaited = [&](reports::KeyId key) {
     return awaited.contains(key);
   };
-  if (absl::c_none_of(abandoned, is_awaited)) return "";
+  if (abandoned.empty() || awaited.empty()) return "";
+  if (!HasReached(result, Mark::kTxnResolved) ||
+      absl::c_none_of(abandoned, is_awaited)) {
+    if (!restarted) return "";
+    return "some clients were cut off; the others reached every node, but "
+           "their transactions met locks and restarted";
+  }
   return "the locks of clients that were cut off blocked the others, until "
          "leaders ended their transactions";
 }

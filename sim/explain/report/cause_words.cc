@@ -52,12 +52,17 @@ std::string FaultEvidenceText(const sim::Causes& causes) {
                           "it does not appear.");
 }
 
-std::string MethodText(const sim::Incident& incident,
+std::string MethodText(const sim::RunResult& result,
+                       const sim::Incident& incident,
                        const sim::Causes& causes) {
   if (causes.runs == 0 && !causes.budget_ended) return "";
-  std::string text =
-      absl::StrCat(Counted(causes.runs, "more run"), " looked for ",
-                   incident.id, ".", FaultEvidenceText(causes));
+  const Nanos outage = LeastOutage(result, incident);
+  std::string text = absl::StrCat(
+      Counted(causes.runs, "more run"), " looked for ", incident.id,
+      outage == 0
+          ? ""
+          : " with an outage of at least " + reports::ShortDuration(outage),
+      ".", FaultEvidenceText(causes));
   if (causes.depends_on_seed) {
     absl::StrAppend(&text,
                     " It depends on timing: another seed does not show it, so "
@@ -90,7 +95,7 @@ reports::ReportCauses ReportCausesOf(const sim::JudgedRun& run,
                                      const sim::Causes& causes) {
   reports::ReportCauses out{
       .needed = NeededFaultsText(run.result.ledger, causes),
-      .method = MethodText(incident, causes)};
+      .method = MethodText(run.result, incident, causes)};
   if (!run.result.lost.empty() && incident.at >= run.result.load_ended) {
     if (causes.faults.empty()) out.needed = "No planned fault is needed.";
     absl::StrAppend(&out.needed, " At the end of the load, ",

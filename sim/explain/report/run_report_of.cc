@@ -131,6 +131,16 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
   }
 }
 
+Nanos RestartAfter(const reports::History& history, const sim::Halt& halt) {
+  for (const reports::NodeEvent& event : history.node_events()) {
+    if (event.ns >= halt.at && event.kind == reports::NodeEventKind::kDown &&
+        history.name(event.node) == NodeName(halt.node)) {
+      return event.ns;
+    }
+  }
+  return reports::kNeverNs;
+}
+
 // A halted node takes no part in its group, whatever its last role was. A node
 // with several replicas keeps its roles, because the others go on.
 void MarkHalts(const PrintedRun& run, RunReport* report) {
@@ -141,13 +151,14 @@ void MarkHalts(const PrintedRun& run, RunReport* report) {
     auto role = absl::c_find_if(roles, [&](const reports::ReportRole& one) {
       return one.node == node && one.from_ns <= halt.at && halt.at < one.to_ns;
     });
-    if (role == roles.end() || role->role == "down") continue;
+    const Nanos restart = RestartAfter(run.result.history, halt);
+    if (role == roles.end() || restart == halt.at) continue;
     if (role->from_ns < halt.at) {
       const reports::ReportRole rest{node, halt.at, role->to_ns, ""};
       role->to_ns = halt.at;
       role = roles.insert(role + 1, rest);
     }
-    for (; role != roles.end() && role->node == node && role->role != "down";
+    for (; role != roles.end() && role->node == node && role->from_ns < restart;
          ++role) {
       *role = {node, role->from_ns, role->to_ns, "halted"};
     }

@@ -46,9 +46,14 @@ ReportStep StepOnNode(const RunReport& report, Nanos at, NodeId node,
   return step;
 }
 
-// Puts `steps` before the other steps of the same moment, but after its faults.
+// Among the steps of one moment, `steps` come after faults and new leaders.
 void Insert(const std::vector<ReportStep>& steps, ReportStory* story) {
-  story->steps.insert(story->steps.begin(), steps.begin(), steps.end());
+  const auto others =
+      absl::c_stable_partition(story->steps, [](const ReportStep& step) {
+        return step.fault != kNoPlace ||
+               (step.role != kNoPlace && step.weight == ReportStep::kPlain);
+      });
+  story->steps.insert(others, steps.begin(), steps.end());
   absl::c_stable_sort(story->steps, [](const auto& a, const auto& b) {
     return std::pair(a.at_ns, a.fault == kNoPlace) <
            std::pair(b.at_ns, b.fault == kNoPlace);
@@ -108,9 +113,12 @@ ReportStep FaultStep(const RunReport& report, std::size_t place) {
   if (fault.to_ns > fault.from_ns) {
     absl::StrAppend(&detail, ", until ", reports::MomentText(fault.to_ns));
   }
+  if (fault.outcome != fault.title) {
+    absl::StrAppend(&detail, ". Effect: ", fault.outcome);
+  }
   return {.at_ns = fault.from_ns,
           .text = absl::StrCat(fault.title, "."),
-          .detail = absl::StrCat(detail, ". Effect: ", fault.outcome, "."),
+          .detail = detail + ".",
           .fault = static_cast<std::int32_t>(place)};
 }
 

@@ -47,6 +47,7 @@ constexpr KindWords kKinds[] = {
     {"dirty-read", "showed a value that it did not keep"},
     {"split-brain", "had two leaders that served clients at once"},
     {"lost-update", "accepted two updates of one version and lost one"},
+    {"conflict", "did not keep or merge concurrent writes correctly"},
     {"phantom", "returned a value that no client wrote"},
     {"duplicate-apply", "applied one request twice"},
     {"divergence", "ended with replicas that hold different data"},
@@ -335,6 +336,10 @@ std::string GuaranteeOf(const std::string& rule) {
 
 FaultWords WordsFor(const sim::LedgerEntry& entry) {
   if (entry.fault.kind == FaultKind::kPartition) return PartitionWords(entry);
+  // Its kind does not say whether nodes join, leave, or take over as leader.
+  if (entry.fault.kind == FaultKind::kMembership && entry.effect.count > 0) {
+    return {entry.effect.text, ""};
+  }
   const sim::FaultPhrases& phrases = sim::InfoOf(entry.fault.kind).words;
   const bool many = entry.nodes.size() > 1;
   const auto fill = [&](const char* one, const char* all) {

@@ -75,7 +75,6 @@ class ClusterStory::GroupReports final : public Oracle {
   }
 
   void OnApplied(const replica::EntryApplied& applied) override {
-    if (IsOver()) return;
     if (IsAsked(applied.position.index)) {
       story_.entry_.Add(
           story_.now(), applied.node,
@@ -113,6 +112,11 @@ class ClusterStory::GroupReports final : public Oracle {
                            ", and its data is as of entry ",
                            view.applied.index.value());
     Tell(view.id, "restart", absl::StrCat("has restarted", log));
+  }
+  void OnInstalling(const replica::SnapshotInstalling& installing) override {
+    Tell(installing.node, "snapshot",
+         absl::StrCat("begins to install a snapshot as of ",
+                      EntryName(installing.position)));
   }
   void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
     Tell(installed.node, "snapshot",
@@ -195,8 +199,8 @@ NodeAccount ClusterStory::Account(const reports::History& history) const {
   std::vector<std::tuple<bool, std::uint64_t, Nanos, std::string>> ranked;
   for (const auto& [key, rare] : context_) {
     const auto& [kind, blamed] = key;
-    // If a node is to blame, what others do all the time is of no interest.
-    if (!blamed && question_.node != kNoNode &&
+    // If more is known, what other nodes do all the time is of no interest.
+    if (!blamed && (question_.node != kNoNode || !account.steps.empty()) &&
         (rare.count > kRareMost || context_.contains({kind, true}))) {
       continue;
     }

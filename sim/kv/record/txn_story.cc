@@ -15,8 +15,8 @@ namespace {
 using StepKind = txn::Step::Kind;
 
 constexpr std::size_t kTxnsShown = 2;
-// Without faults, two-phase commit holds its locks for a few round trips.
-constexpr Nanos kLongLock = 400 * kMillisecond;
+// A lock explains a wait if it is held this long, and for a third of the story.
+constexpr Nanos kLongLock = 100 * kMillisecond;
 
 // "transaction v362 of client 2".
 std::string TxnName(const reports::History& history, reports::Tag tag) {
@@ -35,6 +35,10 @@ void TxnStory::OnStep(Nanos now, GroupId group,
                       const replica::EntryApplied& applied,
                       const txn::Step& step, const txn::StepResult& result) {
   if (step.kind == StepKind::kIndex) return;
+  // If clients waited, the story goes on until the locks are released.
+  const bool ends =
+      step.kind == StepKind::kVote || step.kind == StepKind::kDecide;
+  if (now > question_.until && !(question_.waiting && ends)) return;
   const bool yes = result.vote == txn::StepResult::Vote::kYes;
   for (const OpId number : step.txns) {
     Attempt& attempt = attempts_[number];
@@ -83,7 +87,7 @@ std::vector<OpId> TxnStory::Chosen() const {
   std::vector<OpId> named;
   std::map<reports::Tag, OpId> last;
   OpId blocker;
-  Nanos longest = kLongLock;
+  Nanos longest = std::max(kLongLock, (question_.until - question_.from) / 3);
   for (const auto& [number, attempt] : attempts_) {
     if (attempt.at_entry ||
         absl::StrContains(question_.evidence,

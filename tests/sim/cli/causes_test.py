@@ -88,6 +88,10 @@ class Causes(house.InScratch):
         self.assertTrue(faults(told, "needed"))
         self.assertLess(len(blamed), len(told["faults"]) / 2)
 
+    def test_a_short_outage_does_not_stand_for_a_long_one(self):
+        told = explain(CASES + "the-witness-elects-nobody.toml")
+        self.assertLessEqual({"slow", "die"}, set(faults(told, "needed")))
+
     def test_a_bug_that_needs_no_fault_blames_none(self):
         page = page_of(self.unsynced, "--set", "wal.sync=group", *house.MUTANT)[1]
         self.assertIn("No fault is needed.", page)

@@ -73,6 +73,8 @@ class Stories(house.InScratch):
                          r"^v\d+ was written after v\d+, but its timestamp, from the clock of n\d, is .* earlier")
 
     def test_locks(self):
+        self.assertRegex(self.told(CASES + "locks-of-clients-that-are-cut-off.toml"),
+                         r"^The locks of .* were held for .*until a leader asked for the votes")
         self.assertRegex(self.told("scenarios/mutants/txn_keeps_locks.toml"), "still not decided")
 
     def test_a_halted_node_is_not_drawn_as_a_follower(self):
