@@ -115,7 +115,7 @@ function drawRoleStep(g: Pen, s: Picture, step: Step, at: number) {
   const c = s.colours;
   const role = s.doc.roles[step.role!];
   const lane = s.layout.nodes.find((l) => l.node === role[0]);
-  const x = xOf(s, Math.max(role[1], step.weight === 'wrong' ? step.t : role[1]));
+  const x = xOf(s, step.t);
   if (!lane || x < s.layout.gutter - 9 || x > s.width) return;
   if (isOn(s, at)) rule(g, s, x, 18);
   const wrong = step.weight === 'wrong';
@@ -150,8 +150,11 @@ export function drawSteps(g: Pen, s: Picture) {
     .sort((a, b) => precedence[a.step.weight] - precedence[b.step.weight]);
   for (const { step, at } of steps) {
     if (step.op !== undefined) drawOperationStep(g, s, step, at, taken);
-    else if (step.role !== undefined) drawRoleStep(g, s, step, at);
     else if (step.fault !== undefined) drawFaultStep(g, s, step, at);
+  }
+  // Steps of one node may cover each other, so a wrong one is drawn last.
+  for (const { step, at } of steps.reverse()) {
+    if (step.role !== undefined) drawRoleStep(g, s, step, at);
   }
 }
 
@@ -162,7 +165,7 @@ export function drawDuty(g: Pen, s: Picture) {
   const on = (story?.steps ?? []).some(
     (step, at) => step.weight === 'wrong' && step.op !== undefined && isOn(s, at));
   if (!story || !on || story.subject < 0) return;
-  const read = story.steps.find((step) => step.weight === 'wrong')!.op!;
+  const read = story.steps.find((step) => step.weight === 'wrong' && step.op !== undefined)!.op!;
   const lane = (op: number) => s.layout.clients.find((l) => l.client === s.lanes.laneOf(op));
   const from = lane(story.subject);
   const to = lane(read);
