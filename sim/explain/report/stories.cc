@@ -77,7 +77,9 @@ bool NamesLogPosition(const std::string& text) {
 ReportStep WrongStep(const sim::Finding& finding, const RunReport& report) {
   ReportStep step =
       StepOnNode(report, finding.at, finding.node,
-                 absl::StrCat(NodeName(finding.node), ": ", finding.text, "."),
+                 absl::StrCat(NodeName(finding.node),
+                              finding.text.starts_with("and ") ? " " : ": ",
+                              finding.text, "."),
                  absl::StrCat("Rule broken: ", GuaranteeOf(finding.rule), ".",
                               NamesLogPosition(finding.text)
                                   ? " Log positions are written as term/index."
