@@ -27,16 +27,18 @@ const firstPicture = {
 // Moves the script and the styles into the page.
 const oneFile = {
   name: 'one-file',
-  enforce: 'post',
-  generateBundle(_, bundle) {
-    const files = Object.values(bundle);
-    const text = (suffix) => files.filter((f) => f.fileName.endsWith(suffix)).map((f) => f.code ?? f.source).join('\n');
-    const script = text('.js').replace(/<(\/script|!--)/g, '\\x3C$1').replaceAll('__VITE_PRELOAD__', 'void 0');
-    const source = text('.html')
-      .replace(/<link rel="stylesheet".*?>/, () => `<style>${text('.css')}</style>`)
-      .replace(/<script type="module".*?<\/script>/, () => `<script type="module">${script}</script>`);
-    for (const name of Object.keys(bundle)) delete bundle[name];
-    this.emitFile({ type: 'asset', fileName: 'playground.html', source });
+  generateBundle: {
+    order: 'post',  // Vite has then finished the script
+    handler(_, bundle) {
+      const files = Object.values(bundle);
+      const text = (suffix) => files.filter((f) => f.fileName.endsWith(suffix)).map((f) => f.code ?? f.source).join('\n');
+      const script = text('.js').replace(/<(\/script|!--)/g, '\\x3C$1');
+      const source = text('.html')
+        .replace(/<link rel="stylesheet".*?>/, () => `<style>${text('.css')}</style>`)
+        .replace(/<script type="module".*?<\/script>/, () => `<script type="module">${script}</script>`);
+      for (const name of Object.keys(bundle)) delete bundle[name];
+      this.emitFile({ type: 'asset', fileName: 'playground.html', source });
+    },
   },
 };
 
