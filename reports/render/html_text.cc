@@ -28,12 +28,17 @@ std::string Element(Slice tag, Slice kind, Slice text) {
 // The link holds the file, so that the reader needs nothing but the page.
 std::string Download(const RunReport& r) {
   if (r.scenario_text.empty()) return "";
+  // The name of the program, without the sender's folder.
+  Slice program = Slice(r.repro).substr(0, r.repro.find(' '));
+  program.remove_prefix(program.rfind('/') + 1);
   return absl::StrCat(
       "<p class=\"download\"><a download=\"scenario.toml\" "
       "href=\"data:application/toml;base64,",
       absl::Base64Escape(r.scenario_text),
       "\">Download the scenario</a> with its seed and all settings. "
-      "<code>wringer run scenario.toml</code> repeats this run.</p>\n");
+      "<code>",
+      HtmlEscaped(program),
+      " run scenario.toml</code> repeats this run.</p>\n");
 }
 
 // True if the run passes although it breaks a rule. The headline then says that

@@ -243,6 +243,8 @@ void BlackBox::Check(Rule rule, Slice name, bool condition, NodeId node,
     ++invariant.held;
   } else if (rule != Rule::kSometimes && !invariant.failure) {
     invariant.failure = {world_.scenario_now(), node, std::string(detail)};
+    if (node != kNoNode)
+      Trace(node, "node.violation", absl::StrCat(name, ": ", detail));
   }
 }
 

@@ -51,8 +51,16 @@ const Recorders& BlackBoxSystem::recorders() const {
 Scenario BlackBoxSystem::DrawSwarm(const Scenario& base, std::uint64_t seed,
                                    const SwarmChoice& choice) const {
   Scenario set = base;
-  if (choice.adjust) choice.adjust(&set);
-  return DrawWorldSwarm(set, seed, choice.beyond);
+  if (!choice.adjust) return DrawWorldSwarm(set, seed, choice.beyond);
+  // The draws must fit the user's counts and times. A setting in a drawn table
+  // replaces only its own value.
+  choice.adjust(&set);
+  set.network = base.network;
+  set.clocks = base.clocks;
+  set.faults = base.faults;
+  Scenario drawn = DrawWorldSwarm(set, seed, choice.beyond);
+  choice.adjust(&drawn);
+  return drawn;
 }
 
 }  // namespace wringer::sim

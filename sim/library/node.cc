@@ -247,6 +247,8 @@ void Node::Sometimes(bool condition, Slice name) {
   host_->OnCheck(sim::Rule::kSometimes, name, condition, id(), "");
 }
 
+Nanos Node::TrueTime() const { return host_->TrueTime().value_or(WallTime()); }
+
 Operation Node::BeginGet(Slice key) {
   return {this, Operation::Kind::kGet, key, ""};
 }

@@ -178,6 +178,9 @@ class Node : private env::MessageReceiver, private env::TimerTarget {
   void Always(bool condition, Slice name, Slice detail = "");
   // A sweep fails if `condition` is true in none of its runs.
   void Sometimes(bool condition, Slice name);
+  // The simulator's own clock, the same on all nodes. Only for invariants: in a
+  // real process it is WallTime().
+  Nanos TrueTime() const;
   // An object that all nodes of a run share, and that no crash resets. Keep in
   // it only what invariants need. A real process has one of its own.
   template <typename T>

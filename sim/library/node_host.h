@@ -4,6 +4,7 @@
 #define WR_SIM_LIBRARY_NODE_HOST_H_
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ class NodeHost {
   virtual void OnState(NodeId node, Slice state) = 0;
   virtual void OnCheck(sim::Rule rule, Slice name, bool condition, NodeId node,
                        Slice detail) = 0;
+  virtual std::optional<Nanos> TrueTime() { return std::nullopt; }
   // Null if operations are not recorded.
   virtual sim::CallRecorder* recorder() = 0;
 

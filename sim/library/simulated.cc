@@ -59,6 +59,7 @@ class LibraryRun final : public BlackBox, private NodeHost {
                Slice detail) override {
     Check(rule, name, condition, node, detail);
   }
+  std::optional<Nanos> TrueTime() override { return world().now(); }
   CallRecorder* recorder() override { return &calls(); }
 
   const Simulation::Parts& parts_;

@@ -132,7 +132,9 @@ int CompareWithCapsule(const sim::Scenario& scenario,
                      scenario.capsule->build, "\n"));
   }
   if (!force) {
-    say("  use --force to continue anyway\n");
+    say("  if you have changed the code, add --force: the same faults then "
+        "test "
+        "the new code\n");
     return kNotDeterministic;
   }
   return kHeld;

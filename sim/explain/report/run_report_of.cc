@@ -313,6 +313,10 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   report_.clients = static_cast<std::uint32_t>(run_.scenario.workload.clients);
   report_.messages_sent = run_.result.metrics.network.messages;
   reports::FillFromHistory(run_.result.history, &report_);
+  if (!sim::TraitsOf(run_.scenario).transparent) {
+    // These numbers only order the leaders. The nodes know nothing of them.
+    for (reports::ReportRole& role : report_.roles) role.term = 0;
+  }
   report_.pace = PaceOf(run_, report_.bucket_ns);
   DescribeFaults(run_.result.ledger, &report_);
   FillChecks(run_, &report_);

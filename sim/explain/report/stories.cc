@@ -97,7 +97,7 @@ ReportStep OwnStep(const sim::JudgedRun& run, const sim::Incident& incident,
     const std::string& detail = invariant->failure->detail;
     node = invariant->failure->node;
     text = absl::StrCat(node == kNoNode ? "The system" : NodeName(node),
-                        " broke \"", invariant->name, "\"",
+                        " found that \"", invariant->name, "\" does not hold",
                         detail.empty() ? "" : ": ", detail);
   } else {
     text = Capital(SummaryOf(run, *incident.violation));

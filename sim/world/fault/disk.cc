@@ -403,6 +403,10 @@ class DiskInjector : public Injector {
       all.lasted_longer = std::max(all.lasted_longer, one.lasted_longer);
       if (one.count == 0) {
         if (all.masked.empty()) all.masked = one.masked;
+        const DiskStats& use = context_.cluster->Disk(node)->disk().stats();
+        if (all.masked.empty() && use.reads + use.writes + use.syncs == 0) {
+          all.masked = absl::StrCat(NodeName(node), " does not use its disk");
+        }
         continue;
       }
       absl::StrAppend(&all.text, all.text.empty() ? "" : "; ",

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <stdexcept>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_split.h"
 #include "sim/library/wringer.h"
@@ -85,6 +86,16 @@ TEST(Library, SomeRunMustReachEachSometimes) {
   };
   EXPECT_EQ(Simulation("s").Servers(1, body).FirstFailure(3, kShort),
             "no run reached sometimes: rare");
+}
+
+TEST(Library, TrueTimeNeverGoesBack) {
+  const auto body = [](Node& node) {
+    for (;; node.Sleep(20 * kMillisecond)) {
+      const Nanos last = std::exchange(node.Shared<Nanos>(), node.TrueTime());
+      node.Always(node.TrueTime() >= last, "time goes on");
+    }
+  };
+  EXPECT_EQ(Simulation("s").Servers(3, body).FirstFailure(20, kShort), "");
 }
 
 TEST(Library, ASystemWithoutChecksDoesNotPass) {

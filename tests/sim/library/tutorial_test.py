@@ -53,6 +53,18 @@ class Tutorial(unittest.TestCase):
     def test_the_read_that_does_not_write_back(self):
         self.find_and_follow("register", "safety/", "Rule broken")
 
+    def test_a_setting_changes_only_its_own_value_in_the_swarm(self):
+        said = self.call(0, "register_fixed", "scenario", "dump", "--swarm", "--seed", "3")
+        changed = self.call(0, "register_fixed", "scenario", "dump", "--swarm", "--seed", "3",
+                            "--set", "faults.random.slow-disk.weight=0")
+        self.assertIn("network-1", said)
+        self.assertIn("network-1", changed)
+
+    def test_the_page_names_the_users_program(self):
+        self.call(0, "register_fixed", "run", "--swarm", "--seed", "3", "--html", "page.html")
+        with open(self.folder + "/page.html", encoding="utf-8") as file:
+            self.assertIn("<code>register_fixed run scenario.toml", file.read())
+
     def test_the_scenario_of_the_tutorial(self):
         with open(SOURCE + "/sim/library/README.md", encoding="utf-8") as file:
             scenario = file.read().split("```toml\n")[1].split("```")[0]

@@ -151,6 +151,15 @@ TEST(Effects, AnErrorOfCallsThatNobodyMakesIsMasked) {
   }
 }
 
+TEST(Effects, ASlowDiskThatNobodyUsesIsMasked) {
+  FakeTarget cluster;
+  cluster.uses_disks = false;
+  FaultDriver driver(&cluster, {SampleFault(FaultKind::kSlowDisk)}, {});
+  driver.Start();
+  cluster.RunTo(kSecond);
+  EXPECT_EQ(driver.Audit().entries().front().verdict(), FaultVerdict::kMasked);
+}
+
 TEST(Effects, CountMessages) {
   // Ten rounds, five links each way; client traffic passes.
   EXPECT_EQ(EffectOf(FaultKind::kPartition), "100 messages stopped");
