@@ -54,6 +54,8 @@ function plotsOf(doc: Document): Plot[] {
   const b = doc.buckets;
   const rate = (n: number) => n / (doc.bucket / 1e6);
   const time = (t: number) => t || null;  // 0 means that nothing was answered
+  // A system without clients has no operations to plot.
+  if (![b.reads, b.writes, b.failed, b.unknown].some((counts) => counts.some(Boolean))) return plotsOfNodes(doc);
   return [{
     title: 'Operations a second', log: false, text: (n) => count(Math.round(n)),
     curves: [

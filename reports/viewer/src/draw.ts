@@ -109,6 +109,8 @@ export function drawOverview(canvas: HTMLCanvasElement, s: Picture) {
   g.fillStyle = c.ink2;
   g.font = font(11);
   const rate = most / (doc.bucket / 1e6);
+  const { reads, writes, failed, unknown } = doc.buckets;
+  if (![reads, writes, failed, unknown].some((counts) => counts.some(Boolean))) return;
   if (narrow) {
     g.fillText('op', 0, 20);
     g.fillText('p99', 0, 54);
