@@ -264,8 +264,8 @@ void ExplainByLogs(const RunResult& result,
       finding.kind = "stale-read";
       reason = absl::StrCat(
           reports::VersionText(result.history.op(finding.victim_op).op_id),
-          " was not lost: at the end the replicas have it, or what replaced "
-          "it. The reader was served an old version.");
+          " does not count as lost, because at the end the replicas have it or "
+          "a later write. The node that answered had an older version.");
     }
   }
 }

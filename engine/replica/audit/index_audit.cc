@@ -42,7 +42,8 @@ absl::Status AuditIndex(const Index& index, storage::StorageEngine* engine,
        it->Valid() && it->key().substr(0, first.size()) == first; it->Next()) {
     const Slice place = it->key().substr(first.size());
     if (due.erase(std::string(place.data(), place.size())) == 0) {
-      return Wrong(index, "has a wrong place for", query::KeyOfPlace(place));
+      return Wrong(index, "has an entry that matches no current value of",
+                   query::KeyOfPlace(place));
     }
   }
   WR_RETURN_IF_ERROR(it->status());
