@@ -64,7 +64,7 @@ class BuiltCommit(unittest.TestCase):
 
     def test_the_build_looks_again_after_another_checkout(self):
         inputs = run("ninja", "-t", "query",
-                     "sim/cli/build_info/built_commit.cc", cwd=BUILD)
+                     "sim/explain/report/build_info/built_commit.cc", cwd=BUILD)
         self.assertIn("/sim/cli/main.cc", inputs)
         if (SOURCE / ".git/logs/HEAD").exists():
             self.assertIn("logs/HEAD", inputs)

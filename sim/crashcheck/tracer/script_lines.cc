@@ -55,7 +55,7 @@ def note(event, details):
         pass
 
 
-# Like open(), but a ack does not wait in a buffer. This is not a function,
+# Like open(), but an acknowledgement does not wait in a buffer. This is no function,
 # because a function in a class attribute would become a method.
 class Open:
     def __call__(self, file, mode="r", buffering=-1, *more, **named):
@@ -110,7 +110,7 @@ for (const name of ["open", "writeFile", "appendFile", "copyFile", "rename",
                     "truncate", "createWriteStream"]) {
   wrap(fs, name);
   wrap(fs, name + "Sync");
-  wrap(fs.acknowledgements, name);
+  wrap(fs.promises, name);
 }
 require("module").syncBuiltinESMExports();
 )js";

@@ -328,7 +328,7 @@ class FurtherTests {
                                        runner_.seconds_max(), budget_, &run));
       ++result_.failing_runs;
       // If the program makes no explicit acknowledgements, exit code 0 counts
-      // as a acknowledgement.
+      // as an acknowledgement.
       run.CollectAcks(run.recording.exit_code == 0 &&
                       result_.acknowledgements == 0);
       WR_RETURN_IF_ERROR(CheckRun(&run));

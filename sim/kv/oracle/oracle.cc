@@ -24,7 +24,9 @@ bool Alike(const Finding& a, const Finding& b) {
 void FindingLog::AddAt(Nanos at, NodeId node, Slice rule, std::string text,
                        LogIndex entry) {
   ++total_;
-  if (findings_.size() >= kKept) return;
+  // The first finding of a rule is always kept, because the verdict needs it.
+  const auto same_rule = [rule](const Finding& f) { return f.rule == rule; };
+  if (findings_.size() >= kKept && absl::c_any_of(findings_, same_rule)) return;
   Finding finding{.at = at,
                   .event = world_->events_run(),
                   .node = node,

@@ -95,7 +95,7 @@ class Controls(unittest.TestCase):
     def test_no_control_is_without_a_row(self):
         used = {os.path.basename(row[3]) for row in controls()}
         stored = os.listdir(os.path.join(house.SOURCE, "scenarios", "controls"))
-        self.assertEqual(set(stored) - used, set())
+        self.assertEqual(set(stored) - used - {"README.md"}, set())
 
     def test_every_scenario_shows_what_its_rows_say(self):
         rows = controls()

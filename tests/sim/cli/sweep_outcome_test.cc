@@ -43,12 +43,13 @@ class SweepOutcomeTest : public testing::Test {
   std::string Text() const {
     reports::Style style;
     style.ascii = true;
-    return SweepText(outcome_, style, /*verbose=*/false);
+    return SweepText(outcome_, style, verbose_);
   }
   bool Says(const std::string& words) const {
     return Text().find(words) != std::string::npos;
   }
 
+  bool verbose_ = false;
   sim::Tally tally_;
   sim::SeedPlan plan_;
   SweepOutcome outcome_;
@@ -108,6 +109,7 @@ TEST_F(SweepOutcomeTest, RunsThatTestedNothingDoNotPass) {
 
 TEST_F(SweepOutcomeTest, ACheckThatNeverHadAnythingToCheckIsNamed) {
   AddRun("", &tally_);
+  verbose_ = true;
   EXPECT_TRUE(Says("1 of 2 tested")) << Text();
   EXPECT_TRUE(Says("untested converges")) << Text();
   EXPECT_NE(SweepJson(outcome_).find("\"converges\":{\"runs\":1,\"tested\":0}"),
@@ -245,6 +247,7 @@ TEST_F(SweepOutcomeTest, TheSummaryOfAColourlessTerminalIsPureAscii) {
 }
 
 TEST_F(SweepOutcomeTest, AWholeCampaignThatRanTwiceAsFastSaysSo) {
+  verbose_ = true;
   outcome_.workers = 2;
   tally_.real_ns = 2'000'000'000;
   tally_.cpu_ns = 2'000'000'000;

@@ -122,7 +122,7 @@ TEST_F(ServiceLevelTest, ALineSaysHowMuchTimeFaultsLeftToJudge) {
   int said = 0;
   const Verdict verdict = Judge(scenario_, result_);
   for (const auto& line : LinesOf({scenario_, result_, verdict})) {
-    said += line.text.find("(5 s of 20 s judged)") != std::string::npos;
+    said += line.text.find("(5 s of 20 s checked)") != std::string::npos;
   }
   EXPECT_EQ(said, 3);
 }

@@ -181,7 +181,7 @@ TEST_F(UntestedTest, APlantedBugMustBeReached) {
 
 TEST_F(UntestedTest, WithoutFaultsTheDesignWaivesAnswers) {
   EXPECT_EQ(WhyNotJudged(Judged()),
-            "the design promises nothing about the others");
+            "the design guarantees nothing about the others");
   Kv(scenario_).replication.primary_backup.ack = AckRule::kAsync;
   AddFault(1);
   EXPECT_EQ(WhyNotJudged(Judged()), "the others are waived because of faults");
