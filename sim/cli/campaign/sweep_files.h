@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "sim/campaign/results_dir.h"
 #include "sim/campaign/sweep/sweep_outcome.h"
+#include "sim/cli/commands.h"
 
 namespace wringer::cli {
 

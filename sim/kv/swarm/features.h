@@ -13,7 +13,7 @@
 
 #include "absl/types/span.h"
 #include "engine/base/slice.h"
-#include "sim/scenario/scenario.h"
+#include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 

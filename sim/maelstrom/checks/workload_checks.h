@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/slice.h"
 #include "reports/check/check_result.h"
 #include "reports/transactions/levels.h"
 #include "sim/maelstrom/protocol/transcript.h"
