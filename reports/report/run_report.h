@@ -331,7 +331,7 @@ struct RunReport {
   // itself lists the guarantees that must hold.
   std::uint64_t with_guarantee = 0;
   std::uint64_t judged = 0;
-  // Why the other answers are not judged: "the others are waived because of
+  // Why the other answers are not checked: "the others are waived because of
   // faults".
   std::string not_judged;
   // True if a part of the run could not be checked. The run may still fail for

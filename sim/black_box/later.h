@@ -14,7 +14,7 @@ namespace wringer::sim {
 
 class Later {
  public:
-  // REQUIRES: the world runs no event after this object is gone.
+  // REQUIRES: the world runs no event after this object is destroyed.
   explicit Later(World* world) : world_(*world) {}
 
   void Call(Nanos delay, std::function<void()> function) {

@@ -24,7 +24,7 @@ reports::VerdictLine UndecidedLine(const JudgedRun& run);
 // "settles: still busy after 202 s: ...".
 std::string WhyUndecided(const JudgedRun& run);
 
-// Why some answers were not judged: "the others are waived because of faults".
+// Why some answers are unchecked: "the others are waived because of faults".
 std::string WhyNotJudged(const Verdict& verdict);
 
 // What a run that passes did not get right; one sentence for each guarantee.

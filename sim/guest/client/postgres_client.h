@@ -38,8 +38,8 @@ class PostgresClient {
   // Connects if necessary. The message of an error of the server begins with
   // its SQLSTATE. After any error, no transaction is open.
   absl::StatusOr<Rows> Query(Slice sql);
-  // Like Query, but fails if the connection of the last call is gone, and with
-  // it the transaction.
+  // Like Query, but fails if the connection of the last call has closed, and
+  // with it the transaction.
   absl::StatusOr<Rows> Continue(Slice sql);
   Endpoint server() const { return stream_.remote(); }
 
