@@ -22,6 +22,12 @@ using wire::ReadLevelKind;
 // kReadAgainWithin.
 constexpr Nanos kReadAgainAfter = 2 * kMillisecond;
 constexpr Nanos kReadAgainWithin = 50 * kMillisecond;
+// An update is late after this part of the deadline.
+constexpr Nanos kLateAfterPart = 4;
+// New updates are refused if at least this many are late, and they are at least
+// this part of the open ones.
+constexpr std::size_t kManyLate = 4;
+constexpr std::size_t kLargePart = 4;
 
 }  // namespace
 
@@ -48,7 +54,21 @@ void Updates::Run(OpId op, std::vector<std::string> keys, Decide decide,
          .done = std::move(done),
          .isolation = options_.isolation,
          .level = any_replica ? wire::ReadLevel{ReadLevelKind::kLocal, 0}
-                              : options_.read_level});
+                              : options_.read_level,
+         .refused = options_.overload_protection && Thrashes()});
+}
+
+// An update that has read nothing waits for a group that is down, or for an
+// abandoned lock. It must not keep out the updates of other keys.
+bool Updates::Thrashes() const {
+  const Nanos late_before =
+      env_->clock->Monotonic() - options_.txn.deadline / kLateAfterPart;
+  std::size_t late = 0;
+  for (const auto& [id, update] : updates_) {  // the oldest first
+    if (update.began >= late_before) break;
+    late += update.has_read;
+  }
+  return late >= kManyLate && late * kLargePart >= updates_.size();
 }
 
 void Updates::Read(OpId op, std::vector<std::string> keys,
@@ -68,8 +88,10 @@ void Updates::Begin(Update begun) {
   begun.began = env_->clock->Monotonic();
   begun.result.attempts = 1;
   const std::uint64_t id = ++last_;
-  updates_.emplace(id, std::move(begun));
-  ReadKeys(id);
+  Update& update = updates_.emplace(id, std::move(begun)).first->second;
+  if (!update.refused) return ReadKeys(id);
+  update.result.reason = Outcome::kOverloaded;
+  update.timer = env_->fibers->ArmTimer(0, this, id);
 }
 
 // ---- reading ----
@@ -147,6 +169,7 @@ void Updates::OnAllRead(std::uint64_t id) {
     if (update.result.reason == Outcome::kWrongShard) return ReadAgain(id);
     return Finish(id, Fate::kFailed);
   }
+  update.has_read = true;
   update.result.writes = update.decide(update.result.read);
   for (txn::Op& write : update.result.writes) write.op = update.op;
   const bool one_moment = update.isolation == Isolation::kSnapshot ||
@@ -180,8 +203,9 @@ void Updates::ReadAgain(std::uint64_t id) {
 }
 
 void Updates::OnTimer(std::uint64_t cookie) {
-  updates_.at(cookie).timer = env::TimerId{};
-  ReadKeys(cookie);
+  Update& update = updates_.at(cookie);
+  update.timer = env::TimerId{};
+  update.refused ? Finish(cookie, Fate::kFailed) : ReadKeys(cookie);
 }
 
 // ---- writing ----

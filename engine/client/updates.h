@@ -20,6 +20,11 @@
 // To get the values of one moment from several groups, the keys are read until
 // two reads in a row agree. All keys then had these values between the two
 // reads. Every version has its own tag, so every change is detected.
+//
+// Many updates of a few keys make each other restart. They then stay open until
+// their deadline, and so remain too many even after the load is normal again
+// (data contention thrashing: Thomasian, ACM TODS 18(4), 1993). So Run refuses
+// new updates while many open ones are late.
 #ifndef WR_ENGINE_CLIENT_UPDATES_H_
 #define WR_ENGINE_CLIENT_UPDATES_H_
 
@@ -42,6 +47,7 @@ struct UpdateOptions {
   // The read level for `serializable` and `snapshot`. It must be a level that
   // returns the newest state.
   wire::ReadLevel read_level;
+  bool overload_protection = true;  // false: Run refuses nothing
 };
 
 struct UpdateResult {
@@ -72,7 +78,8 @@ class Updates final : private env::TimerTarget {
   ~Updates() override;
 
   // `op` becomes the version tag of all written values. `done` is called once,
-  // in a later event. REQUIRES: `keys` is not empty and has no duplicates.
+  // in a later event. A refused update fails with the reason kOverloaded.
+  // REQUIRES: `keys` is not empty and has no duplicates.
   void Run(OpId op, std::vector<std::string> keys, Decide decide, Done done);
   // Reads without writing. At level `strong`, all values are from one moment.
   // If the values of one group do not fit into one answer, the read fails. Its
@@ -99,6 +106,8 @@ class Updates final : private env::TimerTarget {
     std::vector<OpId> first_tags{};  // tags of the previous read, if any
     std::size_t unread = 0;          // answers that are missing
     bool failed = false;             // a group failed in the current read
+    bool has_read = false;           // all its groups have answered a read
+    bool refused = false;            // `timer` will end it
     env::TimerId timer{};
   };
   struct Asked {
@@ -107,6 +116,7 @@ class Updates final : private env::TimerTarget {
   };
 
   void OnTimer(std::uint64_t cookie) override;
+  bool Thrashes() const;
   void Begin(Update begun);
   void ReadKeys(std::uint64_t id);
   void OnRead(const Asked& asked, const Completion& completion);

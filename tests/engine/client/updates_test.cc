@@ -192,6 +192,31 @@ TEST_F(UpdatesTest, ATransactionInOneGroupIsOneEntryOfItsLog) {
   EXPECT_EQ(groups_.Value("b"), "2");
 }
 
+TEST_F(UpdatesTest, RefusesNewUpdatesWhileManyAreLate) {
+  for (int i = 0; i < 4; ++i) Count({"a"}, "a");
+  for (int i = 0; i < 4; ++i) updates_->Takes(groups_.Execute(groups_.Take()));
+  node_.Wait(kSecond);  // their writes are not answered
+  Count({"b"}, "b");
+  node_.Wait(kMillisecond);
+  ASSERT_EQ(updated_.size(), 1u);
+  EXPECT_EQ(updated_[0].fate, Fate::kFailed);
+  EXPECT_EQ(updated_[0].reason, wire::Outcome::kOverloaded);
+  Work();
+  Count({"b"}, "b");
+  Work();
+  EXPECT_EQ(groups_.Value("a"), "xxxx");
+  EXPECT_EQ(groups_.Value("b"), "x");
+}
+
+TEST_F(UpdatesTest, UpdatesThatWaitForASilentGroupKeepNobodyOut) {
+  for (int i = 0; i < 4; ++i) Count({"z"}, "z");
+  groups_.asked.clear();
+  node_.Wait(kSecond);
+  Count({"b"}, "b");
+  Work();
+  EXPECT_EQ(groups_.Value("b"), "x");
+}
+
 TEST_F(UpdatesTest, ResultsComeInTheOrderOfTheBatch) {
   groups_.at[kLow].data["a"].value = "low";
   groups_.at[kHigh].data["z"].value = "high";
