@@ -31,8 +31,8 @@ struct Stream {
 };
 
 // Clients begin after the first election, and then open their sessions. So the
-// steady state begins with the first answer. If that takes more than a tenth of
-// the load, it is an outage, and counts.
+// steady state begins with the first answer. But if a fault came before it,
+// and it took more than a tenth of the load, that is an outage, and counts.
 Interval SteadyState(const History& history, const Interval& load) {
   std::int64_t call = load.to_ns;
   std::int64_t answer = load.to_ns;
@@ -47,7 +47,13 @@ Interval SteadyState(const History& history, const Interval& load) {
   note(history.transactions());
   note(history.scans());
   const bool soon = answer - call <= (load.to_ns - call) / 10;
-  return {soon ? answer : call, load.to_ns};
+  const bool undisturbed =
+      answer < load.to_ns && absl::c_none_of(
+                                 history.faults(),
+                                 [answer](const FaultWindow& fault) {
+                                   return fault.start_ns < answer;
+                                 });
+  return {soon || undisturbed ? answer : call, load.to_ns};
 }
 
 // Sets `measure` to a quantile of `latency`, or to kNoValue if it is empty.
