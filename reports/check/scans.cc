@@ -434,7 +434,8 @@ class ScanChecker {
     Complete(history_, &finding);
     finding.at_ns = scan.return_ns;
     finding.calls = {scan.op_id};
-    finding.Say(CallerOf(scan), " returned ", scan.rows.size(), " keys at ",
+    finding.Say(CallerOf(scan), " returned ", scan.rows.size(),
+                scan.rows.size() == 1 ? " key at " : " keys at ",
                 MomentText(scan.return_ns), "; ", history_.name(part.node),
                 " says that it read entry ", part.at, " of its log.");
     if (pair) {

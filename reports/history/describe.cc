@@ -98,8 +98,8 @@ std::string OutcomeText(const History& history, const Operation& op) {
   absl::StrAppend(&text, " by ", history.name(op.node));
   if (const NodeEvent* role = RoleOfAnswer(history, op)) {
     absl::StrAppend(&text, " (", NodeEventName(role->kind));
-    if (role->term != 0) absl::StrAppend(&text, ", term ", role->term);
-    text.push_back(')');
+    const std::string term = TermText(*role);
+    absl::StrAppend(&text, term.empty() ? "" : ", ", term, ")");
   }
   return text;
 }
@@ -132,7 +132,13 @@ const NodeEvent* RoleOfAnswer(const History& history, const Operation& op) {
     if (group && *group != role.group) return nullptr;
     group = role.group;
   }
-  return RoleAt(history, op.node, op.return_ns);
+  const NodeEvent* role = RoleAt(history, op.node, op.return_ns);
+  return role != nullptr && role->kind == NodeEventKind::kPeer ? nullptr : role;
+}
+
+std::string TermText(const NodeEvent& role) {
+  if (role.term == 0 || role.note == kCountedTerm) return "";
+  return absl::StrCat("term ", role.term);
 }
 
 }  // namespace wringer::reports

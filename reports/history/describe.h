@@ -30,9 +30,14 @@ std::string ClientText(const Operation& op);
 // Returns the last role event of `node` at or before `ns`. Returns null if
 // there is none, or if the node went down between that event and `ns`.
 const NodeEvent* RoleAt(const History& history, NameId node, std::int64_t ns);
-// The role of the node that answered `op`. Null if it has replicas in several
-// groups, because the history does not say which one answered.
+// The role of the node that answered `op`. Null if it has none, or if it has
+// replicas in several groups: the history does not say which one answered.
 const NodeEvent* RoleOfAnswer(const History& history, const Operation& op);
+
+// The note of a leader whose term is only a number that orders the leaders.
+inline constexpr char kCountedTerm[] = "term counted by the simulator";
+// "term 3"; empty if the node itself knows of no term.
+std::string TermText(const NodeEvent& role);
 
 }  // namespace wringer::reports
 

@@ -134,9 +134,12 @@ std::string LeadersText(absl::Span<const ReportLeader> leaders,
   const std::uint32_t group = leaders.front().group;
   const std::string title =
       group == 0 ? "leader" : absl::StrCat("leader g", group);
+  const std::string terms = leaders.back().term == 0
+                                ? ""
+                                : absl::StrCat("   term ", leaders.front().term,
+                                               " to ", leaders.back().term);
   return absl::StrCat("  ", PadRight(title, 10), absl::StrJoin(signs, ""),
-                      "   term ", leaders.front().term, " to ",
-                      leaders.back().term, "\n");
+                      terms, "\n");
 }
 
 // A line for each group whose leader changed, up to kLeaderLines lines.

@@ -252,7 +252,8 @@ class Timeline {
     const auto label = [&](std::size_t at) {
       const NodeEvent* role = state.role;
       if (role == nullptr || role->kind != NodeEventKind::kLeader) return;
-      if (role->term != 0) labels.push_back({at, absl::StrCat(role->term)});
+      if (!TermText(*role).empty())
+        labels.push_back({at, absl::StrCat(role->term)});
     };
     bool before = true;
     for (const NodeEvent& event : history_.node_events()) {

@@ -76,7 +76,8 @@ std::string Answer(const History& history, const Operation& op) {
                   op.node != 0 && op.WriteAcknowledged() ? " it" : "");
   if (const NodeEvent* role = RoleOfAnswer(history, op)) {
     absl::StrAppend(&text, " as ", NodeEventName(role->kind));
-    if (role->term != 0) absl::StrAppend(&text, " of term ", role->term);
+    const std::string term = TermText(*role);
+    absl::StrAppend(&text, term.empty() ? "" : " of ", term);
   }
   return absl::StrCat(text, ", after ", DurationText(op.return_ns - op.call_ns),
                       ".");

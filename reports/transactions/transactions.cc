@@ -503,12 +503,15 @@ std::optional<KeyId> FindSharedKey(const History& history) {
 CheckResult CheckSums(const History& history) {
   CheckResult result{.name = "no money appears or disappears", .id = "sums"};
   result.method = "sums";
+  std::string first;
   for (const Transaction& txn : history.transactions()) {
     if (!txn.expected_sum || txn.outcome != Outcome::kOk) continue;
     ++result.coverage;
     std::int64_t sum = 0;
     for (const TxnAccess& access : txn.accesses) sum += access.number;
     if (sum == *txn.expected_sum) continue;
+    if (first.empty())
+      first = absl::StrCat(", first ", sum, " instead of ", *txn.expected_sum);
     Finding finding{.kind = "changed-sum", .calls = {txn.op_id}};
     if (!txn.accesses.empty()) {
       finding.key = txn.accesses[0].key;
@@ -528,7 +531,7 @@ CheckResult CheckSums(const History& history) {
   result.summary = absl::StrCat(result.coverage, " times all accounts");
   if (!result.holds()) {
     result.summary = absl::StrCat(result.violations, " of ", result.summary,
-                                  " had another sum");
+                                  " had another sum", first);
   }
   if (result.coverage == 0) SetUntested("nobody read all accounts", &result);
   Finish(&result);

@@ -1,6 +1,7 @@
 // The part of BlackBox that starts, stops and describes nodes.
 #include <utility>
 
+#include "reports/history/describe.h"
 #include "sim/black_box/black_box.h"
 #include "sim/system/system.h"
 #include "sim/world/machine/world_setup.h"
@@ -28,7 +29,7 @@ void BlackBox::Note(NodeId node, NodeEventKind kind, Slice note) {
        .node = result_.history.InternName(NodeName(node)),
        .kind = kind,
        .term = counted ? ++leaderships_ : 0,
-       .note = std::string(note)});
+       .note = std::string(counted ? reports::kCountedTerm : note)});
 }
 
 void BlackBox::NoteState(NodeId node, Slice state) {

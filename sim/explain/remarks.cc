@@ -116,7 +116,7 @@ std::string ConflictsText(const WriteConflicts& conflicts) {
   }
   if (conflicts.revived > 0) {
     absl::StrAppend(&text, "; ", Counted(conflicts.revived, "value"),
-                    " came back after a write had replaced them");
+                    " came back after a write had replaced it");
   }
   return text;
 }

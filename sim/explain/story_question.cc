@@ -93,7 +93,11 @@ StoryQuestion StoryQuestionOf(const JudgedRun& run, const Incident& incident,
   const auto wrong = WrongStepsOf(run.result, incident);
   for (const Finding* finding : wrong) {
     absl::StrAppend(&question.evidence, finding->text, "\n");
-    if (question.key.empty()) question.key = QuotedKey(finding->text);
+    if (finding->rule == "shard-move") {
+      question.incomplete_move = finding->at;
+    } else if (question.key.empty()) {
+      question.key = QuotedKey(finding->text);
+    }
     if (question.entry != LogIndex()) continue;
     question.group = finding->group;
     question.entry = finding->entry;

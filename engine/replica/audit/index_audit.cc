@@ -9,15 +9,40 @@
 #include "engine/query/index.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/replica/state/stored_value.h"
+#include "engine/shard/placement.h"
+#include "engine/txn/record.h"
 
 namespace wringer::replica {
 namespace {
 
 using query::Index;
 
-absl::Status Wrong(const Index& index, Slice what, Slice key) {
+// "entry 17 has set its color to blue".
+std::string LastChange(const Index& index, const StoredValue& held) {
+  const auto value = held.tombstone || !held.is_record
+                         ? std::nullopt
+                         : txn::FindField(held.value, index.spec.field);
+  return absl::StrCat(
+      "entry ", held.position.index.value(),
+      held.tombstone ? " has deleted it"
+      : value ? absl::StrCat(" has set its ", index.spec.field, " to ", *value)
+              : absl::StrCat(" has left it without ", index.spec.field));
+}
+
+// `what` stands between the names of the index and of the key.
+absl::Status Wrong(const Index& index, Slice what, Slice key,
+                   storage::Iterator* it) {
+  std::string data_key;
+  MakeDataKey(key, &data_key);
+  std::string text =
+      absl::StrCat("index ", index.spec.name, " ", what, " \"",
+                   shard::UserKey(index.spec.placement, key), "\", although ");
+  it->Seek(data_key);
+  StoredValue held;
+  const bool stored = it->Valid() && it->key() == Slice(data_key) &&
+                      DecodeStored(it->value(), &held);
   return absl::InternalError(
-      absl::StrCat("index ", index.spec.name, " ", what, " ", key));
+      text + (stored ? LastChange(index, held) : "the key does not exist"));
 }
 
 absl::Status AuditIndex(const Index& index, storage::StorageEngine* engine,
@@ -42,8 +67,8 @@ absl::Status AuditIndex(const Index& index, storage::StorageEngine* engine,
        it->Valid() && it->key().substr(0, first.size()) == first; it->Next()) {
     const Slice place = it->key().substr(first.size());
     if (due.erase(std::string(place.data(), place.size())) == 0) {
-      return Wrong(index, "has an entry that matches no current value of",
-                   query::KeyOfPlace(place));
+      return Wrong(index, "still lists an old value of",
+                   query::KeyOfPlace(place), it.get());
     }
   }
   WR_RETURN_IF_ERROR(it->status());
@@ -51,7 +76,7 @@ absl::Status AuditIndex(const Index& index, storage::StorageEngine* engine,
   for (const std::string& place : due) {
     const Slice key = query::KeyOfPlace(place);
     if (complete || key < Slice(index.built_to)) {
-      return Wrong(index, "lacks", key);
+      return Wrong(index, "does not list", key, it.get());
     }
   }
   return absl::OkStatus();

@@ -46,8 +46,9 @@ std::string TwoLeaders(const History& history, std::int64_t ns) {
   for (const NameId node : nodes) {
     const NodeEvent* role = RoleAt(history, node, ns);
     if (role == nullptr || role->kind != NodeEventKind::kLeader) continue;
+    const std::string term = TermText(*role);
     absl::StrAppend(&text, leaders == 0 ? "" : " and ", history.name(node),
-                    " (term ", role->term, ")");
+                    term.empty() ? "" : absl::StrCat(" (", term, ")"));
     ++leaders;
   }
   return leaders >= 2 ? text : "";

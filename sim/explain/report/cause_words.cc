@@ -103,8 +103,7 @@ reports::ReportCauses ReportCausesOf(const sim::JudgedRun& run,
                     " failed for good, as run.core says.");
   }
   if (causes.needs_planted_bug) {
-    out.remedies.push_back(
-        {"Remove the planted bug.", "", "--set 'mutants=[]'"});
+    absl::StrAppend(&out.method, " The run passes without its planted bug.");
   }
   std::vector<std::string> settings;
   for (const sim::Prevention& one : causes.preventions) {
@@ -116,9 +115,12 @@ reports::ReportCauses ReportCausesOf(const sim::JudgedRun& run,
          SetFlags(one.change.settings).substr(1)});
   }
   if (!settings.empty()) {
-    absl::StrAppend(&out.needed, " Needed ",
-                    settings.size() == 1 ? "setting: " : "settings: ",
-                    absl::StrJoin(settings, "; "), ".");
+    const std::string needed = absl::StrCat(
+        settings.size() == 1 ? "Needed setting: " : "Needed settings: ",
+        absl::StrJoin(settings, "; "), ".");
+    // What is needed comes before what is not.
+    out.needed = causes.faults.empty() ? absl::StrCat(needed, " ", out.needed)
+                                       : absl::StrCat(out.needed, " ", needed);
   }
   return out;
 }

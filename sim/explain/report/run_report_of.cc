@@ -359,6 +359,10 @@ void Reporter::OnTrace(const sim::TraceLine& line) {
   if (line.in_preload || line.at < story.from_ns || line.at > story.to_ns) {
     return;
   }
+  const auto tells_it = [&line](const ReportStep& step) {
+    return step.role != reports::kNoPlace && step.at_ns == line.at;
+  };
+  if (line.detail == "leader" && absl::c_any_of(story.steps, tells_it)) return;
   if (told_.size() == kLogLinesMost) told_.erase(told_.begin());
   told_.push_back(
       {.at_ns = line.at,

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "reports/history/describe.h"
@@ -64,26 +63,11 @@ void Insert(const std::vector<ReportStep>& steps, ReportStory* story) {
   }
 }
 
-bool NamesLogPosition(const std::string& text) {
-  const auto digit = [&text](std::size_t i) {
-    return absl::ascii_isdigit(static_cast<unsigned char>(text[i]));
-  };
-  for (std::size_t i = 1; i + 1 < text.size(); ++i) {
-    if (text[i] == '/' && digit(i - 1) && digit(i + 1)) return true;
-  }
-  return false;
-}
-
 ReportStep WrongStep(const sim::Finding& finding, const RunReport& report) {
   ReportStep step =
       StepOnNode(report, finding.at, finding.node,
-                 absl::StrCat(NodeName(finding.node),
-                              finding.text.starts_with("and ") ? " " : ": ",
-                              finding.text, "."),
-                 absl::StrCat("Rule broken: ", GuaranteeOf(finding.rule), ".",
-                              NamesLogPosition(finding.text)
-                                  ? " Log positions are written as term/index."
-                                  : ""));
+                 absl::StrCat(NodeName(finding.node), ": ", finding.text, "."),
+                 absl::StrCat("Rule broken: ", GuaranteeOf(finding.rule), "."));
   step.weight = ReportStep::kWrong;
   return step;
 }
@@ -119,7 +103,7 @@ ReportStep FaultStep(const RunReport& report, std::size_t place) {
     absl::StrAppend(&detail, ". Effect: ", fault.outcome);
   }
   return {.at_ns = fault.from_ns,
-          .text = absl::StrCat(fault.title, "."),
+          .text = Capital(fault.title) + ".",
           .detail = detail + ".",
           .fault = static_cast<std::int32_t>(place)};
 }

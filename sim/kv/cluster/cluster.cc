@@ -683,7 +683,7 @@ void Cluster::OnAnswered(const client::Completion& completion) {
   TellServed(served);
 }
 
-void Cluster::OnScanned(const query::Answer& answer) {
+void Cluster::OnScanned(OpId query, const query::Answer& answer) {
   if (!sharded()) return;
   for (const query::GroupAnswer& group : answer.groups) {
     for (const shard::Row& shard : group.shards) {
@@ -691,7 +691,8 @@ void Cluster::OnScanned(const query::Answer& answer) {
                               .group = group.group,
                               .keys = shard.keys,
                               .routed = answer.epoch,
-                              .at = group.at.index};
+                              .at = group.at.index,
+                              .query = query};
       TellServed(served);
     }
   }

@@ -292,7 +292,7 @@ class Cluster final : public FaultTarget,
   // WorkloadListener.
   void OnWriteAcked(NodeId by) override;
   void OnAnswered(const client::Completion& completion) override;
-  void OnScanned(const query::Answer& answer) override;
+  void OnScanned(OpId query, const query::Answer& answer) override;
 
   const Scenario scenario_;
   const ClusterOptions options_;

@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "sim/world/core/rounded_time.h"
 
 namespace wringer::sim {
 
@@ -17,11 +18,10 @@ void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
                              : holder == view.primary;
     const Nanos left = may ? 0 : probe_->LeaseLeft(holder);
     if (left <= 0) continue;
-    log_->Add(
-        installed.node, "lease",
-        absl::StrCat(shared_ ? "changed the chain of " : "appointed ",
-                     NodeName(view.primary), " while ", NodeName(holder),
-                     " has a lease for another ", left / kMicrosecond, " us"));
+    log_->Add(installed.node, "lease",
+              absl::StrCat(shared_ ? "changed the chain of " : "appointed ",
+                           NodeName(view.primary), " while ", NodeName(holder),
+                           " has a lease for another ", RoundedTime(left)));
   }
 }
 
@@ -53,10 +53,9 @@ void LeaseOracle::AfterEvent(const EventRecord& event) {
       it = holders_.erase(it);
       continue;
     }
-    log_->Add(
-        event.node, "lease",
-        absl::StrCat("holds a lease while ", NodeName(other),
-                     " has one for another ", left / kMicrosecond, " us"));
+    log_->Add(event.node, "lease",
+              absl::StrCat("holds a lease while ", NodeName(other),
+                           " has one for another ", RoundedTime(left)));
     ++it;
   }
 }

@@ -67,6 +67,7 @@ struct KeysServed {
   shard::KeyRange keys;
   ShardEpoch routed;  // epoch of the client's routing table
   LogIndex at;
+  OpId query{};  // 0 if it was no query
 };
 
 // Reads the state of the replicas of one group, between events.

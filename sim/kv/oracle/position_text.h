@@ -1,4 +1,4 @@
-// The form of log positions in findings: "term/index".
+// The form of log positions in findings: "entry 25 of term 1".
 #ifndef WR_SIM_KV_ORACLE_POSITION_TEXT_H_
 #define WR_SIM_KV_ORACLE_POSITION_TEXT_H_
 
@@ -10,7 +10,9 @@
 namespace wringer::sim {
 
 inline std::string PositionText(const LogPosition& position) {
-  return absl::StrCat(position.term.value(), "/", position.index.value());
+  if (position.index == LogIndex()) return "no entry";
+  return absl::StrCat("entry ", position.index.value(), " of term ",
+                      position.term.value());
 }
 
 }  // namespace wringer::sim

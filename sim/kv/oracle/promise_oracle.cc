@@ -137,8 +137,8 @@ void PromiseOracle::CheckInstant(NodeId node, const Ledger& ledger,
   if (ledger.log.index > kept) {
     log_->Add(node, "promise",
               absl::StrCat("promised the log up to ", PositionText(ledger.log),
-                           " while only ", PositionText(view.durable.log),
-                           " was durable"),
+                           " while it was durable only up to ",
+                           PositionText(view.durable.log)),
               ledger.log.index);
   }
   if (ledger.meta > view.durable.meta) {

@@ -25,20 +25,20 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
   if (known && !same &&
       (final_ ||
        (slot.term == applied.position.term && !reused_.contains(slot.term)))) {
-    log_->Add(applied.node, "log",
-              absl::StrCat("and ", NodeName(slot.node),
-                           " applied different entries at index ",
-                           applied.position.index.value(), " (terms ",
-                           applied.position.term.value(), " and ",
-                           slot.term.value(), "): State Machine Safety"),
-              applied.position.index);
+    log_->Add(
+        applied.node, "log",
+        absl::StrCat("applied ", PositionText(applied.position), ", but ",
+                     slot.node == applied.node ? "it" : NodeName(slot.node),
+                     " had applied another entry at this index, of term ",
+                     slot.term.value(), " (State Machine Safety)"),
+        applied.position.index);
   }
   if (same && slot.state_digest != applied.state_digest && reused_.empty()) {
-    log_->Add(
-        applied.node, "state",
-        absl::StrCat("after ", PositionText(applied.position),
-                     " holds other data than ", NodeName(slot.node), " did"),
-        applied.position.index);
+    log_->Add(applied.node, "state",
+              absl::StrCat("holds other data after ",
+                           PositionText(applied.position), " than ",
+                           NodeName(slot.node), " held after the same entry"),
+              applied.position.index);
   }
   if (!same) {
     slot = {.term = applied.position.term,
@@ -56,12 +56,15 @@ void StateOracle::CheckCursor(const replica::EntryApplied& applied) {
   if (applied.position.index != before.index.next()) {
     log_->Add(applied.node, "fence",
               absl::StrCat("applied ", PositionText(applied.position),
-                           " after ", PositionText(before)),
+                           " directly after ", PositionText(before),
+                           applied.position.index > before.index
+                               ? ", and skipped the entries between them"
+                               : ", and so went back in its log"),
               applied.position.index);
   } else if (applied.position.term < before.term) {
     log_->Add(applied.node, "fence",
               absl::StrCat("applied ", PositionText(applied.position),
-                           " of an older term after ", PositionText(before)),
+                           " after ", PositionText(before)),
               applied.position.index);
   }
 }
@@ -71,9 +74,10 @@ void StateOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
       std::exchange(cursors_[installed.node], installed.position);
   if (promises_.state_advances && cursor && installed.position < *cursor) {
     log_->Add(installed.node, "state",
-              absl::StrCat("installed a snapshot at ",
+              absl::StrCat("installed a snapshot as of ",
                            PositionText(installed.position),
-                           " and had applied ", PositionText(*cursor)),
+                           ", although it had already applied ",
+                           PositionText(*cursor)),
               installed.position.index);
   }
   if (installed.position.index == LogIndex()) return;
@@ -82,9 +86,10 @@ void StateOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
   if (slot.term == installed.position.term &&
       slot.state_digest != installed.state_digest && reused_.empty()) {
     log_->Add(installed.node, "state",
-              absl::StrCat(
-                  "installed a snapshot at ", PositionText(installed.position),
-                  " that holds other data than ", NodeName(slot.node), " did"),
+              absl::StrCat("installed a snapshot as of ",
+                           PositionText(installed.position),
+                           " that holds other data than ", NodeName(slot.node),
+                           " did"),
               installed.position.index);
   }
 }

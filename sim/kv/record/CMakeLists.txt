@@ -9,6 +9,7 @@ wringer_library(
     key_story.cc
     log_differences.cc
     message_reader.cc
+    move_story.cc
     page_recorder.cc
     step_list.cc
     txn_story.cc
@@ -17,6 +18,7 @@ wringer_library(
     engine_replication_quorum
     engine_replication_raft
     engine_wire
+    sim_design
     sim_kv_scenario
     sim_oracle
     sim_record)

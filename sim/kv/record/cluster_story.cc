@@ -8,6 +8,8 @@
 #include "engine/shard/change.h"
 #include "engine/wire/messages.h"
 #include "reports/history/describe.h"
+#include "sim/kv/design/design.h"
+#include "sim/kv/oracle/position_text.h"
 #include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
@@ -18,31 +20,51 @@ constexpr std::size_t kContextShown = 4;
 constexpr std::uint64_t kRareMost = 3;
 
 // Marks that every run reaches, or that another step tells in more detail.
-constexpr Slice kRoutineMarks[] = {
-    "btree.file_shrunk",    "config.appointed",        "config.leader_changed",
-    "primary_backup.chain", "primary_backup.promoted", "raft.leader_changed",
-    "raft.log_truncated",   "raft.snapshot_installed", "txn.committed",
-    "wal.marker",           "wal.segment_dropped"};
+constexpr Slice kRoutineMarks[] = {"btree.file_shrunk",
+                                   "config.appointed",
+                                   "config.leader_changed",
+                                   "primary_backup.chain",
+                                   "primary_backup.promoted",
+                                   "raft.leader_changed",
+                                   "raft.log_truncated",
+                                   "raft.snapshot_installed",
+                                   "raft.transfer",
+                                   "txn.committed",
+                                   "txn.conflict",
+                                   "txn.lock_met",
+                                   "txn.read_again",
+                                   "wal.marker",
+                                   "wal.segment_dropped"};
 
-std::string EntryName(LogPosition position) {
-  return absl::StrCat("entry ", position.index.value(), " of term ",
-                      position.term.value());
+// "put k3 = v77"; empty if the command writes no single key.
+std::string WriteText(const wire::CommandView& command,
+                      shard::Placement placement) {
+  const Slice key = shard::UserKey(placement, command.key);
+  const std::string version = reports::VersionText(command.op.value());
+  switch (command.kind) {
+    case wire::OpKind::kPut:
+      return absl::StrCat("put ", key, " = ", version);
+    case wire::OpKind::kCas:
+      return absl::StrCat("cas ", key, " = ", version);
+    case wire::OpKind::kDelete:
+      return absl::StrCat("delete ", key, " (", version, ")");
+    default:
+      return "";
+  }
 }
 
 // " (put k3 = v77)"; empty for the rare kinds of commands.
-std::string ContentsOf(replication::EntryKind kind, Slice payload) {
+std::string ContentsOf(replication::EntryKind kind, Slice payload,
+                       shard::Placement placement) {
   if (kind == replication::EntryKind::kNoop) return " (a no-op)";
   if (kind == replication::EntryKind::kConfig) return " (a membership change)";
   wire::CommandView command;
   if (!wire::DecodeCommand(payload, &command).ok()) return "";
-  const std::string version = reports::VersionText(command.op.value());
   switch (command.kind) {
     case wire::OpKind::kPut:
-      return absl::StrCat(" (put ", command.key, " = ", version, ")");
     case wire::OpKind::kCas:
-      return absl::StrCat(" (cas ", command.key, " = ", version, ")");
     case wire::OpKind::kDelete:
-      return absl::StrCat(" (delete ", command.key, ")");
+      return absl::StrCat(" (", WriteText(command, placement), ")");
     case wire::OpKind::kRegisterSession:
       return " (a client opens a session)";
     case wire::OpKind::kTxn:
@@ -65,34 +87,32 @@ class ClusterStory::GroupReports final : public Oracle {
   void OnAppended(const replica::EntriesAppended& appended) override {
     for (const replication::LogEntry& entry : *appended.entries) {
       if (!IsAsked(entry.index)) continue;
-      const std::string name = EntryName(entry.position());
-      story_.entry_.Add(
-          story_.now(), appended.node,
-          appended.leads ? absl::StrCat("creates ", name,
-                                        ContentsOf(entry.kind, entry.payload))
-                         : absl::StrCat("appends ", name, " to its log"));
+      const std::string name = PositionText(entry.position());
+      story_.entry_.Add(story_.now(), appended.node,
+                        appended.leads
+                            ? absl::StrCat("creates ", name,
+                                           ContentsOf(entry.kind, entry.payload,
+                                                      story_.placement_))
+                            : absl::StrCat("appends ", name, " to its log"));
     }
   }
 
   void OnApplied(const replica::EntryApplied& applied) override {
     if (IsAsked(applied.position.index)) {
-      story_.entry_.Add(
-          story_.now(), applied.node,
-          absl::StrCat("applies ", EntryName(applied.position),
-                       ContentsOf(applied.kind, applied.payload)));
+      story_.entry_.Add(story_.now(), applied.node,
+                        absl::StrCat("applies ", PositionText(applied.position),
+                                     ContentsOf(applied.kind, applied.payload,
+                                                story_.placement_)));
     }
     if (applied.position.index <= applied_) return;
     applied_ = applied.position.index;
+    story_.txns_.OnEntry(story_.now(), group_, applied_);
     wire::CommandView command;
-    txn::Step step;
-    txn::StepResult result;
     if (applied.kind == replication::EntryKind::kCommand &&
         applied.result != nullptr &&
-        wire::DecodeCommand(applied.payload, &command).ok() &&
-        command.kind == wire::OpKind::kTxn &&
-        txn::DecodeStep(command.value, &step).ok() &&
-        txn::DecodeStepResult(applied.result->value, &result).ok()) {
-      story_.txns_.OnStep(story_.now(), group_, applied, step, result);
+        applied.result->outcome == wire::Outcome::kOk &&
+        wire::DecodeCommand(applied.payload, &command).ok()) {
+      OnExecuted(applied, command);
     }
   }
 
@@ -108,7 +128,7 @@ class ClusterStory::GroupReports final : public Oracle {
     const std::string log =
         view.log_last.index == LogIndex()
             ? ""
-            : absl::StrCat(": its log ends at ", EntryName(view.log_last),
+            : absl::StrCat(": its log ends at ", PositionText(view.log_last),
                            ", and its data is as of entry ",
                            view.applied.index.value());
     Tell(view.id, "restart", absl::StrCat("has restarted", log));
@@ -116,12 +136,12 @@ class ClusterStory::GroupReports final : public Oracle {
   void OnInstalling(const replica::SnapshotInstalling& installing) override {
     Tell(installing.node, "snapshot",
          absl::StrCat("begins to install a snapshot as of ",
-                      EntryName(installing.position)));
+                      PositionText(installing.position)));
   }
   void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
     Tell(installed.node, "snapshot",
          absl::StrCat("replaces its data by a snapshot as of ",
-                      EntryName(installed.position)));
+                      PositionText(installed.position)));
   }
   void OnOwnership(const replica::OwnershipChanged& changed) override {
     using Kind = shard::Change::Kind;
@@ -131,12 +151,37 @@ class ClusterStory::GroupReports final : public Oracle {
     const char* const what = kind == Kind::kFreeze  ? "stops serving"
                              : kind == Kind::kGrant ? "begins to serve"
                                                     : "deletes its data of";
-    story_.Note(changed.node, what,
-                absl::StrCat("Group ", group_.value(), " ", what,
-                             " the shard that moves."));
+    story_.Note(
+        changed.node, what,
+        absl::StrCat("Group ", group_.value(), " ", what, " the keys ",
+                     shard::RangeText(changed.change->keys, story_.placement_),
+                     "."));
   }
 
  private:
+  void OnExecuted(const replica::EntryApplied& applied,
+                  const wire::CommandView& command) {
+    const MoveStory::Place place{story_.now(), applied.node, group_};
+    const session::Result& result = *applied.result;
+    txn::Step step;
+    txn::StepResult vote;
+    shard::Change change;
+    if (command.kind == wire::OpKind::kTxn) {
+      if (txn::DecodeStep(command.value, &step).ok() &&
+          txn::DecodeStepResult(result.value, &vote).ok()) {
+        story_.txns_.OnStep(place.at, group_, applied, command.op, step, vote);
+      }
+    } else if (command.kind == wire::OpKind::kShard) {
+      if (shard::DecodeChange(command.value, &change).ok())
+        story_.moves_.OnChange(place, change);
+    } else if (result.position == applied.position &&
+               (command.kind != wire::OpKind::kCas || result.cas_applied)) {
+      std::string text = WriteText(command, story_.placement_);
+      if (!text.empty())
+        story_.moves_.OnWrite(place, command.key, command.op, std::move(text));
+    }
+  }
+
   bool IsOver() const { return story_.now() > story_.question_.until; }
   bool IsAsked(LogIndex index) const {
     const StoryQuestion& question = story_.question_;
@@ -155,8 +200,11 @@ class ClusterStory::GroupReports final : public Oracle {
 
 ClusterStory::ClusterStory(const Scenario& scenario, StoryQuestion question)
     : question_(std::move(question)),
+      placement_(Kv(scenario.cluster).placement),
+      witness_(DesignOf(scenario).WitnessOf(scenario)),
       key_(&question_, Kv(scenario).replication.quorum),
-      txns_(&question_) {}
+      txns_(&question_),
+      moves_(&question_, placement_) {}
 
 Oracle* ClusterStory::AttachGroup(const FirstGroup& group) {
   groups_.push_back(std::make_unique<GroupReports>(group.group, this));
@@ -195,6 +243,14 @@ NodeAccount ClusterStory::Account(const reports::History& history) const {
   txns_.AddTo(history, &account);
   if (account.steps.empty()) account.steps = entry_.Last(kEntryStepsShown);
   key_.AddTo(&account);
+  moves_.AddTo(&account);
+  for (NodeStep& step : account.steps) {
+    if (witness_ == kNoNode || step.node != witness_) continue;
+    absl::StrAppend(&step.detail, step.detail.empty() ? "" : " ",
+                    NodeName(witness_),
+                    " is the witness, which keeps no data of entries.");
+    break;
+  }
   // Events on the node that broke the rule come first, and then the rarest.
   std::vector<std::tuple<bool, std::uint64_t, Nanos, std::string>> ranked;
   for (const auto& [key, rare] : context_) {

@@ -1,6 +1,7 @@
 // The StoryRecorder of our database. It follows the log entry of the question
-// itself, its key with KeyStory, and its transactions with TxnStory. The
-// context is made of restarts, snapshots, shard moves and coverage probes.
+// itself, its key with KeyStory, its transactions with TxnStory, and moves of
+// shards with MoveStory. The context is made of restarts, snapshots, shard
+// moves and coverage probes.
 #ifndef WR_SIM_KV_RECORD_CLUSTER_STORY_H_
 #define WR_SIM_KV_RECORD_CLUSTER_STORY_H_
 
@@ -15,6 +16,7 @@
 #include "engine/base/run_context.h"
 #include "sim/kv/oracle/cluster_observer.h"
 #include "sim/kv/record/key_story.h"
+#include "sim/kv/record/move_story.h"
 #include "sim/kv/record/step_list.h"
 #include "sim/kv/record/txn_story.h"
 #include "sim/scenario/scenario.h"
@@ -33,6 +35,7 @@ class ClusterStory final : public StoryRecorder, public ClusterObserver {
   Oracle* AttachGroup(const FirstGroup& group) override;
   void AfterEvent(const EventRecord& event) override;
   void OnNodeStopped(const DeathNotice& death) override;
+  void OnServed(const KeysServed& served) override { txns_.OnServed(served); }
 
  private:
   class GroupReports;
@@ -47,11 +50,14 @@ class ClusterStory final : public StoryRecorder, public ClusterObserver {
   void Note(NodeId node, std::string kind, std::string text);
 
   const StoryQuestion question_;
+  const shard::Placement placement_;
+  const NodeId witness_;          // kNoNode if there is none
   const World* world_ = nullptr;  // valid only during the run
   std::vector<std::unique_ptr<Oracle>> groups_;
   StepList entry_;
   KeyStory key_;
   TxnStory txns_;
+  MoveStory moves_;
   std::array<std::uint64_t, kMaxMarks> marks_{};  // counts at the last event
   // By kind, and by whether it happened on the node of the question.
   std::map<std::pair<std::string, bool>, Rare> context_;

@@ -410,7 +410,7 @@ void Recorder::ScanReturned(const PlannedOp& op,
       WR_CHECK(answer->totals.size() == 1);
       scan.count = answer->totals.front().count;
     }
-    if (listener_ != nullptr) listener_->OnScanned(*answer);
+    if (listener_ != nullptr) listener_->OnScanned(op.id, *answer);
   }
   ++(answer.ok() ? counts_.ok : counts_.failed);
   history_->CompleteScan(

@@ -31,7 +31,7 @@ class WorkloadListener {
   virtual void OnWriteAcked(NodeId by) = 0;
   // Called only for successful operations.
   virtual void OnAnswered(const client::Completion& /*completion*/) {}
-  virtual void OnScanned(const query::Answer& /*answer*/) {}
+  virtual void OnScanned(OpId /*query*/, const query::Answer& /*answer*/) {}
 };
 
 class Recorder {
@@ -59,6 +59,10 @@ class Recorder {
   void TxnCalled(std::uint32_t client, const PlannedOp& op);
   void TxnReturned(const PlannedOp& op, txn::Isolation isolation,
                    const client::UpdateResult& result);
+  // Call it for a transaction that has read its keys with a query.
+  void TxnQueried(const PlannedOp& op, const query::Answer& answer) {
+    if (listener_ != nullptr) listener_->OnScanned(op.id, answer);
+  }
 
   // The number of the event in which an operation was called or returned.
   static std::uint64_t EventOf(std::uint64_t seq) {

@@ -344,6 +344,7 @@ void SimClient::CallAudit(const PlannedOp& op) {
           result.fate = client::Fate::kOk;
           result.groups = std::uint32_t(answer->groups.size());
           result.read = VersionsIn(*answer, op.txn.keys);
+          recorder_->TxnQueried(op, *answer);
         }
         --in_flight_;
         recorder_->TxnReturned(op, options_.isolation, result);

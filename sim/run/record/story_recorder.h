@@ -29,8 +29,9 @@ struct StoryQuestion {
   // Set if a read returned `older`, although `newer` was written after it.
   reports::Tag older = 0;
   reports::Tag newer = 0;
-  std::string evidence{};  // the sentences of the oracles
-  bool waiting = false;    // the violation is that something did not happen
+  std::string evidence{};      // the sentences of the oracles
+  Nanos incomplete_move = -1;  // when a shard arrived incomplete; -1: never
+  bool waiting = false;        // the violation is that something did not happen
 };
 
 struct NodeStep {

@@ -16,6 +16,7 @@ wringer_library(
     flight_recorder.h
     message_watcher.h
     node_table.h
+    rounded_time.h
   DEPS
     engine_base
     engine_env

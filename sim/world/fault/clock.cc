@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sim/world/core/rounded_time.h"
 #include "sim/world/fault/injector.h"
 
 namespace wringer::sim {
@@ -70,7 +71,7 @@ class ClockInjector : public Injector {
     effect.count = static_cast<std::uint64_t>(std::llabs(shift));
     if (shift == 0) return effect;
     effect.text = absl::StrCat("wall clock ", shift > 0 ? "ahead" : "behind",
-                               " by ", std::llabs(shift) / kMicrosecond, " us");
+                               " by ", RoundedTime(std::llabs(shift)));
     return effect;
   }
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sim/world/core/rounded_time.h"
 #include "sim/world/fault/injector.h"
 
 namespace wringer::sim {
@@ -39,7 +40,7 @@ class CpuInjector : public Injector {
     FaultEffect effect;
     effect.count = static_cast<std::uint64_t>(lost);
     if (lost == 0) return effect;
-    effect.text = absl::StrCat("computed ", lost / kMicrosecond, " us longer");
+    effect.text = absl::StrCat("computed ", RoundedTime(lost), " longer");
     return effect;
   }
 

@@ -16,6 +16,7 @@
 #include "engine/base/check.h"
 #include "engine/base/counted.h"
 #include "engine/base/random.h"
+#include "sim/world/core/rounded_time.h"
 #include "sim/world/fault/injector.h"
 #include "sim/world/fault/node_disk.h"
 
@@ -116,7 +117,7 @@ class SlowDisk : public DiskFault {
     const std::uint64_t slowed = slowed_.value();
     FaultEffect effect = EffectOf(
         slowed, absl::StrCat(Counted(slowed, "request"), " slowed by ",
-                             delay_.value() / kMicrosecond, " us in all"));
+                             RoundedTime(Nanos(delay_.value())), " in all"));
     effect.lasted_longer = lasted_longer_;
     return effect;
   }

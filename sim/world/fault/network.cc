@@ -2,6 +2,7 @@
 // loss, ...) or holds their messages back.
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
+#include "sim/world/core/rounded_time.h"
 #include "sim/world/fault/injector.h"
 
 namespace wringer::sim {
@@ -53,8 +54,7 @@ class LinkInjector : public Injector {
     if (effect.delayed > 0) {
       const auto count = static_cast<Nanos>(effect.delayed);
       absl::StrAppend(&result.text, " (by ",
-                      effect.delay_total / count / kMicrosecond,
-                      " us on average)");
+                      RoundedTime(effect.delay_total / count), " on average)");
     }
     Add(&result, effect.throttled, "throttled");
     result.lasted_longer = effect.blocks_for;

@@ -95,7 +95,7 @@ class Causes(house.InScratch):
     def test_a_bug_that_needs_no_fault_blames_none(self):
         page = page_of(self.unsynced, "--set", "wal.sync=group", *house.MUTANT)[1]
         self.assertIn("No fault is needed.", page)
-        self.assertIn("Remove the planted bug.", page)
+        self.assertIn("The run passes without its planted bug.", page)
 
     def test_a_report_says_that_its_budget_ended(self):
         told = explain(self.unsynced, "--cause-runs", "1")

@@ -154,6 +154,16 @@ def a_put_has_this_version(_, history, m):
     return history.writer(int(m["v"]), m["key"])
 
 
+@claim(r"execute[sd] delete (?P<key>\S+) \(v(?P<v>\d+)\)")
+def a_delete_has_this_version(_, history, m):
+    return history.writer(int(m["v"]), m["key"])["kind"] == "delete"
+
+
+@claim(r"last copy of (?P<key>\S+), with v(?P<v>\d+)")
+def a_copy_had_this_version(text, history, m):
+    return history.writer(int(m["v"]), m["key"])["call"][1] / 1000 <= text.at
+
+
 @claim(r"(?:stores|purges|keeps) (?P<gone>the tombstone )?v(?P<v>\d+) of (?P<key>[^\s.]+)")
 def a_node_stored(text, history, m):
     op = history.ops.get(int(m["v"]))

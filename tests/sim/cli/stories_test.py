@@ -59,6 +59,21 @@ class Stories(house.InScratch):
         self.assertRegex(told, r"^Group \d committed transaction v\d+ of client \d, and group \d aborted it")
         self.assertRegex(told, r"(?s)votes yes on.*commits transaction.*is asked for its vote.*aborts")
 
+    def test_a_query_that_reads_after_its_pin(self):
+        told = self.told("scenarios/mutants/pin_released_early.toml")
+        self.assertRegex(told, r"^Group \d let its writes go on at entry \d+, and the query of client \d+ read it only afterwards")
+        self.assertRegex(told, r"(?s)stops its writes.*lets its writes go on.*the state that the query")
+
+    def test_a_shard_that_arrives_incomplete(self):
+        self.assertRegex(self.told("scenarios/mutants/shard_forgets_deletes.toml"),
+                         r"^Group 2 executed delete k\d+ \(v\d+\), but group 3 took the key over without")
+        self.assertRegex(self.told("scenarios/mutants/shard_skips_last_pass.toml"),
+                         r"(?s)receives its last copy of (k\d+).*executes \w+ \1 .*begins to serve the keys")
+
+    def test_an_index_names_the_write_that_it_missed(self):
+        self.assertRegex(self.told("scenarios/mutants/index_keeps_old_place.toml"),
+                         r'still lists an old value of "k\d+", although entry \d+ has ')
+
     def test_snapshots(self):
         self.assertRegex(self.told("scenarios/mutants/snapshot_without_sessions.toml"),
                          r"replaces its data by a snapshot as of entry \d+")

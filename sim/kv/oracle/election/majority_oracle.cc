@@ -65,9 +65,9 @@ void MajorityOracle::Check(NodeId node, const replication::Status& status,
   log_->Add(
       node, "majority",
       absl::StrCat(
-          "committed log entry ", index.value(),
-          ", which no majority of its voters ever held: ", holders, " of ",
-          voters.now.size(),
+          "committed log entry ", index.value(), ", which ",
+          holders.empty() ? "none" : "only " + holders,
+          " ever held durably; the number of voters is ", voters.now.size(),
           voters.next.empty() ? "" : absl::StrCat(" and ", voters.next.size())),
       index);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "sim/world/core/rounded_time.h"
 
 namespace wringer::sim {
 
@@ -21,10 +22,10 @@ void VersionOracle::AfterEvent(NodeId node, const replication::Status* status) {
     log_->Checked(Rule::kVersion);
     clock.numbered = status->numbered;
     if (clock.numbered <= clock.known) {
-      log_->Add(
-          node, "version",
-          absl::StrCat("gave a write a version ", clock.known - clock.numbered,
-                       " ns older than one it knew of"));
+      log_->Add(node, "version",
+                absl::StrCat("gave a write a version ",
+                             RoundedTime(Nanos(clock.known - clock.numbered)),
+                             " older than one it knew of"));
     }
     clock.heard = std::max(clock.heard, clock.numbered);
   }

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/hash.h"
+#include "sim/kv/oracle/position_text.h"
 
 namespace wringer::sim {
 
@@ -45,9 +46,9 @@ void LogOracle::Check(NodeId node, const replication::LogEntry& entry,
     if (seen.term != entry.term) continue;
     if (reused_.contains(entry.term)) return;
     const auto text = [&](Slice what) {
-      return absl::StrCat("took entry ", entry.term.value(), "/",
-                          entry.index.value(), " with other ", what, " than ",
-                          NodeName(seen.node), " did");
+      return absl::StrCat("took ", PositionText(entry.position()),
+                          " with other ", what, " than ", NodeName(seen.node),
+                          " did");
     };
     if (seen.hash != hash) {
       log_->Add(node, "log-matching", text("contents"), entry.index);

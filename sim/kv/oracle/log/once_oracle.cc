@@ -27,13 +27,13 @@ void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
   for (; same != effects.end() && same->seq == command.seq; ++same) {
     const LineageOracle::Place earlier = same->place;
     if (!lineage_->Follows(place, earlier)) continue;
-    log_->Add(applied.node, "once",
-              absl::StrCat("executed request ", command.seq.value(),
-                           " of client ", command.client.value(), " at ",
-                           PositionText(applied.position),
-                           ", although it had changed the data at entry ",
-                           lineage_->IndexOf(earlier), " before"),
-              applied.position.index);
+    log_->Add(
+        applied.node, "once",
+        absl::StrCat("executed request ", command.seq.value(),
+                     " of a client session at ", PositionText(applied.position),
+                     ", although it had changed the data at entry ",
+                     lineage_->IndexOf(earlier), " before"),
+        applied.position.index);
   }
   effects.insert(same, {command.seq, place});
   known_[place] = true;

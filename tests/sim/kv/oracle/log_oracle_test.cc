@@ -64,15 +64,17 @@ TEST_F(LogOracleTest, AnotherTermAtAnIndexIsAnotherEntry) {
 TEST_F(LogOracleTest, DifferentContentsAreFoundBeforeTheirExecution) {
   Append(kN1, 0, 1, {{1, "a"}});
   Append(kN2, 0, 1, {{1, "b"}});
-  EXPECT_EQ(Found(), V{"took entry 1/1 with other contents than n1 did"});
+  EXPECT_EQ(Found(),
+            V{"took entry 1 of term 1 with other contents than n1 did"});
   EXPECT_EQ(log_.findings()[0].rule, "log-matching");
 }
 
 TEST_F(LogOracleTest, ADifferentPreviousEntryIsFound) {
   Append(kN1, 0, 1, {{1, "a"}, {3, "c"}});
   Append(kN2, 0, 1, {{2, "b"}, {3, "c"}});
-  EXPECT_EQ(Found(),
-            V{"took entry 3/2 with other history before it than n1 did"});
+  EXPECT_EQ(
+      Found(),
+      V{"took entry 2 of term 3 with other history before it than n1 did"});
 }
 
 TEST_F(LogOracleTest, AnEntryThatOnlyADeadReplicaHeldIsForgotten) {
@@ -82,7 +84,8 @@ TEST_F(LogOracleTest, AnEntryThatOnlyADeadReplicaHeldIsForgotten) {
   Append(kN1, 1, 2, {{1, "other"}});
   EXPECT_EQ(Found(), V{});
   Append(kN1, 0, 1, {{1, "other"}});
-  EXPECT_EQ(Found(), V{"took entry 1/1 with other contents than n1 did"});
+  EXPECT_EQ(Found(),
+            V{"took entry 1 of term 1 with other contents than n1 did"});
 }
 
 TEST_F(LogOracleTest, EntriesBelowASnapshotAreNotCompared) {

@@ -98,7 +98,8 @@ TEST_F(PromiseOracleTest, APromiseBeforeItIsDurableIsFound) {
   EndOfEvent(&oracle);
   ASSERT_EQ(found(), 1u);
   EXPECT_EQ(log_.findings()[0].text,
-            "promised the log up to 1/6 while only 1/5 was durable");
+            "promised the log up to entry 6 of term 1 while it was durable "
+            "only up to entry 5 of term 1");
 }
 
 TEST_F(PromiseOracleTest, WhatTheDurableImageDoesNotHoldIsFound) {
@@ -132,7 +133,8 @@ TEST_F(PromiseOracleTest, ComingBackWithLessThanPromisedIsFound) {
   oracle.OnServing(view_);
   ASSERT_EQ(found(), 1u);
   EXPECT_EQ(log_.findings()[0].text,
-            "promised the log up to 1/9 and came back with 1/8");
+            "promised the log up to entry 9 of term 1 and came back with entry "
+            "8 of term 1");
 }
 
 TEST_F(PromiseOracleTest, ComingBackWithEverythingIsFine) {
@@ -272,8 +274,9 @@ TEST_F(PromiseOracleTest, WhatWasWrittenOutlivesTheProcess) {
   oracle.OnServing(view_);
   ASSERT_EQ(found(), 1u);
   EXPECT_EQ(log_.findings()[0].text,
-            "promised to have written the log up to 2/9 and came back with "
-            "2/8");
+            "promised to have written the log up to entry 9 of term 2 and came "
+            "back with "
+            "entry 8 of term 2");
 }
 
 TEST_F(PromiseOracleTest, WhatANewLeaderReplacesNeedNotBeWritten) {

@@ -94,9 +94,9 @@ TEST(Effects, ReadAsAPersonWouldWriteThem) {
             "7 files erased, 3 unsynced log entries lost");
   EXPECT_EQ(EffectOf(FaultKind::kPause),
             "stood still for 10 ms while 5 messages waited");
-  EXPECT_EQ(EffectOf(FaultKind::kClockStep), "wall clock behind by 400000 us");
+  EXPECT_EQ(EffectOf(FaultKind::kClockStep), "wall clock behind by 400 ms");
   EXPECT_EQ(EffectOf(FaultKind::kClockDrift), "wall clock ahead by 5 us");
-  EXPECT_EQ(EffectOf(FaultKind::kClockFreeze), "wall clock behind by 10000 us");
+  EXPECT_EQ(EffectOf(FaultKind::kClockFreeze), "wall clock behind by 10 ms");
   EXPECT_EQ(EffectOf(FaultKind::kIoError), "1 file call failed");
   EXPECT_EQ(EffectOf(FaultKind::kIoHang), "1 file call never returned");
   EXPECT_EQ(EffectOf(FaultKind::kBitRot),
