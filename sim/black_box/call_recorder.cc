@@ -64,7 +64,8 @@ void CallRecorder::Failed(OpIndex op, NodeId server, Slice error) {
   End(op, server, Outcome::kFail);
 }
 
-void CallRecorder::Abandoned(OpIndex op) {
+void CallRecorder::Abandoned(OpIndex op, Slice error) {
+  if (!error.empty()) history_->op(op).error = history_->InternName(error);
   End(op, kNoNode, Outcome::kUnknown);
 }
 

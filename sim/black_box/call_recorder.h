@@ -33,7 +33,7 @@ class CallRecorder {
   // The operation certainly has no effect.
   void Failed(reports::OpIndex op, NodeId server, Slice error);
   // The client gave up. The operation may still take effect.
-  void Abandoned(reports::OpIndex op);
+  void Abandoned(reports::OpIndex op, Slice error = {});
 
   // Call it after Begin if the get may return an old value.
   void NoteLocalRead(reports::OpIndex op);

@@ -328,6 +328,24 @@ bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
 
 // ---- the worst that clients saw ----
 
+// Clients that are refused at once may all pause between two calls. That splits
+// an outage of `service`, although nobody was served.
+Interval WithItsNeighbours(const reports::Service& service, Interval time) {
+  const auto joins = [&service](const Interval& gap) {
+    return gap.length() < kSecond && service.Open(gap).ok == 0;
+  };
+  const std::vector<Interval>& all = service.outages();
+  for (const Interval& next : all) {
+    if (next.from_ns > time.to_ns && joins({time.to_ns, next.from_ns}))
+      time.to_ns = next.to_ns;
+  }
+  for (auto last = all.rbegin(); last != all.rend(); ++last) {
+    if (last->to_ns < time.from_ns && joins({last->to_ns, time.from_ns}))
+      time.from_ns = last->from_ns;
+  }
+  return time;
+}
+
 void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
   const Streams streams(run.result, run.result.liveness.clients_stopped);
   const reports::ServedStream* worst = nullptr;
@@ -339,7 +357,8 @@ void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
     }
   }
   if (worst == nullptr) return;
-  const Interval& time = worst->service.longest_wait();
+  const Interval time =
+      WithItsNeighbours(worst->service, worst->service.longest_wait());
   const Reason why =
       WhyUnserved(run.scenario, run.result, streams, *worst, time);
   lines->push_back(

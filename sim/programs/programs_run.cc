@@ -164,9 +164,14 @@ std::string ProgramsRun::StartRows() {
     for (const std::string& name : row.nodes) {
       const NodeId node = ParseNodeName(name);
       if (AwaitStep([&] { return IsReady(node); })) continue;
-      return absl::StrCat(name, " has not done what `ready` says",
-                          kStepLimitText,
-                          ". Its last lines:", output_[node].Tail());
+      const bool said = row.ready.says.empty() || said_ready_.contains(node);
+      return absl::StrCat(
+          name,
+          said ? absl::StrCat(" has not listened on port ", row.ready.port,
+                              " (ready.port)")
+               : absl::StrCat(" has not printed \"", row.ready.says,
+                              "\" (ready.says)"),
+          kStepLimitText, ". Its last lines:", output_[node].Tail());
     }
   }
   return "";

@@ -167,6 +167,18 @@ std::uint8_t GuaranteesOf(const Scenario& scenario, const RunResult& result,
   return allowed;
 }
 
+// The data of a system that no longer answers cannot be read. Only the stores
+// of our own database can be inspected instead.
+bool DataIsUnknown(const RunResult& result) {
+  const LivenessFacts& facts = result.liveness;
+  if (absl::c_any_of(facts.unanswered, ShowsDeath)) return true;
+  const auto was_read = [&facts](const reports::Operation& op) {
+    return op.Observes() && op.call_ns >= facts.healed;
+  };
+  return !facts.unanswered.empty() && !result.history.final_state().recorded &&
+         absl::c_none_of(result.history.ops(), was_read);
+}
+
 }  // namespace
 
 std::optional<FaultKind> EffectiveKind(const LedgerEntry& entry) {
@@ -305,9 +317,7 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
       check.status = CheckStatus::kNotApplicable;
       check.summary = std::move(why);
     }
-    // The data of a group that no longer answers cannot be read.
-    if (check.id == "lost-acks" &&
-        absl::c_any_of(result.liveness.unanswered, ShowsDeath)) {
+    if (check.id == "lost-acks" && DataIsUnknown(result)) {
       SetUntested("the cluster did not recover, so its data is not known",
                   &check);
     }

@@ -120,13 +120,19 @@ class Judgement {
       if (known->waived && !violation.waived) *known = std::move(violation);
       return;
     }
-    // A lost write explains the stale reads that follow it, so it comes first.
-    const auto place = violation.id != kLostAckId
-                           ? all.end()
-                           : absl::c_find_if(all, [](const Violation& v) {
-                               return IsOfCheck(v.result);
-                             });
+    const auto place = absl::c_find_if(all, [&](const Violation& other) {
+      return Explains(violation, other);
+    });
     all.insert(place, std::move(violation));
+  }
+
+  // A cause comes before its effects. A lost write explains the stale reads
+  // that follow it, and a program that has exited explains why nobody answers.
+  bool Explains(const Violation& cause, const Violation& effect) const {
+    if (cause.id == kLostAckId) return IsOfCheck(effect.result);
+    return cause.result.rule == Rule::kNoHalt &&
+           !TraitsOf(scenario_).transparent &&
+           IsAboutOutage(effect.result.rule);
   }
 
   // ---- whether the run proves anything ----

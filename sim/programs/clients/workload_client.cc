@@ -42,7 +42,7 @@ bool WorkloadClient::Succeeded(reports::OpIndex op,
   if (guest::HadNoEffect(status)) {
     calls_.Failed(op, store_.server(), status.message());
   } else {
-    calls_.Abandoned(op);
+    calls_.Abandoned(op, status.message());
   }
   return false;
 }

@@ -85,6 +85,14 @@ class Failures(WithPrograms):
     def test_a_program_that_exits_fails_the_run(self):
         self.assertIn("exited with code 7", self.run_text(1, SHELL + 'run = "sleep 1; exit 7"\n', "--no-keep"))
 
+    def test_a_server_that_does_not_start_again_leaves_its_data_unchecked(self):
+        text = pathlib.Path(house.SOURCE, FIRST).read_text().replace(
+            '"exec python3 /files/server.py', '"mkdir once && exec python3 /files/server.py')
+        said = self.run_text(1, text.replace('"power-loss"', '"crash"'), "--seed", "1", "--no-keep", "--cause-runs", "0")
+        self.assertIn("FAIL liveness/halt", said)
+        self.assertIn("· no acknowledged write lost not checked", said)
+        self.assertRegex(said, r"longest outage 3(\.\d)? s without \w+, from 1(\.\d)? s on")
+
     def test_compare_runs_variants_under_equal_faults(self):
         said = self.call(0, "compare", POWER, "--axis", "variant=everysec,always", "--seeds", "1", "--json")
         self.assertEqual(json.loads(said)["front"], [1])
