@@ -142,6 +142,9 @@ void ReportUnknown(const DocEntry& entry, const DocValue& table,
   } else if (!elsewhere.empty() && elsewhere.size() <= 3) {
     help = absl::StrCat("`", entry.key, "` belongs in ",
                         absl::StrJoin(elsewhere, " or "));
+    // A short word may mean something else here.
+    if (!place.name.empty())
+      absl::StrAppend(&help, "; known here: ", Sample(keys));
   } else if (auto far = NearestElsewhere(place.top, entry.key); !far.empty()) {
     help = std::move(far);
   } else {

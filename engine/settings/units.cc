@@ -158,7 +158,12 @@ InputError UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
   for (const Unit& unit : info.list) known.push_back(unit.suffix);
   std::string help = absl::StrCat("units of ", info.noun, ": ", info.units);
   const Slice trimmed = absl::StripAsciiWhitespace(suffix);
-  if (trimmed.size() < suffix.size() && FindUnit(info, trimmed) != nullptr) {
+  if (const std::size_t dash = suffix.find('-'); dash != Slice::npos) {
+    help = absl::StrCat("a range is written like \"", number,
+                        suffix.substr(0, dash), "..", suffix.substr(dash + 1),
+                        "\"");
+  } else if (trimmed.size() < suffix.size() &&
+             FindUnit(info, trimmed) != nullptr) {
     help = absl::StrCat("write it without a space: \"", number, trimmed, "\"");
   } else if (const Slice meant = BinaryMeant(info, trimmed); !meant.empty()) {
     help =

@@ -189,8 +189,13 @@ void Shrinker::ShrinkLength() {
   for (const Nanos divisor : {8, 4, 2}) {
     lengths.insert(best_.run.length / divisor);
   }
+  // A later operation may still be called, but only while the run waits anyway.
+  Nanos last_call = 0;
+  for (const auto& op : best_.workload.script)
+    last_call = std::max(last_call, op.at);
   for (const Nanos length : lengths) {
-    if (length < best_.run.length) proposals.push_back(with_length(length));
+    if (length > last_call && length < best_.run.length)
+      proposals.push_back(with_length(length));
   }
   Take(proposals);
   if (options_.liveness) return;

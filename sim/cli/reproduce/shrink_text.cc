@@ -287,11 +287,11 @@ std::string RegressionToml(const ShrinkStory& story) {
   comment(NotNeededText(story));
   absl::StrAppend(
       &out,
-      Folded(
-          absl::StrCat("Shrunk by wringer from ", story.path, " with seed ",
-                       SeedText(story.seed), ", ", story.shrunk.runs, " runs",
-                       story.shrunk.complete ? "." : "; stopped early."),
-          "# ", "# "),
+      Folded(absl::StrCat("Shrunk by wringer from ", story.path,
+                          ", whose seed was ", SeedText(story.seed), ", in ",
+                          story.shrunk.runs, " runs of the search",
+                          story.shrunk.complete ? "." : "; stopped early."),
+             "# ", "# "),
       sim::DumpDifferences(scenario));
   return out;
 }

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/settings/units.h"
@@ -162,8 +163,10 @@ void CheckTimes(const Scenario& s, DiagnosticsByPath* diagnostics) {
     if (at <= s.run.length || diagnostics->IsWritten("capsule")) return false;
     diagnostics->Warning(
         path,
-        absl::StrCat("this never happens, because the load ends at ",
-                     DurationText(s.run.length)),
+        absl::StrCat(absl::StartsWith(path, "workload.script")
+                         ? "this may never happen"
+                         : "this never happens",
+                     ", because the load ends at ", DurationText(s.run.length)),
         "raise run.length, or choose an earlier time");
     return true;
   };
@@ -297,7 +300,8 @@ void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
   CheckMix(s, diagnostics);
   CheckTransactions(s, diagnostics);
   CheckMerges(s, diagnostics);
-  if (w.timeout > s.run.length && diagnostics->IsWritten("workload.timeout")) {
+  if (w.timeout > s.run.length && w.script.empty() &&
+      diagnostics->IsWritten("workload.timeout")) {
     diagnostics->Warning("workload.timeout",
                          "operations may not time out within the run",
                          "keep timeout below run.length");

@@ -228,7 +228,7 @@ InputError CheckLeaseReads(const Scenario& s) {
         "leases are granted with epochs, and with failover = \"none\" there "
         "are none",
         "set replication.primary_backup.failover = \"fenced\" or "
-        "\"scripted\", or read = \"strong\""};
+        "\"scripted\", or workload.levels.read = \"strong\""};
   }
   if (s.cluster.config_service == ConfigServiceKind::kNone) {
     return {"there is no config service to grant a lease",

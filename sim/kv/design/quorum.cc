@@ -192,13 +192,15 @@ InputError CheckStrongReads(const QuorumOptions& q) {
     return {absl::StrCat(
                 "the quorum model has no strong reads with versions = \"",
                 NameOf(q.versions), "\": a fast clock can hide a later write"),
-            "set replication.quorum.versions = \"abd\", or read = \"quorum\""};
+            "set replication.quorum.versions = \"abd\", or "
+            "workload.levels.read = \"quorum\""};
   }
   if (q.w + q.r > q.n) return {};
   return {absl::StrCat(
               "the quorum model has no strong reads with w + r = ", q.w + q.r,
               " of n = ", q.n, ": they may miss every copy of the last write"),
-          absl::StrCat("use w + r > ", q.n, ", or read = \"quorum\"")};
+          absl::StrCat("use w + r > ", q.n,
+                       ", or workload.levels.read = \"quorum\"")};
 }
 
 // Scales a quorum of `x` out of `n` owners to `fewer` owners. The smallest
@@ -474,7 +476,7 @@ void Quorum::CheckOptions(const Scenario& s,
         at + "r",
         absl::StrCat("w + r = ", q.w + q.r, " does not exceed n = ", q.n,
                      ": a read may miss every copy of the last write, so "
-                     "\"linearizable\" will not hold"),
+                     "\"linearizable\" may not hold"),
         absl::StrCat("use w + r > ", q.n,
                      ", or expect consistency = \"eventual\""));
   }

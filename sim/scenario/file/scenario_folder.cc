@@ -30,6 +30,13 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
   return ReadWholeFile(path);
 }
 
+Slice RemedyFor(const std::string& missing) {
+  if (!absl::EndsWith(missing, "capsule.toml")) return kWhereScenariosAre;
+  return "a capsule is in the results of the machine that found the failure; "
+         "if you have only its page, download the scenario from it, and run "
+         "that";
+}
+
 ScenarioEntry EntryOf(const std::string& path) {
   ScenarioEntry entry;
   entry.path = path;
@@ -61,7 +68,7 @@ ParseResult LoadScenario(const std::string& path, const ParseOptions& options) {
   d.help = absl::IsFailedPrecondition(text.status())
                ? absl::StrCat("`wringer scenario list ", path,
                               "` shows its files; `wringer sweep` runs all")
-               : std::string(kWhereScenariosAre);
+               : std::string(RemedyFor(path));
   result.diagnostics.push_back(std::move(d));
   return result;
 }
