@@ -648,7 +648,7 @@ void Driver::OnStateFailed(const absl::Status& why) {
 // may hold the only copy of an acknowledged write.
 void Driver::OnDiverged() {
   const absl::Status why = absl::DataLossError(
-      "this node has executed entries that the other nodes have lost");
+      "this node has executed entries that the other nodes do not have");
   if (!Restorable(why)) return Halt(why);
   StopParts();
   parts_->env->fibers->Spawn("damaged copy", [this, why] {

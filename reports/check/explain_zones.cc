@@ -94,11 +94,13 @@ class Explainer {
     } else {
       const Operation& made = history_.op(conflict.a_write);
       Show(conflict.a_write);
-      finding_.Say("But ", VersionText(seen), " is ", ClientText(made), "'s ",
-                   ActionText(history_, made), ", which ",
-                   made.key == op.key ? OutcomeText(history_, made)
-                                      : "wrote another key",
-                   " and cannot have written ", Key(), ".");
+      finding_.Say(
+          "But ", VersionText(seen), " is ", ClientText(made), "'s ",
+          ActionText(history_, made), ", which ",
+          made.key == op.key
+              ? absl::StrCat("was reported as ", OutcomeText(history_, made))
+              : "wrote another key",
+          ". So it must not have written ", Key(), ".");
     }
     finding_.Say("Rule broken: clients see only versions that were written.");
   }

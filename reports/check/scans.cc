@@ -228,7 +228,9 @@ class ScanChecker {
     AddAbout(scan, {.kind = "wrong-count"},
              absl::StrCat("counted ", *scan.count, " keys, but at ",
                           low ? "least " : "most ", low ? least : most,
-                          " matched in the states that its groups read"),
+                          " matched in the states that it read. The count ",
+                          low ? "left keys out"
+                              : "has keys twice, or keys that do not match"),
              "Rule broken: a count includes each matching key once.");
   }
 

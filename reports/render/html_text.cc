@@ -32,7 +32,7 @@ std::string Download(const RunReport& r) {
   Slice program = Slice(r.repro).substr(0, r.repro.find(' '));
   program.remove_prefix(program.rfind('/') + 1);
   return absl::StrCat(
-      "<p class=\"download\"><a download=\"scenario.toml\" "
+      "<p class=\"download\">On another machine: <a download=\"scenario.toml\" "
       "href=\"data:application/toml;base64,",
       absl::Base64Escape(r.scenario_text),
       "\">Download the scenario</a> with its seed and all settings. "
@@ -140,7 +140,8 @@ std::string Remedies(const ReportCauses& causes) {
   if (causes.remedies.empty()) return "";
   std::string out =
       "<section class=\"remedies\"><h2>What would have helped</h2>\n"
-      "<p class=\"note\">The same faults, run again. Each of these changes "
+      "<p class=\"note\">The run was repeated with other settings. Each of "
+      "these changes "
       "prevented the violation:</p>\n<ul>\n";
   for (const ReportRemedy& one : causes.remedies) {
     absl::StrAppend(&out, "<li>", HtmlEscaped(one.text),

@@ -69,7 +69,8 @@ std::string Answer(const History& history, const Operation& op) {
   if (op.outcome == Outcome::kUnknown) {
     return "No answer came: it may take effect at any time, or never.";
   }
-  if (op.outcome == Outcome::kFail) return "It failed and has no effect.";
+  if (op.outcome == Outcome::kFail)
+    return "The client was told that it failed, so it must have no effect.";
   std::string text =
       op.node == 0 ? "It was" : std::string(history.name(op.node));
   absl::StrAppend(&text, op.WriteAcknowledged() ? " acknowledged" : " answered",
@@ -115,8 +116,10 @@ class Describer {
     Operations();
     Calls();
     if (finding_.proof_op == kNoOp) TheEnd();
-    for (ReportStep& step :
-         LeaderSteps(report_, std::max(subject_ns_, from_), to_)) {
+    // With two leaders, the second may have begun before the write.
+    const std::int64_t since =
+        finding_.kind == "split-brain" ? from_ : std::max(subject_ns_, from_);
+    for (ReportStep& step : LeaderSteps(report_, since, to_)) {
       story_.steps.push_back(std::move(step));
     }
     absl::c_stable_sort(story_.steps,

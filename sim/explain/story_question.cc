@@ -105,6 +105,10 @@ StoryQuestion StoryQuestionOf(const JudgedRun& run, const Incident& incident,
   if (!wrong.empty()) {
     question.first_wrong = wrong[0]->at;
     question.node = wrong[0]->node;
+    question.about_applying = wrong[0]->rule == "log";
+    question.about_copies = wrong[0]->rule == "majority" ||
+                            wrong[0]->rule == "claim" ||
+                            wrong[0]->rule == "promise";
   }
   // The oracle of conflicts only counts. It names no key.
   if (question.key.empty() && incident.id == Info(Rule::kConflict).id) {

@@ -45,7 +45,10 @@ absl::Status AuditState(
   WR_RETURN_IF_ERROR(it->status());
   if (has_log) WR_RETURN_IF_ERROR(AuditIndexes(engine, view.get()));
   if (!stored.has_value() || found == *stored) return absl::OkStatus();
-  return absl::InternalError("its data does not match its stored digest");
+  return absl::InternalError(
+      "its data does not match the digest of its writes, so its storage engine "
+      "has lost or revived a value, or has returned a wrong old value for a "
+      "write");
 }
 
 }  // namespace wringer::replica

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "engine/base/counted.h"
 #include "reports/history/describe.h"
 #include "reports/report/figures.h"
@@ -81,6 +82,10 @@ std::string MethodText(const sim::RunResult& result,
 std::string PriceText(const sim::Price& then, const sim::Price& now) {
   using reports::ShortDuration;
   if (then.write == 0 || now.write == 0) return "";
+  if (ShortDuration(then.write) == ShortDuration(now.write) &&
+      ShortDuration(then.outage) == ShortDuration(now.outage)) {
+    return "It has no measurable cost in this run.";
+  }
   return absl::StrCat("A write then takes ", ShortDuration(then.write),
                       " instead of ", ShortDuration(now.write),
                       ", and the longest time without writes is ",
@@ -119,8 +124,12 @@ reports::ReportCauses ReportCausesOf(const sim::JudgedRun& run,
         settings.size() == 1 ? "Needed setting: " : "Needed settings: ",
         absl::StrJoin(settings, "; "), ".");
     // What is needed comes before what is not.
-    out.needed = causes.faults.empty() ? absl::StrCat(needed, " ", out.needed)
-                                       : absl::StrCat(out.needed, " ", needed);
+    out.needed =
+        causes.faults.empty()
+            ? absl::StrCat(needed, " ",
+                           absl::StrReplaceAll(
+                               out.needed, {{"No fault", "No planned fault"}}))
+            : absl::StrCat(out.needed, " ", needed);
   }
   return out;
 }

@@ -116,8 +116,8 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
         {.name = GuaranteeOf(finding.rule),
          .result = ReportCheck::kViolated,
          .expected = IsWaived(verdict, absl::StrCat("safety/", finding.rule)),
-         .summary = absl::StrCat("at ", reports::MomentText(finding.at), " ",
-                                 NodeName(finding.node), " ", finding.text)});
+         .summary = absl::StrCat("at ", reports::MomentText(finding.at), ", ",
+                                 NodeName(finding.node), ": ", finding.text)});
   }
   for (const reports::VerdictLine& line : report->lines) {
     if (line.of_oracle) continue;

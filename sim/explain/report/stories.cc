@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "reports/history/describe.h"
 #include "reports/report/from_history.h"
 #include "reports/report/story.h"
@@ -95,7 +96,7 @@ ReportStep FaultStep(const RunReport& report, std::size_t place) {
   const ReportFault& fault = report.faults[place];
   std::string detail =
       absl::StrCat(fault.need == ReportFault::kNeeded ? "Needed" : "Suspected",
-                   " fault \u201c", fault.id, "\u201d");
+                   " fault, named \u201c", fault.id, "\u201d");
   if (fault.to_ns > fault.from_ns) {
     absl::StrAppend(&detail, ", until ", reports::MomentText(fault.to_ns));
   }
@@ -252,9 +253,14 @@ void CompleteStory(const sim::JudgedRun& run, const sim::Incident& incident,
   // A story whose cause is known is clearer without events that are no cause.
   if (lack.empty() && account.why.empty()) add(account.context);
   if (lack.empty()) add(account.steps);
+  add(account.votes);
   Insert(steps, &story);
   if (report->why.empty() && incident.finding != nullptr) {
-    report->why = reports::ReasonOf(*incident.finding);
+    // Checkers do not know which client makes the final reads.
+    report->why = absl::StrReplaceAll(
+        reports::ReasonOf(*incident.finding),
+        {{absl::StrCat("client ", report->clients + 1, " saw"),
+          "the check after the run saw"}});
   }
 }
 

@@ -11,6 +11,7 @@ wringer_library(
     message_reader.cc
     move_story.cc
     page_recorder.cc
+    raft_story.cc
     step_list.cc
     txn_story.cc
   DEPS

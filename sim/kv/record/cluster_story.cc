@@ -1,5 +1,6 @@
 #include "sim/kv/record/cluster_story.h"
 
+#include <algorithm>
 #include <tuple>
 
 #include "absl/algorithm/container.h"
@@ -85,15 +86,43 @@ class ClusterStory::GroupReports final : public Oracle {
       : group_(group), story_(*story) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override {
+    NoteLogEnd(appended.node, appended.entries->back().position());
     for (const replication::LogEntry& entry : *appended.entries) {
       if (!IsAsked(entry.index)) continue;
       const std::string name = PositionText(entry.position());
+      if (story_.question_.about_copies) {
+        story_.unsynced_[appended.node] = entry.position();
+        if (!appended.leads)
+          story_.unacknowledged_[appended.node] = entry.position();
+      }
       story_.entry_.Add(story_.now(), appended.node,
                         appended.leads
                             ? absl::StrCat("creates ", name,
                                            ContentsOf(entry.kind, entry.payload,
                                                       story_.placement_))
                             : absl::StrCat("appends ", name, " to its log"));
+    }
+  }
+
+  void OnPromise(const replica::PromisingMessageSent& sent) override {
+    const LogIndex upto =
+        std::max(sent.promise->log.index, sent.promise->written.index);
+    if (sent.is_reply || upto < story_.question_.entry ||
+        !IsAsked(story_.question_.entry))
+      return;
+    story_.NoteSync(sent.node);
+    const auto entry = story_.unacknowledged_.extract(sent.node);
+    if (entry.empty()) return;
+    story_.entry_.Add(
+        story_.now(), sent.node,
+        absl::StrCat("acknowledges ", PositionText(entry.mapped()), " to ",
+                     NodeName(sent.to)));
+  }
+
+  void OnRole(const replica::RoleChanged& role) override {
+    if (role.role == replication::Role::kLeader &&
+        group_ == story_.question_.group) {
+      story_.raft_.OnLeader(story_.now(), role.node, role.term);
     }
   }
 
@@ -124,6 +153,7 @@ class ClusterStory::GroupReports final : public Oracle {
   }
 
   void OnServing(const replica::ReplicaView& view) override {
+    NoteLogEnd(view.id, view.log_last);
     if (!story_.stops_.contains(view.id)) return;
     const std::string log =
         view.log_last.index == LogIndex()
@@ -139,6 +169,7 @@ class ClusterStory::GroupReports final : public Oracle {
                       PositionText(installing.position)));
   }
   void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
+    NoteLogEnd(installed.node, installed.position);
     Tell(installed.node, "snapshot",
          absl::StrCat("replaces its data by a snapshot as of ",
                       PositionText(installed.position)));
@@ -182,6 +213,9 @@ class ClusterStory::GroupReports final : public Oracle {
     }
   }
 
+  void NoteLogEnd(NodeId node, LogPosition last) {
+    if (group_ == story_.question_.group) story_.raft_.OnLogEnd(node, last);
+  }
   bool IsOver() const { return story_.now() > story_.question_.until; }
   bool IsAsked(LogIndex index) const {
     const StoryQuestion& question = story_.question_;
@@ -202,9 +236,11 @@ ClusterStory::ClusterStory(const Scenario& scenario, StoryQuestion question)
     : question_(std::move(question)),
       placement_(Kv(scenario.cluster).placement),
       witness_(DesignOf(scenario).WitnessOf(scenario)),
+      uses_raft_(DesignOf(scenario).facts().votes),
       key_(&question_, Kv(scenario).replication.quorum),
       txns_(&question_),
-      moves_(&question_, placement_) {}
+      moves_(&question_, placement_),
+      raft_(&question_) {}
 
 Oracle* ClusterStory::AttachGroup(const FirstGroup& group) {
   groups_.push_back(std::make_unique<GroupReports>(group.group, this));
@@ -213,10 +249,26 @@ Oracle* ClusterStory::AttachGroup(const FirstGroup& group) {
 
 void ClusterStory::OnNodeStopped(const DeathNotice& death) {
   stops_.insert(death.node);
+  unsynced_.erase(death.node);
   if (death.disk_wiped) key_.OnWiped(death.node);
 }
 
+// `look_` shows the first data group.
+void ClusterStory::NoteSync(NodeId node) {
+  const auto entry = unsynced_.find(node);
+  if (entry == unsynced_.end() || question_.group != kFirstDataGroup ||
+      now() > question_.until)
+    return;
+  const auto view = look_(node);
+  if (!view || view->durable.log.index < entry->second.index) return;
+  entry_.Add(
+      now(), node,
+      absl::StrCat("counts ", PositionText(entry->second), " as synced"));
+  unsynced_.erase(entry);
+}
+
 void ClusterStory::AfterEvent(const EventRecord& event) {
+  NoteSync(event.node);
   if (marks_ == world_->mark_counts) return;
   for (std::size_t i = 0; i < kMarkCount; ++i) {
     if (marks_[i] == world_->mark_counts[i]) continue;
@@ -244,6 +296,7 @@ NodeAccount ClusterStory::Account(const reports::History& history) const {
   if (account.steps.empty()) account.steps = entry_.Last(kEntryStepsShown);
   key_.AddTo(&account);
   moves_.AddTo(&account);
+  raft_.AddTo(&account);
   for (NodeStep& step : account.steps) {
     if (witness_ == kNoNode || step.node != witness_) continue;
     absl::StrAppend(&step.detail, step.detail.empty() ? "" : " ",

@@ -1,7 +1,7 @@
 // The StoryRecorder of our database. It follows the log entry of the question
-// itself, its key with KeyStory, its transactions with TxnStory, and moves of
-// shards with MoveStory. The context is made of restarts, snapshots, shard
-// moves and coverage probes.
+// itself, its key with KeyStory, its transactions with TxnStory, moves of
+// shards with MoveStory, and elections with RaftStory. The context is made of
+// restarts, snapshots, shard moves and coverage probes.
 #ifndef WR_SIM_KV_RECORD_CLUSTER_STORY_H_
 #define WR_SIM_KV_RECORD_CLUSTER_STORY_H_
 
@@ -17,6 +17,7 @@
 #include "sim/kv/oracle/cluster_observer.h"
 #include "sim/kv/record/key_story.h"
 #include "sim/kv/record/move_story.h"
+#include "sim/kv/record/raft_story.h"
 #include "sim/kv/record/step_list.h"
 #include "sim/kv/record/txn_story.h"
 #include "sim/scenario/scenario.h"
@@ -32,6 +33,11 @@ class ClusterStory final : public StoryRecorder, public ClusterObserver {
   void Attach(const World* world, const NodeAccess&) override {
     world_ = world;
   }
+  void AttachReplicas(LookAt look) override { look_ = std::move(look); }
+  void OnSent(const MessageSent& message) override {
+    if (uses_raft_) raft_.OnSent(now(), message);
+  }
+  void OnArrived(std::uint64_t id) override { raft_.OnArrived(now(), id); }
   Oracle* AttachGroup(const FirstGroup& group) override;
   void AfterEvent(const EventRecord& event) override;
   void OnNodeStopped(const DeathNotice& death) override;
@@ -46,18 +52,26 @@ class ClusterStory final : public StoryRecorder, public ClusterObserver {
   };
 
   Nanos now() const { return world_->now() - question_.load_began; }
+  void NoteSync(NodeId node);
   // Notes an event of the context. `kind` is equal for events that repeat.
   void Note(NodeId node, std::string kind, std::string text);
 
   const StoryQuestion question_;
   const shard::Placement placement_;
-  const NodeId witness_;          // kNoNode if there is none
+  const NodeId witness_;  // kNoNode if there is none
+  const bool uses_raft_;
+  LookAt look_;
   const World* world_ = nullptr;  // valid only during the run
   std::vector<std::unique_ptr<Oracle>> groups_;
   StepList entry_;
   KeyStory key_;
   TxnStory txns_;
   MoveStory moves_;
+  RaftStory raft_;
+  // The nodes that have the entry of the question, and have not yet counted it
+  // as durable, or not yet acknowledged it.
+  std::map<NodeId, LogPosition> unsynced_;
+  std::map<NodeId, LogPosition> unacknowledged_;
   std::array<std::uint64_t, kMaxMarks> marks_{};  // counts at the last event
   // By kind, and by whether it happened on the node of the question.
   std::map<std::pair<std::string, bool>, Rare> context_;

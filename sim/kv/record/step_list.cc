@@ -13,7 +13,7 @@ void StepList::Add(Nanos at, NodeId node, std::string action,
   // Only recent steps are joined, and only they are ever shown.
   constexpr std::size_t kKept = 32;
   for (auto step = steps_.rbegin(); step != steps_.rend(); ++step) {
-    if (step->action != action) continue;
+    if (step->action != action || step->detail != detail) continue;
     if (absl::c_linear_search(step->nodes, node)) break;
     return step->nodes.push_back(node);
   }

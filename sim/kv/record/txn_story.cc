@@ -221,7 +221,11 @@ void TxnStory::AddTo(const reports::History& history,
     account->why = absl::StrCat(
         "The locks of ", name, " were held for ",
         reports::DurationText(LockTime(attempt)),
-        !attempt.locked_since.empty() ? ", and it was still not decided."
+        !attempt.locked_since.empty()
+            ? (attempt.taken_over()
+                   ? ", and it was still not decided."
+                   : ", and it was still not decided: no decision of its "
+                     "client arrived, and no leader asked for the votes.")
         : attempt.taken_over()
             ? ", until a leader asked for the votes and ended it."
             : ".");

@@ -31,7 +31,9 @@ struct StoryQuestion {
   reports::Tag newer = 0;
   std::string evidence{};      // the sentences of the oracles
   Nanos incomplete_move = -1;  // when a shard arrived incomplete; -1: never
-  bool waiting = false;        // the violation is that something did not happen
+  bool about_copies = false;   // the wrong step miscounts the copies of `entry`
+  bool about_applying = false;  // the wrong step applies `entry`
+  bool waiting = false;  // the violation is that something did not happen
 };
 
 struct NodeStep {
@@ -46,6 +48,8 @@ struct NodeAccount {
   std::vector<NodeStep> steps{};
   // Rare events before the first wrong step. They need not be causes.
   std::vector<NodeStep> context{};
+  // The votes for the last leader before the first wrong step.
+  std::vector<NodeStep> votes{};
   std::string why{};  // set if `steps` explain the violation
 };
 

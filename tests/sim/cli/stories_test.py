@@ -74,6 +74,16 @@ class Stories(house.InScratch):
         self.assertRegex(self.told("scenarios/mutants/index_keeps_old_place.toml"),
                          r'still lists an old value of "k\d+", although entry \d+ has ')
 
+    def test_votes_show_both_logs(self):
+        self.assertRegex(self.told("scenarios/mutants/raft_votes_by_length.toml"),
+                         r"n2 votes for n1 in term 3. Its log ends at entry \d+ of term 2, and that of n1 at entry \d+ of term 1")
+
+    def test_a_commit_shows_its_message_or_its_copies(self):
+        self.assertRegex(self.told("scenarios/mutants/raft_commits_unmatched.toml"),
+                         r"(?s)learns from n\d that the commit index is \d+.*only up to entry.*applies entry")
+        self.assertRegex(self.told("scenarios/mutants/raft_cut_stays_durable.toml"),
+                         r"(?s)as synced.*acknowledges entry.*ever held durably")
+
     def test_snapshots(self):
         self.assertRegex(self.told("scenarios/mutants/snapshot_without_sessions.toml"),
                          r"replaces its data by a snapshot as of entry \d+")

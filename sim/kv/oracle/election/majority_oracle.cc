@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "sim/kv/oracle/position_text.h"
 
 namespace wringer::sim {
 
@@ -65,7 +66,7 @@ void MajorityOracle::Check(NodeId node, const replication::Status& status,
   log_->Add(
       node, "majority",
       absl::StrCat(
-          "committed log entry ", index.value(), ", which ",
+          "committed ", PositionText(entry), ", which ",
           holders.empty() ? "none" : "only " + holders,
           " ever held durably; the number of voters is ", voters.now.size(),
           voters.next.empty() ? "" : absl::StrCat(" and ", voters.next.size())),
