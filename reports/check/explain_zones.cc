@@ -260,12 +260,12 @@ class Explainer {
     Tell(c.a_late, "Yet after that ");
     const Tag a = Version(c.a_late);
     const Tag b = Version(c.b_late);
-    finding_.Say(
-        a == kInitialTag
-            ? "Without a delete, the key always has a value from then on"
-            : absl::StrCat(VersionText(a), " was written once"),
-        a == kInitialTag ? "; so " : " and cannot come back; so ",
-        VersionText(b), ", in between, should have been seen.");
+    finding_.Say(a == kInitialTag
+                     ? "A key that was written always has a value, or the "
+                       "tombstone of a delete"
+                     : absl::StrCat(VersionText(a), " was written once"),
+                 a == kInitialTag ? "; so " : " and cannot come back; so ",
+                 VersionText(b), ", in between, should have been seen.");
   }
 
   void TellChain(const Conflict& c) {

@@ -50,7 +50,10 @@ class LostAckChecker {
       result_.summary = absl::StrCat(result_.violations, " of ", acked_count_,
                                      " acknowledged writes");
     } else if (acked_count_ == 0) {
-      SetUntested("nothing was acknowledged", &result_);
+      SetUntested(history_.transactions().empty()
+                      ? "nothing was acknowledged"
+                      : "no write outside of transactions was acknowledged",
+                  &result_);
     } else if (!tested_) {
       SetUntested("nothing was read after an acknowledged write", &result_);
     }

@@ -51,7 +51,11 @@ class PhantomChecker {
       absl::StrAppend(&result_.summary, ", ", undone_,
                       " of operations refused in the end");
     }
-    if (!tested_) SetUntested("no value was read", &result_);
+    if (!tested_)
+      SetUntested(history_.transactions().empty()
+                      ? "no value was read"
+                      : "no value was read outside of transactions",
+                  &result_);
     Finish(&result_);
     return std::move(result_);
   }

@@ -84,6 +84,16 @@ std::string Answer(const History& history, const Operation& op) {
                       ".");
 }
 
+// Tells a replica that lagged from one that applied the write and lost it.
+std::string PlacesText(const Operation& read, const Operation& write) {
+  if (!read.place.present() || !write.place.present() ||
+      read.place.epoch() != write.place.epoch())
+    return "";
+  return absl::StrCat(" It read the state as of entry ", read.place.entry(),
+                      " of term ", read.place.term, "; the write was entry ",
+                      write.place.entry(), " of term ", write.place.term, ".");
+}
+
 std::string WrongWord(const std::string& kind) {
   if (kind == "phantom") return "never written";
   if (kind == "duplicate-apply") return "applied twice";
@@ -158,6 +168,7 @@ class Describer {
         } else if (ReadsOlderVersion(history_, finding_)) {
           story_.wrong_word = "old value";
           absl::StrAppend(&step.text, op.found ? ", the old value" : "");
+          step.detail += PlacesText(op, history_.op(finding_.victim_op));
         }
       }
       step.text.push_back('.');

@@ -80,6 +80,7 @@ StoryQuestion StoryQuestionOf(const JudgedRun& run, const Incident& incident,
                          .first_wrong = incident.at,
                          .until = EndOfStory(incident),
                          .waiting = !incident.id.starts_with("safety/")};
+  question.about_moving = incident.id == Info(Rule::kMoveEnds).id;
   std::optional<Nanos> from = incident.waited_from;
   const auto begin_by = [&from](Nanos at) {
     from = std::min(from.value_or(at), at);
@@ -106,6 +107,7 @@ StoryQuestion StoryQuestionOf(const JudgedRun& run, const Incident& incident,
     question.first_wrong = wrong[0]->at;
     question.node = wrong[0]->node;
     question.about_applying = wrong[0]->rule == "log";
+    question.about_state = wrong[0]->rule == "state";
     question.about_copies = wrong[0]->rule == "majority" ||
                             wrong[0]->rule == "claim" ||
                             wrong[0]->rule == "promise";

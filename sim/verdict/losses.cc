@@ -263,9 +263,9 @@ void ExplainByLogs(const RunResult& result,
       }
       finding.kind = "stale-read";
       reason = absl::StrCat(
+          "At the end the replicas have ",
           reports::VersionText(result.history.op(finding.victim_op).op_id),
-          " does not count as lost, because at the end the replicas have it or "
-          "a later write. The node that answered had an older version.");
+          " or a later write. The node that answered had an older version.");
     }
   }
 }

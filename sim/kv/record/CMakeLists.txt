@@ -5,6 +5,7 @@ wringer_library(
   SOURCES
     cluster_scene.cc
     cluster_story.cc
+    engine_story.cc
     entry_path.cc
     key_story.cc
     log_differences.cc

@@ -26,6 +26,7 @@ constexpr Slice kRoutineMarks[] = {"btree.file_shrunk",
                                    "config.leader_changed",
                                    "primary_backup.chain",
                                    "primary_backup.promoted",
+                                   "quorum.tombstone_collected",
                                    "raft.leader_changed",
                                    "raft.log_truncated",
                                    "raft.snapshot_installed",
@@ -37,21 +38,20 @@ constexpr Slice kRoutineMarks[] = {"btree.file_shrunk",
                                    "wal.marker",
                                    "wal.segment_dropped"};
 
-// "put k3 = v77"; empty if the command writes no single key.
+bool IsWrite(wire::OpKind kind) {
+  return kind == wire::OpKind::kPut || kind == wire::OpKind::kCas ||
+         kind == wire::OpKind::kDelete;
+}
+
+// "put k3 = v77". REQUIRES: IsWrite(command.kind).
 std::string WriteText(const wire::CommandView& command,
                       shard::Placement placement) {
   const Slice key = shard::UserKey(placement, command.key);
   const std::string version = reports::VersionText(command.op.value());
-  switch (command.kind) {
-    case wire::OpKind::kPut:
-      return absl::StrCat("put ", key, " = ", version);
-    case wire::OpKind::kCas:
-      return absl::StrCat("cas ", key, " = ", version);
-    case wire::OpKind::kDelete:
-      return absl::StrCat("delete ", key, " (", version, ")");
-    default:
-      return "";
-  }
+  if (command.kind == wire::OpKind::kDelete)
+    return absl::StrCat("delete ", key, " (", version, ")");
+  return absl::StrCat(command.kind == wire::OpKind::kPut ? "put " : "cas ", key,
+                      " = ", version);
 }
 
 // " (put k3 = v77)"; empty for the rare kinds of commands.
@@ -133,16 +133,30 @@ class ClusterStory::GroupReports final : public Oracle {
                                      ContentsOf(applied.kind, applied.payload,
                                                 story_.placement_)));
     }
+    wire::CommandView command;
+    const bool executed = applied.kind == replication::EntryKind::kCommand &&
+                          applied.result != nullptr &&
+                          applied.result->outcome == wire::Outcome::kOk &&
+                          wire::DecodeCommand(applied.payload, &command).ok();
+    const bool simple =
+        executed &&
+        (IsWrite(command.kind) || command.kind == wire::OpKind::kGet ||
+         command.kind == wire::OpKind::kRegisterSession);
+    // A retry has the position of its first attempt.
+    const bool writes =
+        executed && IsWrite(command.kind) &&
+        applied.result->position == applied.position &&
+        (command.kind != wire::OpKind::kCas || applied.result->cas_applied);
+    if (story_.question_.about_state && group_ == story_.question_.group) {
+      story_.engine_.OnApplied(story_.now(), applied,
+                               writes ? &command : nullptr,
+                               !executed || (simple && !writes),
+                               shard::UserKey(story_.placement_, command.key));
+    }
     if (applied.position.index <= applied_) return;
     applied_ = applied.position.index;
     story_.txns_.OnEntry(story_.now(), group_, applied_);
-    wire::CommandView command;
-    if (applied.kind == replication::EntryKind::kCommand &&
-        applied.result != nullptr &&
-        applied.result->outcome == wire::Outcome::kOk &&
-        wire::DecodeCommand(applied.payload, &command).ok()) {
-      OnExecuted(applied, command);
-    }
+    if (executed) OnExecuted(applied, command, writes);
   }
 
   void OnStoreChanged(const replica::StoreChanged& change) override {
@@ -191,7 +205,7 @@ class ClusterStory::GroupReports final : public Oracle {
 
  private:
   void OnExecuted(const replica::EntryApplied& applied,
-                  const wire::CommandView& command) {
+                  const wire::CommandView& command, bool writes) {
     const MoveStory::Place place{story_.now(), applied.node, group_};
     const session::Result& result = *applied.result;
     txn::Step step;
@@ -205,11 +219,9 @@ class ClusterStory::GroupReports final : public Oracle {
     } else if (command.kind == wire::OpKind::kShard) {
       if (shard::DecodeChange(command.value, &change).ok())
         story_.moves_.OnChange(place, change);
-    } else if (result.position == applied.position &&
-               (command.kind != wire::OpKind::kCas || result.cas_applied)) {
-      std::string text = WriteText(command, story_.placement_);
-      if (!text.empty())
-        story_.moves_.OnWrite(place, command.key, command.op, std::move(text));
+    } else if (writes) {
+      story_.moves_.OnWrite(place, command.key, command.op,
+                            WriteText(command, story_.placement_));
     }
   }
 
@@ -283,7 +295,9 @@ void ClusterStory::AfterEvent(const EventRecord& event) {
 }
 
 void ClusterStory::Note(NodeId node, std::string kind, std::string text) {
-  if (now() < question_.from || now() > question_.first_wrong) return;
+  if (now() < question_.from || now() > question_.first_wrong ||
+      engine_.wrong_read())
+    return;
   const bool blamed = node != kNoNode && node == question_.node;
   Rare& rare = context_[{std::move(kind), blamed}];
   rare.last = {now(), node, std::move(text)};
@@ -295,7 +309,6 @@ NodeAccount ClusterStory::Account(const reports::History& history) const {
   txns_.AddTo(history, &account);
   if (account.steps.empty()) account.steps = entry_.Last(kEntryStepsShown);
   key_.AddTo(&account);
-  moves_.AddTo(&account);
   raft_.AddTo(&account);
   for (NodeStep& step : account.steps) {
     if (witness_ == kNoNode || step.node != witness_) continue;
@@ -323,6 +336,12 @@ NodeAccount ClusterStory::Account(const reports::History& history) const {
     account.context.back().detail =
         absl::StrCat("The last of ", count, " such events",
                      elsewhere ? "." : " on this node.");
+  }
+  moves_.AddTo(&account);
+  if (const std::optional<NodeStep>& wrong = engine_.wrong_read()) {
+    account.steps = std::exchange(account.context, {});
+    account.steps.push_back(*wrong);
+    account.why = absl::StrCat(wrong->text, " ", wrong->detail);
   }
   return account;
 }

@@ -1,7 +1,7 @@
 // The StoryRecorder of our database. It follows the log entry of the question
-// itself, its key with KeyStory, its transactions with TxnStory, moves of
-// shards with MoveStory, and elections with RaftStory. The context is made of
-// restarts, snapshots, shard moves and coverage probes.
+// itself, and leaves keys, transactions, shard moves, elections and the storage
+// engine to the other stories of this folder. The context is made of restarts,
+// snapshots, shard moves and coverage probes.
 #ifndef WR_SIM_KV_RECORD_CLUSTER_STORY_H_
 #define WR_SIM_KV_RECORD_CLUSTER_STORY_H_
 
@@ -15,6 +15,7 @@
 
 #include "engine/base/run_context.h"
 #include "sim/kv/oracle/cluster_observer.h"
+#include "sim/kv/record/engine_story.h"
 #include "sim/kv/record/key_story.h"
 #include "sim/kv/record/move_story.h"
 #include "sim/kv/record/raft_story.h"
@@ -68,6 +69,7 @@ class ClusterStory final : public StoryRecorder, public ClusterObserver {
   TxnStory txns_;
   MoveStory moves_;
   RaftStory raft_;
+  EngineStory engine_;
   // The nodes that have the entry of the question, and have not yet counted it
   // as durable, or not yet acknowledged it.
   std::map<NodeId, LogPosition> unsynced_;

@@ -33,6 +33,8 @@ void MoveStory::OnChange(const Place& place, const shard::Change& change) {
     frozen_ = place;
     frozen_epoch_ = change.epoch;
   }
+  if (last_kind_ != change.kind || last_.group != place.group) last_ = place;
+  last_kind_ = change.kind;
   // A purged tombstone is not copied either. So look only if an oracle has
   // found that this move was incomplete.
   if (change.kind != shard::Change::Kind::kGrant ||
@@ -75,6 +77,19 @@ void MoveStory::Tell(const std::string& routing_key, const Key& key,
 }
 
 void MoveStory::AddTo(NodeAccount* account) const {
+  using Kind = shard::Change::Kind;
+  if (question_.about_moving && last_kind_ != Kind::kDrop) {
+    account->context.push_back(
+        {last_.at, last_.node, "The move gets no further.",
+         last_kind_ == Kind::kGrant
+             ? absl::StrCat("Group ", frozen_.group.value(),
+                            ", the old owner, never gets the command to delete "
+                            "its copy.")
+         : last_kind_ == Kind::kFreeze
+             ? "The old owner has stopped, and the new one never takes over."
+             : absl::StrCat("Group ", last_.group.value(),
+                            " has copied records, but never takes over.")});
+  }
   if (account_.why.empty() || !account->why.empty()) return;
   account->why = account_.why;
   account->steps = account_.steps;

@@ -48,6 +48,8 @@ class MoveStory {
   std::map<std::string, Key> keys_;
   Place frozen_;  // by the last move
   ShardEpoch frozen_epoch_;
+  Place last_;  // the last step of a move
+  shard::Change::Kind last_kind_ = shard::Change::Kind::kDrop;
   NodeAccount account_;
 };
 

@@ -32,6 +32,8 @@ struct StoryQuestion {
   std::string evidence{};      // the sentences of the oracles
   Nanos incomplete_move = -1;  // when a shard arrived incomplete; -1: never
   bool about_copies = false;   // the wrong step miscounts the copies of `entry`
+  bool about_state = false;    // the data of a replica is wrong
+  bool about_moving = false;   // a shard move does not end
   bool about_applying = false;  // the wrong step applies `entry`
   bool waiting = false;  // the violation is that something did not happen
 };

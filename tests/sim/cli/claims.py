@@ -164,6 +164,12 @@ def a_copy_had_this_version(text, history, m):
     return history.writer(int(m["v"]), m["key"])["call"][1] / 1000 <= text.at
 
 
+@claim(r"returns the old version v(?P<old>\d+) for (?P<key>[^\s,]+),.*It had stored (?:the tombstone )?v(?P<v>\d+)")
+def an_engine_had_both_versions(_, history, m):
+    old, new = (history.writer(int(m[name]), m["key"]) for name in ("old", "v"))
+    return old["witness"][:2] < new["witness"][:2]
+
+
 @claim(r"(?:stores|purges|keeps) (?P<gone>the tombstone )?v(?P<v>\d+) of (?P<key>[^\s.]+)")
 def a_node_stored(text, history, m):
     op = history.ops.get(int(m["v"]))

@@ -84,6 +84,18 @@ class Stories(house.InScratch):
         self.assertRegex(self.told("scenarios/mutants/raft_cut_stays_durable.toml"),
                          r"(?s)as synced.*acknowledges entry.*ever held durably")
 
+    def test_a_storage_engine_names_the_key_and_both_versions(self):
+        self.assertRegex(self.told("scenarios/mutants/lsm_newest_sinks.toml"),
+                         r"^The storage engine of n1 returns the old version v\d+ for k\d+.*It had stored .*v\d+")
+
+    def test_a_stale_read_names_the_state_that_it_read(self):
+        self.assertRegex(self.told("scenarios/mutants/raft_follower_reads_early.toml"),
+                         r"read the state as of entry \d+ of term \d; the write was entry")
+
+    def test_a_move_that_does_not_end_names_its_next_step(self):
+        self.assertIn("Group 2, the old owner, never gets the command",
+                      self.told("scenarios/mutants/shard_move_never_ends.toml"))
+
     def test_snapshots(self):
         self.assertRegex(self.told("scenarios/mutants/snapshot_without_sessions.toml"),
                          r"replaces its data by a snapshot as of entry \d+")

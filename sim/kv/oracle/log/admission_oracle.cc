@@ -33,7 +33,7 @@ void AdmissionOracle::CheckAdmitted(NodeId backup, Epoch epoch) {
   log_->Add(backup, "admission",
             absl::StrCat("is in sync as of epoch ", epoch.value(),
                          " and never held ", PositionText(acknowledged_),
-                         ", which was acknowledged before"),
+                         " durably, which was acknowledged before"),
             acknowledged_.index);
 }
 
