@@ -1,3 +1,5 @@
+wringer_library(engine_server HEADERS hex.h DEPS engine_base)
+
 # The database as a real server, which Redis clients can use.
 add_subdirectory(resp)
 add_subdirectory(gateway)

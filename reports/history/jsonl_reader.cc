@@ -1,9 +1,9 @@
+#include <charconv>
 #include <optional>
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -208,7 +208,13 @@ class Reader {
       }
     }
     if (hex->text.size() % 2 != 0) fields->Wrong(hex_name, "whole bytes");
-    return fields->failed() ? std::string() : absl::HexStringToBytes(hex->text);
+    std::string bytes;
+    for (std::size_t i = 0; !fields->failed() && i < hex->text.size(); i += 2) {
+      unsigned char byte = 0;
+      std::from_chars(&hex->text[i], &hex->text[i] + 2, byte, 16);
+      bytes.push_back(static_cast<char>(byte));
+    }
+    return bytes;
   }
 
   KeyId Key(Fields* fields) {

@@ -21,7 +21,11 @@ constexpr std::size_t kSegmentBytes = std::size_t{64} << 20;  // of mimalloc
 void ReserveHeap(int, char**, char**) {
   // Do not return freed memory to the OS: the next run of a sweep needs it
   // again.
+#if MI_MALLOC_VERSION < 210
   mi_option_set_default(mi_option_allow_decommit, 0);
+#else
+  mi_option_set_default(mi_option_purge_delay, -1);
+#endif
   std::size_t bytes = kHeapBytes + kSegmentBytes;
   void* heap = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);

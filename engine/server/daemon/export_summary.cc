@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "engine/server/hex.h"
 
 namespace wringer::daemon {
 namespace {
@@ -36,7 +37,7 @@ bool ReadVote(Slice line, ExportedGroup* group) {
     return false;
   }
   YesVote& vote = group->votes[OpId{txn}];
-  vote.commands = absl::HexStringToBytes(words[2]);
+  vote.commands = FromHex(words[2]);
   for (const Slice word : absl::StrSplit(words[1], ',', absl::SkipEmpty())) {
     std::uint32_t id = 0;
     if (!absl::SimpleAtoi(word, &id)) return false;

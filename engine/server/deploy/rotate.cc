@@ -16,6 +16,7 @@
 #include "engine/server/deploy/certificates.h"
 #include "engine/server/deploy/request.h"
 #include "engine/server/deploy/tasks.h"
+#include "engine/server/hex.h"
 
 namespace wringer::deploy {
 namespace {
@@ -61,8 +62,7 @@ absl::Status RotateSecret(const Request& request) {
                               deployment.Do(node, "pattern"));
           const std::pair<Slice, Slice> files = absl::StrSplit(pattern, '\n');
           const std::string old = absl::StrCat(
-              absl::StripAsciiWhitespace(absl::HexStringToBytes(files.second)),
-              "\n");
+              absl::StripAsciiWhitespace(FromHex(files.second)), "\n");
           return FileLine("secret", uses_it ? fresh + old : old + fresh);
         }));
   }

@@ -25,6 +25,7 @@
 #include "engine/posix/small_files.h"
 #include "engine/posix/subprocess.h"
 #include "engine/server/deploy/processes.h"
+#include "engine/server/hex.h"
 
 namespace wringer::deploy {
 namespace {
@@ -111,9 +112,8 @@ absl::StatusOr<Slice> TakePattern(Slice input, const std::string& folder) {
   for (const Slice name : kPatternFiles) {
     const std::size_t end = input.find('\n');
     if (end == Slice::npos) return absl::DataLossError("malformed pattern");
-    WR_RETURN_IF_ERROR(
-        posix::ReplaceFile(absl::StrCat(folder, "/", name),
-                           absl::HexStringToBytes(input.substr(0, end))));
+    WR_RETURN_IF_ERROR(posix::ReplaceFile(absl::StrCat(folder, "/", name),
+                                          FromHex(input.substr(0, end))));
     input.remove_prefix(end + 1);
   }
   return input;
@@ -148,9 +148,8 @@ Result Format(const Task& task) {
 Result Certify(const Task& task) {
   for (const Slice line : absl::StrSplit(task.input, '\n', absl::SkipEmpty())) {
     const std::pair<Slice, Slice> parts = absl::StrSplit(line, ' ');
-    WR_RETURN_IF_ERROR(
-        posix::ReplaceFile(absl::StrCat(task.folder, "/", parts.first),
-                           absl::HexStringToBytes(parts.second)));
+    WR_RETURN_IF_ERROR(posix::ReplaceFile(
+        absl::StrCat(task.folder, "/", parts.first), FromHex(parts.second)));
   }
   return "";
 }

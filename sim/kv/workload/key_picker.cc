@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <limits>
 
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
@@ -68,7 +69,8 @@ KeyPicker::KeyPicker(const KeysSpec& spec)
   WR_CHECK(count_ > 0);
   if (spec.pick.kind != KeyPick::Kind::kZipf) return;
   // Scale the weights down, so that their sum stays below 2^62.
-  const int shift = static_cast<int>(std::bit_width(count_));
+  const int shift =
+      std::numeric_limits<decltype(count_)>::digits - std::countl_zero(count_);
   cumulative_.reserve(count_);
   std::uint64_t sum = 0;
   for (std::uint64_t rank = 1; rank <= count_; ++rank) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "engine/server/hex.h"
 
 namespace wringer::gateway {
 namespace {
@@ -90,14 +91,14 @@ Users OpenUsers() {
 std::optional<PasswordHash> ReadHash(Slice text) {
   const std::vector<Slice> parts = absl::StrSplit(text, ':');
   if (parts.back().size() != kDigestDigits || !IsHex(parts.back())) return {};
-  PasswordHash hash{.digest = absl::HexStringToBytes(parts.back())};
+  PasswordHash hash{.digest = FromHex(parts.back())};
   if (parts.size() == 1) return hash;
   if (parts.size() != 4 || parts[0] != kScheme || !IsHex(parts[2]) ||
       !absl::SimpleAtoi(parts[1], &hash.iterations) || hash.iterations == 0 ||
       hash.iterations > kMostIterations) {
     return {};
   }
-  hash.salt = absl::HexStringToBytes(parts[2]);
+  hash.salt = FromHex(parts[2]);
   return hash;
 }
 
