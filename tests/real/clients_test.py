@@ -60,6 +60,12 @@ class ClientsTest(unittest.TestCase):
     def test_rails(self):
         self.run_client("/usr/bin/ruby", CLIENTS / "rails_cache.rb")
 
+    @unittest.skipUnless(os.environ.get("WRINGER_REQUIRE_ALL_TOOLS") or
+                         os.path.exists("/usr/share/doc/ruby-redis-rack"),
+                         "ruby-redis-rack is not installed; Debian 13 no longer has it")
+    def test_rack(self):
+        self.run_client("/usr/bin/ruby", CLIENTS / "rack_sessions.rb")
+
     @unittest.skipUnless(os.environ.get("WRINGER_REQUIRE_ALL_TOOLS"),
                          "npm would have to download ioredis: see .ci/run")
     def test_ioredis_and_express(self):

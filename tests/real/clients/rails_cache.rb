@@ -1,9 +1,7 @@
-# The cache of Rails, and sessions in Rack: rails_cache.rb HOST PORT.
+# The cache of Rails: rails_cache.rb HOST PORT.
 require "logger"
 require "active_support"
 require "active_support/cache"
-require "rack"
-require "rack/session/redis"
 
 def check(got, expected)
   raise "#{got.inspect} instead of #{expected.inspect}" unless got == expected
@@ -24,12 +22,3 @@ cache.delete_matched("[ab]")
 check cache.exist?("a"), false
 cache.clear
 check cache.read("k"), nil
-
-count = lambda do |env|
-  visits = env["rack.session"]["visits"] = env["rack.session"]["visits"].to_i + 1
-  [200, {}, [visits.to_s]]
-end
-browser = Rack::MockRequest.new(
-  Rack::Session::Redis.new(count, redis_server: url, expire_after: 600))
-cookie = browser.get("/")["Set-Cookie"]
-check browser.get("/", "HTTP_COOKIE" => cookie).body, "2"
