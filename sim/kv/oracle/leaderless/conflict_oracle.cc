@@ -75,16 +75,18 @@ void ConflictOracle::OnDeath(const DeathNotice& death) {
   for (auto& [name, key] : keys_) key.held.erase(death.node);
 }
 
-ConflictOracle::Known ConflictOracle::KnownAtEnd(const Key& key) {
-  Known end;
-  const auto learn = [&end](NodeId node, std::uint64_t time) {
-    std::uint64_t& known = end[node];
+ConflictOracle::Seen ConflictOracle::SeenAtEnd(const Key& key) {
+  Seen seen;
+  const auto learn = [&seen](NodeId node, std::uint64_t time) {
+    std::uint64_t& known = seen.newest[node];
     known = std::max(known, time);
   };
   const auto look = [&](const Held& held) {
+    seen.dots |= !held.known.empty();
     for (const auto& [node, time] : held.known) learn(node, time);
     Version version = held.version;
-    while (version != Version() && end[version.node] < version.time) {
+    if (!held.known.empty()) return learn(version.node, version.time);
+    while (version != Version() && seen.chain.insert(version).second) {
       learn(version.node, version.time);
       const auto before = key.before.find(version);
       version = before == key.before.end() ? Version() : before->second;
@@ -92,7 +94,7 @@ ConflictOracle::Known ConflictOracle::KnownAtEnd(const Key& key) {
   };
   for (const Held& held : key.collected) look(held);
   for (const auto& [node, held] : key.held) look(held);
-  return end;
+  return seen;
 }
 
 Versioned ConflictOracle::ValueAtEnd(const Key& key) {
@@ -137,10 +139,13 @@ WriteConflicts ConflictOracle::Count(const CalledAt& called) const {
   WriteConflicts count;
   for (const auto& [name, key] : keys_) {
     if (IsMerged(name)) continue;
-    Known end = KnownAtEnd(key);
+    Seen seen = SeenAtEnd(key);
     for (const Version& write : key.answered) {
       ++count.answered;
-      const bool known = end[write.node] >= write.time;
+      // A coordinator does not store a write that its next one has overtaken.
+      const bool known = seen.dots || !key.before.contains(write)
+                             ? seen.newest[write.node] >= write.time
+                             : seen.chain.contains(write);
       if (!known || key.dropped.contains(write)) ++count.lost;
     }
     count.dropped += key.dropped.size();

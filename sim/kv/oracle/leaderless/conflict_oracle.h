@@ -75,7 +75,15 @@ class ConflictOracle final : public Oracle {
     std::set<replication::Version> dropped;
   };
 
-  static Known KnownAtEnd(const Key& key);
+  // What the final values of a key have seen.
+  struct Seen {
+    bool dots = false;
+    Known newest;
+    // Without dots: these values, those that they replaced, and so on.
+    std::set<replication::Version> chain;
+  };
+
+  static Seen SeenAtEnd(const Key& key);
   // Called when a store replaces `held` by `next`.
   static void NoteDropped(const Held& held, const replication::Versioned& next,
                           Key* key);

@@ -73,6 +73,30 @@ TEST_F(ConflictOracleTest, AWriteThatDidNotKnowTheOtherCostsIt) {
   EXPECT_EQ(Count().lost, 1u);
 }
 
+TEST_F(ConflictOracleTest, WritesInTurnCostNothingIfANodeWritesTwice) {
+  std::uint64_t time = 0;
+  for (const NodeId node : {kN2, kN1, kN1}) {
+    const Versioned value = Written(++time, node, "x");
+    Holds(kN1, value);
+    Holds(kN2, value);
+    Answers(value);
+  }
+  EXPECT_EQ(Count().lost, 0u);
+}
+
+TEST_F(ConflictOracleTest, AWriteStaysLostIfItsNodeWritesAgain) {
+  const Versioned b = Written(2, kN2, "b");
+  const Versioned c = Written(3, kN1, "c");
+  Holds(kN1, Written(1, kN1, "a"));
+  Answers(Written(1, kN1, "a"));
+  for (const Versioned& value : {b, c}) {
+    Holds(kN2, value);
+    Holds(kN1, value);
+    Answers(value);
+  }
+  EXPECT_EQ(Count().lost, 1u);
+}
+
 TEST_F(ConflictOracleTest, ConcurrentValuesThatAreKeptCostNothing) {
   const Versioned a = WriteOver({}, Written(1, kN1, "a"), false);
   const Versioned b = WriteOver({}, Written(2, kN2, "b"), false);
