@@ -14,6 +14,8 @@ target_link_options(
     # switch: without -O0 clang starts wasm-opt itself. Demangled names have
     # commas, which the lists of asyncify cannot have.
     -O0 -Wl,-O2 -Wl,--no-demangle -Wl,--strip-debug -Wl,--gc-sections
+    # wasm-ld runs the constructor that registers our database only if it is used.
+    -Wl,--export=wringer_kv_system
     -Wl,--stack-first -Wl,-z,stack-size=1048576)
 
 # The asyncify pass lets functions wait (engine/fiber/frames_wasm.h).

@@ -15,11 +15,11 @@ import sys
 
 WAITING = re.compile(
     r"lib(engine_(env|fiber|log_store|node|replica|session|storage.*|wal)"
-    r"|sim_(cluster|core|disk|run))\.a")
+    r"|sim_(cluster|core|disk|kv_run|machine))\.a")
 # The event loop and the phases of a run call fibers, and are not called by one.
 # Recoveries of durable images (shadow_recovery.cc) run on fibers.
 LOOP = {"libsim_core.a": re.compile(r"3sim(5World|10EventQueue)"),
-        "libsim_run.a": re.compile(r"^_ZN7wringer3sim(?!.*[sS]hadow)")}
+        "libsim_kv_run.a": re.compile(r"^_ZN7wringer3sim(?!.*[sS]hadow)")}
 KEPT = {"wr_stack_pointer", "wr_set_stack_pointer", "_start"}
 
 
