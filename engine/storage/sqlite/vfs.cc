@@ -1,5 +1,6 @@
 #include "engine/storage/sqlite/vfs.h"
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -61,6 +62,8 @@ class VfsFile {
   absl::Status SyncAll();
   // Reads into buffer_. kDataLoss if a checksum is wrong.
   absl::Status ReadChecked(std::uint64_t offset, std::size_t n);
+  // Like ReadChecked, for the beginning of a page that is not the first.
+  absl::Status ReadWithinPage(std::uint64_t offset, std::size_t n);
   // True if this file is a database whose pages have checksums.
   bool HasChecksums() const { return vfs_->checksums_ && locks_ != nullptr; }
   sqlite3_int64 Size() const {
@@ -88,6 +91,7 @@ class VfsFile {
   // Only for a rollback journal: the data of the last 4-byte read or write.
   // Just before a page is read or written, this is the number of that page.
   std::string number_;
+  std::size_t page_bytes_ = 0;  // of a database; 0: not known yet
   std::string buffer_;
 };
 
@@ -111,6 +115,11 @@ absl::Status VfsFile::ReadChecked(std::uint64_t offset, std::size_t n) {
   if (vfs_->checksums_ && seal_ != nullptr && IsPageOfLog(offset, n)) {
     return ReadPageOfLog(file_.get(), seal_->salt(), offset, n, &buffer_);
   }
+  // Since 3.45, SQLite reads only the used part of an overflow page.
+  if (HasChecksums() && offset > 0 && offset % kSmallestPage == 0 &&
+      sqlite3_libversion_number() >= 3'045'000) {
+    return ReadWithinPage(offset, n);
+  }
   WR_RETURN_IF_ERROR(file_->ReadAt(offset, n, &buffer_));
   if (seals_journal_ && n == 4) number_ = buffer_;
   if (seals_journal_ && IsPageOfJournal(offset, n) && buffer_.size() == n) {
@@ -124,6 +133,24 @@ absl::Status VfsFile::ReadChecked(std::uint64_t offset, std::size_t n) {
     WR_RETURN_IF_ERROR(file_->ReadAt(offset, n, &buffer_));
   }
   return HasChecksums() ? CheckPage(seed_, offset, buffer_) : absl::OkStatus();
+}
+
+absl::Status VfsFile::ReadWithinPage(std::uint64_t offset, std::size_t n) {
+  std::size_t page_bytes = page_bytes_;
+  if (page_bytes == 0) {
+    WR_RETURN_IF_ERROR(file_->ReadAt(0, kSmallestPage, &buffer_));
+    page_bytes = std::max(PageBytesOf(buffer_), n);
+  }
+  WR_RETURN_IF_ERROR(file_->ReadAt(offset, page_bytes, &buffer_));
+  if (buffer_.empty()) return absl::OkStatus();  // beyond the end of the file
+  if (!IsPage(offset, buffer_)) {
+    return absl::DataLossError(
+        absl::StrCat("the page at ", offset, " is cut off"));
+  }
+  WR_RETURN_IF_ERROR(CheckPage(seed_, offset, buffer_));
+  page_bytes_ = page_bytes;  // the checksum has confirmed it
+  buffer_.resize(std::min(n, buffer_.size()));
+  return absl::OkStatus();
 }
 
 int VfsFile::Write(const void* from, int n, sqlite3_int64 offset) {
