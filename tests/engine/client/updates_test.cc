@@ -147,6 +147,10 @@ class UpdatesTest : public ::testing::Test {
       node_.Wait(kMillisecond);
     }
   }
+  // The clock of a world without events stands still.
+  void Idle(Nanos d) {
+    node_.Run([this, d] { node_.env()->fibers->Sleep(d); }, d);
+  }
   void Execute(txn::Batch batch) {
     const OpId op{++last_op_};
     for (txn::Op& one : batch.ops) one.op = op;
@@ -195,7 +199,7 @@ TEST_F(UpdatesTest, ATransactionInOneGroupIsOneEntryOfItsLog) {
 TEST_F(UpdatesTest, RefusesNewUpdatesWhileManyAreLate) {
   for (int i = 0; i < 4; ++i) Count({"a"}, "a");
   for (int i = 0; i < 4; ++i) updates_->Takes(groups_.Execute(groups_.Take()));
-  node_.Wait(kSecond);  // their writes are not answered
+  Idle(kSecond);  // their writes are not answered
   Count({"b"}, "b");
   node_.Wait(kMillisecond);
   ASSERT_EQ(updated_.size(), 1u);
@@ -211,7 +215,7 @@ TEST_F(UpdatesTest, RefusesNewUpdatesWhileManyAreLate) {
 TEST_F(UpdatesTest, UpdatesThatWaitForASilentGroupKeepNobodyOut) {
   for (int i = 0; i < 4; ++i) Count({"z"}, "z");
   groups_.asked.clear();
-  node_.Wait(kSecond);
+  Idle(kSecond);
   Count({"b"}, "b");
   Work();
   EXPECT_EQ(groups_.Value("b"), "x");
