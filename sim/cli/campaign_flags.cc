@@ -248,7 +248,11 @@ void CommandLine::AddCommon(CLI::App* app) {
   app->add_flag("--ascii", common_.ascii, "Print only ASCII characters");
   app->add_flag("--json", common_.json, "One JSON document on stdout");
   app->add_flag("-q,--quiet", common_.quiet, "Print only problems");
-  app->add_flag("-v", common_.verbose, "Print internal detail, too");
+  // Not bound to the number: CLI11 2.4 lets each other subcommand reset it.
+  app->add_flag_function(
+      "-v",
+      [this](std::int64_t count) { common_.verbose = static_cast<int>(count); },
+      "Print internal detail, too");
   app->add_option_function<std::string>(
       "--out", set_out, "Directory for findings ($WRINGER_OUT, or results)");
   for (const char* flag :
