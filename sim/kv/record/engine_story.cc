@@ -1,6 +1,5 @@
 #include "sim/kv/record/engine_story.h"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -15,11 +14,14 @@ void EngineStory::OnApplied(Nanos now, const replica::EntryApplied& applied,
                             const wire::CommandView* write, bool inert,
                             Slice key) {
   const LogIndex index = applied.position.index;
-  const State before =
-      std::exchange(states_[applied.node], {index, applied.state_digest});
+  State& state = states_[applied.node];
+  const std::uint64_t before =
+      std::exchange(state.digest, applied.state_digest);
+  const bool follows = std::exchange(state.applied, index).next() == index;
+  if (!follows) state.keys.clear();  // after a restart or a snapshot
   if (wrong_read_ || inert) return;
   if (write == nullptr) {
-    last_other_ = std::max(last_other_, index);
+    state.unknown_until = index;
     return;
   }
   const bool tombstone = write->kind == wire::OpKind::kDelete;
@@ -31,12 +33,11 @@ void EngineStory::OnApplied(Nanos now, const replica::EntryApplied& applied,
                         &stored);
   replica::StateDigest added;
   added.Add(data_key, stored);
-  Versions& versions = keys_[data_key];
+  Versions& versions = state.keys[data_key];
   versions.try_emplace(index,
                        Version{write->op, now, tombstone, added.value()});
-  if (before.applied.next() != index) return;
   Check(now, applied, key, versions,
-        before.digest + added.value() - applied.state_digest);
+        before + added.value() - applied.state_digest);
 }
 
 void EngineStory::Check(Nanos now, const replica::EntryApplied& applied,
@@ -45,7 +46,8 @@ void EngineStory::Check(Nanos now, const replica::EntryApplied& applied,
   const auto written = versions.find(applied.position.index);
   if (written == versions.begin()) return;
   const auto& [index, right] = *std::prev(written);
-  if (index < last_other_ || removed == right.digest) return;
+  if (index < states_[applied.node].unknown_until || removed == right.digest)
+    return;
   std::string returned = removed == 0 ? "nothing" : "";
   for (const auto& [older, version] : versions) {
     if (older < index && version.digest == removed) {

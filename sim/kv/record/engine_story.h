@@ -35,18 +35,19 @@ class EngineStory {
     std::uint64_t digest = 0;  // of the key with this version
   };
   using Versions = std::map<LogIndex, Version>;
+  // Replicas that diverge have stored different versions, so each has its own.
   struct State {
     LogIndex applied;
     std::uint64_t digest = 0;
+    LogIndex unknown_until;  // entries up to here may have changed any keys
+    std::map<std::string, Versions> keys;
   };
 
   // `removed` is the digest of the old version that the engine has returned.
   void Check(Nanos now, const replica::EntryApplied& applied, Slice key,
              const Versions& versions, std::uint64_t removed);
 
-  std::map<std::string, Versions> keys_;
   std::map<NodeId, State> states_;
-  LogIndex last_other_;  // the last entry that may have changed any keys
   std::optional<NodeStep> wrong_read_;
 };
 
