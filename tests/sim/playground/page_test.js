@@ -264,6 +264,9 @@ test('nothing overlaps or is too wide', async () => {
         const overlaps = boxes.flatMap(([a, p], i) => boxes.slice(i + 1)
           .filter(([, q]) => p.left < q.right - 1 && q.left < p.right - 1 && p.top < q.bottom - 1 && q.top < p.bottom - 1)
           .map(([b]) => `${a} × ${b}`));
+        for (const control of document.querySelectorAll('.scene .node .break')) {
+          if (control.getBoundingClientRect().right > control.closest('.node').getBoundingClientRect().right) overlaps.push('a button leaves its node');
+        }
         return { overlaps, beyond: document.documentElement.scrollWidth - innerWidth };
       });
       assert.deepEqual(found.overlaps, [], `${width} ${design}`);
