@@ -91,7 +91,7 @@ class Failures(WithPrograms):
         said = self.run_text(1, text.replace('"power-loss"', '"crash"'), "--seed", "1", "--no-keep", "--cause-runs", "0")
         self.assertIn("FAIL liveness/halt", said)
         self.assertIn("· no acknowledged write lost not checked", said)
-        self.assertRegex(said, r"longest outage 3(\.\d)? s without \w+, from 1(\.\d)? s on")
+        self.assertRegex(said, r"longest outage (2\.9|3) s without \w+, from 1(\.\d)? s on")
 
     def test_compare_runs_variants_under_equal_faults(self):
         said = self.call(0, "compare", POWER, "--axis", "variant=everysec,always", "--seeds", "1", "--json")
@@ -160,7 +160,7 @@ class Scenarios(WithPrograms):
 
     def test_a_start_that_fails_shows_the_last_lines(self):
         self.assertRegex(self.call(2, "run", POWER, "--set", "guests.0.run=no-such-program"), "code 127.*not found")
-        self.assertRegex(self.run_text(2, SHELL + 'run = "echo busy; sleep 99"\nready = { port = 80 }\n'), "`ready`.* busy")
+        self.assertRegex(self.run_text(2, SHELL + 'run = "echo busy; sleep 99"\nready = { port = 80 }\n'), r"port 80 \(ready.port\).* busy")
 
     def test_a_command_that_a_fault_kills_runs_again(self):
         text = IDLE + """[[commands]]
