@@ -56,7 +56,7 @@ ensure_packages() {
   installed_something=no
   if ! command -v dpkg-query >/dev/null 2>&1; then
     die "dpkg-query is not here, so this is not Debian." \
-      "Wringer is built and tested on Debian 12. Elsewhere, install what" \
+      "Wringer is built and tested on Debian 12 and 13. Elsewhere, install what" \
       "scripts/lib/packages.txt lists, then: cmake --workflow --preset ci"
   fi
   # shellcheck disable=SC2046 # package names are words
