@@ -41,6 +41,7 @@ class TlsTest(unittest.TestCase):
 
     def make_authority(self, name):
         self.openssl("req", "-x509", *KEY, "-days", "2", "-subj", f"/CN={name}",
+                     "-addext", "keyUsage=keyCertSign",  # Python 3.13 demands it
                      "-keyout", f"{name}.key", "-out", f"{name}.pem")
 
     def certify(self, name, authority, days):
@@ -49,6 +50,8 @@ class TlsTest(unittest.TestCase):
         self.openssl("x509", "-req", "-in", f"{name}.csr", "-days", str(days),
                      "-CA", f"{authority}.pem", "-CAkey", f"{authority}.key",
                      "-CAcreateserial", "-out", f"{name}.pem")
+        if days == 0:
+            time.sleep(1.1)  # it has expired then; OpenSSL 3.5 refuses negative days
 
     def start(self, number, authority="ca", days=2, secret="", ports=(11, 12, 13)):
         """A node with a certificate that `authority` has signed."""
@@ -178,7 +181,7 @@ class TlsTest(unittest.TestCase):
             wait_for("the refusal", lambda: relay(listener))
 
     def test_sighup_loads_a_renewed_certificate(self):
-        node = self.start(1, days=-1)
+        node = self.start(1, days=0)
 
         def logged(pattern):
             return wait_for(pattern, lambda: re.search(
@@ -199,7 +202,7 @@ class TlsTest(unittest.TestCase):
 
     def test_an_expired_certificate_and_a_wrong_secret_are_logged_once(self):
         self.start(1)
-        self.start(2, days=-1)
+        self.start(2, days=0)
         self.start(3, secret="a" * 64)
         log = self.place / "n1.log"
         for line in ("peer.refused connection to n2: TLS: .*has expired",
