@@ -33,7 +33,7 @@ class AtMostOnceChecker {
                                      result_.coverage, " retried writes");
     }
     if (result_.coverage == 0) {
-      SetUntested("no write was tried twice", &result_);
+      SetUntested("no client sent a write twice", &result_);
     } else if (!tested_) {
       SetUntested("no key was read after a write that was tried twice",
                   &result_);

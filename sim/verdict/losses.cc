@@ -265,7 +265,7 @@ void ExplainByLogs(const RunResult& result,
       reason = absl::StrCat(
           "At the end the replicas have ",
           reports::VersionText(result.history.op(finding.victim_op).op_id),
-          " or a later write. The node that answered had an older version.");
+          " or a later write. Yet the read returned an older version.");
     }
   }
 }
