@@ -62,7 +62,7 @@ const lessons = {
   forgetful: [lost, safe],
   'last-writer': [lost, safe],
   moving: [/no group owns them/, safe, /both own/],
-  find: [/^[1-9] of 40/, /different entries/, /all copies agree/],
+  find: [/^[1-9] of 40/, /had applied another entry/, /all copies agree/],
 };
 
 for (const lab of kLabs) {
