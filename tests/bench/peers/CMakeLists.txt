@@ -8,8 +8,8 @@ find_library(ns3_core NAMES ns3-core)
 find_path(ns3_include ns3/core-module.h)
 if(ns3_core AND ns3_include)
   add_executable(ns3_peer ns3_peer.cc)
-  # Its headers are no C++20.
-  set_target_properties(ns3_peer PROPERTIES CXX_STANDARD 17)
+  # Its headers are no C++20. CXX_STANDARD would lose against engine_base.
+  set_source_files_properties(ns3_peer.cc PROPERTIES COMPILE_OPTIONS -std=c++17)
   target_include_directories(ns3_peer PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(ns3_peer PRIVATE ${ns3_core} engine_base)
 else()

@@ -10,6 +10,11 @@
 #include <string>
 #include <vector>
 
+// This file must be C++17 for ns-3, and our random draws need this of C++20.
+namespace std {
+constexpr uint64_t rotl(uint64_t x, int by) { return x << by | x >> (64 - by); }
+}  // namespace std
+
 #include "engine/base/random.h"
 #include "tests/bench/peers/peer.h"
 
