@@ -328,8 +328,8 @@ bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
 
 // ---- the worst that clients saw ----
 
-// Clients that are refused at once may all pause between two calls. That splits
-// an outage of `service`, although nobody was served.
+// Extends `time` over the adjacent outages if no call succeeded between them.
+// `service` ends an outage whenever all clients pause between two calls.
 Interval WithItsNeighbours(const reports::Service& service, Interval time) {
   const auto joins = [&service](const Interval& gap) {
     return gap.length() < kSecond && service.Open(gap).ok == 0;

@@ -126,8 +126,8 @@ class Judgement {
     all.insert(place, std::move(violation));
   }
 
-  // A cause comes before its effects. A lost write explains the stale reads
-  // that follow it, and a program that has exited explains why nobody answers.
+  // True if `cause` must be listed before `effect`. A lost write causes stale
+  // reads. A program that has exited causes an outage.
   bool Explains(const Violation& cause, const Violation& effect) const {
     if (cause.id == kLostAckId) return IsOfCheck(effect.result);
     return cause.result.rule == Rule::kNoHalt &&

@@ -12,13 +12,13 @@ import { folder, root, serve } from './site.js';
 const require = createRequire(join(root, 'tests/reports/viewer/package.json'));
 const { chromium } = require('playwright-core');
 
-test('the download is at most 3.4 MB', (t) => {
+test('the download is at most 3 MB', (t) => {
   // playground.html is the same once more, as one file for a release.
   const files = readdirSync(folder, { recursive: true }).filter((name) => name !== 'playground.html')
     .map((name) => join(folder, name)).filter((name) => statSync(name).isFile());
   const bytes = files.reduce((sum, name) => sum + gzipSync(readFileSync(name)).length, 0);
   t.diagnostic(`${(bytes / 1e6).toFixed(2)} MB, compressed`);
-  assert.ok(bytes <= 3.4e6, `${bytes} bytes`);
+  assert.ok(bytes <= 3e6, `${bytes} bytes`);
 });
 
 test('the reader does not wait', async (t) => {
