@@ -77,6 +77,16 @@ struct CommandExit {
   int code = 0;  // 128 + the signal, if one has ended it
 };
 
+// A guest process died of an uncaught SIGSEGV, SIGABRT, SIGBUS, SIGILL or
+// SIGFPE. Child processes are reported too, even if their parent carries on.
+struct ProcessCrash {
+  NodeId node{};
+  Nanos at = 0;           // World::now()
+  std::string program{};  // "postgres"
+  int pid = 0;            // as the node's guests see it
+  int signal = 0;
+};
+
 // A moment at which a power loss is most likely to find a bug.
 struct DiskMoment {
   enum class Kind : std::uint8_t { kSyncBegins, kRenamed };
@@ -101,6 +111,8 @@ struct GuestOptions {
   // call any function of Guests.
   std::function<void(const OutputLine&)> on_line{};
   std::function<void(const CommandExit&)> on_exit{};
+  // If the crash ends a command, this is called before `on_exit`.
+  std::function<void(const ProcessCrash&)> on_crash{};
   // The thread that has made the call waits until this has returned.
   std::function<void(const DiskMoment&)> on_disk_moment{};
 };

@@ -39,6 +39,7 @@ struct RunState {
   // Called during a turn.
   std::function<void(OutputLine)> on_line;
   std::function<void(CommandExit)> on_exit;
+  std::function<void(ProcessCrash)> on_crash;
 };
 
 class Kernel {

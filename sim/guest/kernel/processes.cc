@@ -34,6 +34,11 @@ bool MayBeSameFutex(const Thread& waiter, const Process& waker,
   return shared && wait.shared && (wait.address ^ address) % kPageBytes == 0;
 }
 
+bool IsCrashSignal(int signal) {
+  return signal == SIGSEGV || signal == SIGABRT || signal == SIGBUS ||
+         signal == SIGILL || signal == SIGFPE;
+}
+
 std::string ProcEntryOf(const Sandbox& sandbox, const Process& process) {
   return sandbox.HostPath(absl::StrCat("/proc/", process.id));
 }
@@ -97,6 +102,13 @@ void Kernel::Bury(Process& process) {
   if (stopping_) return;
   if (WIFSIGNALED(status) && WTERMSIG(status) == SIGSYS) {
     Report(process, "a 32-bit system call");
+  }
+  if (WIFSIGNALED(status) && IsCrashSignal(WTERMSIG(status))) {
+    run_.on_crash({.node = runtime()->id(),
+                   .at = runtime()->busy_until(),
+                   .program = process.program,
+                   .pid = process.id,
+                   .signal = WTERMSIG(status)});
   }
   TellOfEnd(process);
   if (!process.command) return;

@@ -193,6 +193,10 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
     });
   };
   run_.on_exit = [this](const CommandExit& exit) { OnExit(exit); };
+  run_.on_crash = [this](const ProcessCrash& crash) {
+    if (!options_.on_crash) return;
+    Post(crash.node, crash.at, [this, crash] { options_.on_crash(crash); });
+  };
   plan_.working_folder = kDataFolder;
   plan_.root = PlanRoot(options_.host_folders, hosts, kDataFolder);
   // The last step makes the tree read-only.

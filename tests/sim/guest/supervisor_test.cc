@@ -273,6 +273,31 @@ TEST(GuestCommands, AFailedSetupStartsNothing) {
   EXPECT_TRUE(cluster.lines.empty());
 }
 
+TEST(GuestCommands, ReportsUncaughtCrashSignalsOfAllProcesses) {
+  std::vector<std::string> crashes;
+  GuestCluster cluster(
+      1, {{}, {}}, WithPrograms({.on_crash = [&](const ProcessCrash& crash) {
+        crashes.push_back(absl::StrCat(NodeName(crash.node), " ", crash.program,
+                                       "[", crash.pid, "] ", crash.signal));
+      }}));
+  // The shell survives its children. A caught SIGSEGV and SIGTERM are not
+  // crashes.
+  cluster.Shell(kN2,
+                "for s in SEGV ABRT BUS ILL FPE TERM KILL; do "
+                "sh -c \"kill -$s \\$\\$\"; done; "
+                "trap : SEGV; kill -SEGV $$");
+  const std::vector<std::string> expected = {
+      "n2 sh[3] 11", "n2 sh[4] 6", "n2 sh[5] 7", "n2 sh[6] 4", "n2 sh[7] 8"};
+  EXPECT_EQ(crashes, expected);
+
+  // One child of this program aborts in its second thread.
+  crashes.clear();
+  cluster.Shell(kN1, Program("processes"));
+  ASSERT_EQ(crashes.size(), 1u);
+  EXPECT_TRUE(absl::StartsWith(crashes[0], "n1 guest_programs["));
+  EXPECT_TRUE(absl::EndsWith(crashes[0], "] 6"));
+}
+
 // ------------------------------------------------------------------- faults
 
 TEST(GuestFaults, APausedNodeRunsNothing) {
