@@ -38,7 +38,7 @@ struct VerdictLine {
   bool of_oracle = false;
 };
 
-// The result of one rule, for programs: the ids of sim/rules.
+// The result of one rule, for programs: the ids of sim/verdict/rules.
 struct ReportRule {
   std::string id;      // "liveness/unserved"
   std::string status;  // held, violated, untested or undecided

@@ -7,7 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "sim/campaign/materialise.h"
-#include "sim/system/runs_on_host.h"
+#include "sim/harness/system/runs_on_host.h"
 
 namespace wringer::sim {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {

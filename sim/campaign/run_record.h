@@ -74,8 +74,8 @@ struct RunRecord {
   // planned faults fired". Other runs of the campaign may still test the
   // scenario.
   std::string untested;
-  // The rules that applied to the run, by id (sim/rules). The count is 1 if the
-  // run really tested the rule, and 0 otherwise.
+  // The rules that applied to the run, by id (sim/verdict/rules). The count is
+  // 1 if the run really tested the rule, and 0 otherwise.
   NamedCounts checks;
   NamedCounts waivers;  // those that the verdict used, each with the count 1
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {

@@ -8,8 +8,8 @@
 #include "absl/strings/str_replace.h"
 #include "engine/settings/units.h"
 #include "sim/cli/terminal.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {

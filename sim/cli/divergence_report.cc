@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/cli/terminal.h"
-#include "sim/system/runs_on_host.h"
+#include "sim/harness/system/runs_on_host.h"
 
 namespace wringer::cli {
 namespace {

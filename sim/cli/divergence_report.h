@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/divergence.h"
 
@@ -27,9 +27,9 @@ std::string CapsuleDivergenceReport(const sim::Scenario& capsule,
                                     std::uint64_t seed,
                                     sim::EventWindow window);
 
-// For a system that runs on this machine (sim/system/runs_on_host.h): makes two
-// more runs, and shows the first system call in which they differ. Returns ""
-// for other systems.
+// For a system that runs on this machine (sim/harness/system/runs_on_host.h):
+// makes two more runs, and shows the first system call in which they differ.
+// Returns "" for other systems.
 std::string CallDivergenceReport(const sim::Scenario& scenario,
                                  std::uint64_t seed);
 

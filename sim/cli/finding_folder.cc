@@ -18,9 +18,9 @@
 #include "sim/explain/report/cause_words.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/run_report_of.h"
+#include "sim/harness/system/runs_on_host.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "sim/system/runs_on_host.h"
-#include "sim/system/system.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::cli {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "sim/campaign/worker_pool.h"
-#include "sim/system/runs_on_host.h"
+#include "sim/harness/system/runs_on_host.h"
 
 namespace wringer::cli {
 namespace {

@@ -18,7 +18,7 @@
 #include "sim/cli/load.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/file/reference.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"

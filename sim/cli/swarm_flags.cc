@@ -7,10 +7,10 @@
 #include "engine/settings/units.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 
 namespace wringer::cli {
 

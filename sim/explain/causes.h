@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "sim/explain/experiments.h"
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
 
 namespace wringer::sim {
 

@@ -10,9 +10,9 @@
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "sim/explain/why_unserved.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
 

@@ -7,7 +7,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
 #include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {

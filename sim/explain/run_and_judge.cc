@@ -9,8 +9,8 @@
 #include "sim/campaign/fingerprint.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/remarks.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 #include "sim/verdict/signature.h"
 
 namespace wringer::sim {

@@ -8,7 +8,7 @@
 
 #include "sim/campaign/run_record.h"
 #include "sim/explain/verdict_words.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/judge.h"
 

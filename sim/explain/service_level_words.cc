@@ -12,7 +12,7 @@
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "sim/explain/why_unserved.h"
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
 
 namespace wringer::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "sim/explain/causes.h"
-#include "sim/run/record/story_recorder.h"
+#include "sim/harness/record/story_recorder.h"
 
 namespace wringer::sim {
 

@@ -12,7 +12,7 @@
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/service_level_words.h"
-#include "sim/rules/guarantees.h"
+#include "sim/verdict/rules/guarantees.h"
 #include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {

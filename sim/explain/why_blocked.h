@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "reports/stats/availability.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 
 namespace wringer::sim {
 

@@ -17,8 +17,8 @@
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
 #include "sim/explain/why_blocked.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "reports/stats/availability.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/streams.h"
 

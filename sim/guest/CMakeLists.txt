@@ -6,13 +6,6 @@ wringer_library(
   DEPS engine_base sim_core sim_net absl::function_ref absl::status absl::statusor
   PRIVATE_DEPS absl::strings)
 
-wringer_library(
-  sim_guest_client
-  SOURCES client/etcd_client.cc client/postgres_client.cc client/redis_client.cc
-  HEADERS client/outcome.h
-  DEPS reports_history sim_guest_net
-  PRIVATE_DEPS absl::strings)
-
 set(front_deps engine_base sim_core sim_disk sim_guest_net sim_net sim_tracer
                absl::function_ref absl::status absl::statusor)
 

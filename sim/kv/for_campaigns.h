@@ -1,5 +1,5 @@
 // What the shrinker and guided sweeps must know of the scenarios of our
-// database. sim/system/system.h describes these functions.
+// database. sim/harness/system/system.h describes these functions.
 #ifndef WR_SIM_KV_FOR_CAMPAIGNS_H_
 #define WR_SIM_KV_FOR_CAMPAIGNS_H_
 
@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "sim/harness/run.h"
 #include "sim/kv/scenario/kv_spec.h"
-#include "sim/run/run.h"
 
 namespace wringer::sim {
 

@@ -1,14 +1,14 @@
-// What reports say about our database. sim/system/system.h describes these
-// functions.
+// What reports say about our database. sim/harness/system/system.h describes
+// these functions.
 #ifndef WR_SIM_KV_FOR_REPORTS_H_
 #define WR_SIM_KV_FOR_REPORTS_H_
 
 #include <string>
 #include <vector>
 
+#include "sim/harness/run.h"
+#include "sim/harness/system/system.h"
 #include "sim/kv/scenario/kv_spec.h"
-#include "sim/run/run.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 

@@ -1,5 +1,7 @@
 // Our database as a system under test. A program that links this library has it
 // as its default system.
+#include "sim/harness/record/recorders.h"
+#include "sim/harness/system/system.h"
 #include "sim/kv/check/checks.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/for_campaigns.h"
@@ -14,8 +16,6 @@
 #include "sim/kv/scenario/synced_store.h"
 #include "sim/kv/swarm/features.h"
 #include "sim/kv/swarm/swarm.h"
-#include "sim/run/record/recorders.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "sim/black_box/call_recorder.h"
+#include "sim/harness/workloads/call_recorder.h"
 #include "sim/library/node.h"
-#include "sim/rules/rules.h"
+#include "sim/verdict/rules/rules.h"
 
 namespace wringer {
 

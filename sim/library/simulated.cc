@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "absl/algorithm/container.h"
-#include "sim/black_box/black_box.h"
+#include "sim/harness/black_box/black_box.h"
 #include "sim/library/node_host.h"
 
 namespace wringer::sim {

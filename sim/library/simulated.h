@@ -2,7 +2,7 @@
 #ifndef WR_SIM_LIBRARY_SIMULATED_H_
 #define WR_SIM_LIBRARY_SIMULATED_H_
 
-#include "sim/black_box/black_box_system.h"
+#include "sim/harness/black_box/black_box_system.h"
 #include "sim/library/wringer.h"
 
 namespace wringer::sim {

@@ -6,9 +6,9 @@
 
 #include <vector>
 
+#include "sim/harness/run.h"
 #include "sim/maelstrom/checks/checks.h"
 #include "sim/maelstrom/protocol/transcript.h"
-#include "sim/run/run.h"
 
 namespace wringer::sim::maelstrom {
 

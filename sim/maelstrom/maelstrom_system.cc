@@ -6,7 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "sim/black_box/black_box_system.h"
+#include "sim/harness/black_box/black_box_system.h"
 #include "sim/maelstrom/checks/workload_checks.h"
 #include "sim/maelstrom/maelstrom_run.h"
 #include "sim/maelstrom/protocol/workloads.h"

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "reports/check/check_result.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 
 namespace wringer::sim::maelstrom {
 

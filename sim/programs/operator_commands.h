@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "sim/black_box/black_box.h"
-#include "sim/black_box/later.h"
+#include "sim/guest/deployment/node_output.h"
 #include "sim/guest/guests.h"
-#include "sim/programs/node_output.h"
+#include "sim/harness/black_box/black_box.h"
+#include "sim/harness/black_box/later.h"
 #include "sim/programs/spec/programs_spec.h"
 
 namespace wringer::sim {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "sim/guest/audit.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 
 namespace wringer::sim {
 

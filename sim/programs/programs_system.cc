@@ -3,15 +3,15 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "sim/black_box/black_box_system.h"
-#include "sim/black_box/world_swarm.h"
-#include "sim/programs/host_record.h"
+#include "sim/guest/deployment/host_record.h"
+#include "sim/harness/black_box/black_box_system.h"
+#include "sim/harness/black_box/world_swarm.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/programs/programs_run.h"
 #include "sim/programs/spec/programs_checks.h"
 #include "sim/programs/spec/programs_schema.h"
 #include "sim/programs/spec/programs_spec.h"
 #include "sim/scenario/names.h"
-#include "sim/system/runs_on_host.h"
 
 namespace wringer::sim {
 namespace {

@@ -2,7 +2,7 @@ add_compile_options(${WR_RARE_FLAGS})
 
 # The plain data stands at the top; `schema/` is the table of the format, on top
 # of engine/settings. `file/` turns text into scenarios and back; what depends on the system under test it asks
-# sim/system.
+# sim/harness/system.
 wringer_library(
   sim_scenario_format
   SOURCES

@@ -1,3 +1,5 @@
+add_subdirectory(rules)
+
 add_compile_options(${WR_RARE_FLAGS})
 
 wringer_library(

@@ -7,11 +7,11 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
-#include "sim/rules/guarantees.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
+#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "reports/check/check_result.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {
@@ -31,7 +31,7 @@ struct LoadCounts {
 LoadCounts CountLoad(const RunResult& result);
 
 // The guarantees that the design may violate under the faults of the run, as
-// bits of Guarantee (sim/rules/guarantees.h).
+// bits of Guarantee (sim/verdict/rules/guarantees.h).
 std::uint8_t WaivedGuarantees(const Scenario& scenario,
                               const RunResult& result);
 // Some faults allow violations that the design must not show without faults.

@@ -18,7 +18,7 @@
 #define WR_SIM_VERDICT_EXPIRY_H_
 
 #include "reports/check/check_result.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/safety_rules.h"

@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "absl/algorithm/container.h"
-#include "sim/rules/guarantees.h"
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
+#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {

@@ -1,9 +1,9 @@
-// Judges whether the cluster was alive, from the experiments of sim/run
+// Judges whether the cluster was alive, from the experiments of sim/harness
 // (liveness_facts.h).
 #ifndef WR_SIM_VERDICT_LIVENESS_RULES_H_
 #define WR_SIM_VERDICT_LIVENESS_RULES_H_
 
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/verdict.h"
 

@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
-#include "sim/rules/guarantees.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/evidence.h"
+#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "reports/check/check_result.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 
 namespace wringer::sim {
 

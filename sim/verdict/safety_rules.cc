@@ -9,11 +9,11 @@
 #include "engine/base/check.h"
 #include "reports/check/check_history.h"
 #include "reports/transactions/transactions.h"
-#include "sim/rules/guarantees.h"
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/expiry.h"
 #include "sim/verdict/losses.h"
+#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {

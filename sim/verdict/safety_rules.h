@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/verdict.h"
 

@@ -11,7 +11,7 @@
 
 #include "reports/stats/availability.h"
 #include "reports/stats/throughput.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {

@@ -3,7 +3,7 @@
 #ifndef WR_SIM_VERDICT_SIGNATURE_H_
 #define WR_SIM_VERDICT_SIGNATURE_H_
 
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/verdict/verdict.h"
 
 namespace wringer::sim {

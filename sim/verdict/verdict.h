@@ -1,6 +1,6 @@
 // The verdict on a run, as data: one result for each rule that applied to it
-// (sim/rules), and the violations among them. It has no sentences of its own;
-// sim/explain makes them afterwards.
+// (sim/verdict/rules), and the violations among them. It has no sentences of
+// its own; sim/explain makes them afterwards.
 #ifndef WR_SIM_VERDICT_VERDICT_H_
 #define WR_SIM_VERDICT_VERDICT_H_
 
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "reports/check/check_result.h"
-#include "sim/rules/rules.h"
+#include "sim/verdict/rules/rules.h"
 #include "sim/verdict/service_level.h"
 #include "sim/verdict/waived_answers.h"
 
@@ -74,7 +74,7 @@ struct Verdict {
   std::vector<reports::CheckResult> checks;
   ServiceLevel service_level;
   // The guarantees that the design may violate under the faults of the run, and
-  // without any fault, as bits of Guarantee (sim/rules/guarantees.h).
+  // without any fault, as bits of Guarantee (sim/verdict/rules/guarantees.h).
   std::uint8_t allowed = 0;
   std::uint8_t always_allowed = 0;
   // Time of the first fault that can waive a violation (waived_answers.h).

@@ -21,7 +21,7 @@
 #include <cstdint>
 
 #include "reports/history/history.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 
 namespace wringer::sim {
 

@@ -2,7 +2,7 @@
 
 `expect.violation` of a name that nothing produces could never come true, and
 would be refused too late. So the names in sim/scenario/names.cc and
-sim/rules/rules.def are compared with the code that finds violations, in both
+sim/verdict/rules/rules.def are compared with the code that finds violations, in both
 directions:
 
 * every name is written somewhere as what is found, or its rule is judged;
@@ -16,8 +16,8 @@ import re
 import house
 
 NAMES = "sim/scenario/names.cc"
-RULES = "sim/rules/rules.def"
-WAIVERS = "sim/rules/waivers.def"
+RULES = "sim/verdict/rules/rules.def"
+WAIVERS = "sim/verdict/rules/waivers.def"
 GUIDE = "ARCHITECTURE.md"
 ROW = re.compile(r'WR_RULE\((\w+), (\w+), "([^"]+)"')
 WAIVER = re.compile(r'WR_WAIVER\(\w+, "([^"]+)"')
@@ -25,7 +25,7 @@ LISTED = re.compile(r'"((?:safety|engine|liveness|expectation|crash)/[a-z-]+)"')
 # These folders write whole ids, such as "safety/lost-ack".
 WHOLE_FOLDERS = ("sim/cli", "sim/campaign", "sim/verdict")
 # These name a rule by its enumerator.
-JUDGE_FOLDERS = ("sim/kv", "sim/library", "sim/run", "sim/verdict")
+JUDGE_FOLDERS = ("sim/kv", "sim/library", "sim/harness", "sim/verdict")
 # The text before an id that the code reports, and does not only compare with.
 MADE = re.compile(r"(?:\bAdd\(|[^=!<>]=|\?|:)\s*$")
 # Kinds of findings, to which sim/verdict/judge.cc puts "safety/": as

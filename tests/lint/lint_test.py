@@ -441,7 +441,7 @@ class Models(LintTest):
 """
 
     def test_choosing_a_model_is_free(self):
-        self.tree.write("sim/run/a.cc", "m = ReplicationModel::kRaft;\n"
+        self.tree.write("sim/harness/a.cc", "m = ReplicationModel::kRaft;\n"
                         "// if (m == ReplicationModel::kRaft)\n")
         self.tree.write("sim/kv/design/a.cc", self.SWITCH % "")
         self.expect_clean("models")
@@ -452,8 +452,8 @@ class Models(LintTest):
                      "switch (m) { case ReplicationModel::kRaft: return; }",
                      "using Model = ReplicationModel;"):
             with self.subTest(code):
-                self.tree.write("sim/run/a.cc", f"\n{code}\n")
-                self.expect_finding("models", "sim/run/a.cc:2",
+                self.tree.write("sim/harness/a.cc", f"\n{code}\n")
+                self.expect_finding("models", "sim/harness/a.cc:2",
                                     "sim/kv/design/design.h")
 
     def test_a_default_for_a_model_is_found(self):
@@ -462,9 +462,9 @@ class Models(LintTest):
         self.expect_finding("models", "sim/kv/design/a.cc:2", "`default:`")
 
     def test_a_storage_engine_that_is_told_apart_is_found(self):
-        self.tree.write("sim/run/a.cc", 's.storage.engine = "lsm";\n'
+        self.tree.write("sim/harness/a.cc", 's.storage.engine = "lsm";\n'
                         'if (s.storage.engine == "lsm") F();\n')
-        self.expect_finding("models", "sim/run/a.cc:2", "storage engine")
+        self.expect_finding("models", "sim/harness/a.cc:2", "storage engine")
 
 
 class Violations(LintTest):
@@ -508,7 +508,7 @@ class Violations(LintTest):
                 self.tree.write(path, "")
 
     def test_a_rule_must_be_judged_and_explained(self):
-        self.tree.write("sim/rules/rules.def",
+        self.tree.write("sim/verdict/rules/rules.def",
                         'WR_RULE(kHalt, kLiveness, "liveness/halt", "x")\n')
         self.tree.write("ARCHITECTURE.md", "`liveness/halt`\n")
         self.expect_finding("violations", "rules.def:1", "nothing finds")

@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "sim/campaign/sweep/files.h"
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
 
 namespace wringer::cli {
 namespace {

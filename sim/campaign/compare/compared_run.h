@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "reports/compare/comparison.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {

@@ -9,11 +9,11 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/settings/units.h"
-#include "sim/rules/guarantees.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/regions.h"
 #include "sim/scenario/schema/schema.h"
-#include "sim/system/system.h"
+#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::cli {
 namespace {

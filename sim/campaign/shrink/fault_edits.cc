@@ -5,7 +5,7 @@
 
 #include "engine/base/check.h"
 #include "sim/campaign/shrink/edits.h"
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
 
 namespace wringer::sim {
 namespace {

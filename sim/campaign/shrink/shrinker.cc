@@ -9,8 +9,8 @@
 #include "engine/base/marks.h"
 #include "reports/history/describe.h"
 #include "sim/campaign/shrink/edits.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {

@@ -6,8 +6,8 @@
 #include "absl/strings/str_split.h"
 #include "sim/campaign/sweep/files.h"
 #include "sim/explain/report/program.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_folder.h"
-#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {

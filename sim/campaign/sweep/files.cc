@@ -8,9 +8,9 @@
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_folder.h"
-#include "sim/system/system.h"
 
 namespace wringer::cli {
 

@@ -6,8 +6,8 @@
 #include "engine/base/marks.h"
 #include "sim/campaign/sweep/drawn_run.h"
 #include "sim/explain/run_and_judge.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {

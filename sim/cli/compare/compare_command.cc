@@ -31,11 +31,11 @@
 #include "sim/cli/compare_designs.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
+#include "sim/harness/system/system.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/design/risk.h"
 #include "sim/kv/design/spare.h"
 #include "sim/kv/scenario/kv_spec.h"
-#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {

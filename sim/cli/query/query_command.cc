@@ -13,10 +13,10 @@
 #include "sim/cli/query/query_text.h"
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/terminal.h"
+#include "sim/harness/run.h"
 #include "sim/kv/cluster/translate.h"
 #include "sim/kv/run/run_cluster.h"
 #include "sim/kv/scenario/kv_spec.h"
-#include "sim/run/run.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::cli {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/run_observer.h"
+#include "sim/harness/run_observer.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {

@@ -28,7 +28,7 @@
 #include "sim/explain/failure.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/verdict/evidence.h"
 #include "sim/verdict/judge.h"
 

@@ -11,9 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "sim/cli/terminal.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 
 namespace wringer::cli {
 namespace {

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "sim/cli/reproduce/node_lines.h"
-#include "sim/run/run_observer.h"
+#include "sim/harness/run_observer.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/node_fibers.h"
 #include "sim/world/core/world.h"

@@ -41,7 +41,7 @@
 #include "sim/cli/terminal.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/verdict/judge.h"
 #include "sim/world/disk/crash_states.h"
 

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "sim/cli/commands.h"
 #include "sim/explain/report/print_run.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 
 namespace wringer::cli {
 

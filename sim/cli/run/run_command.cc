@@ -12,8 +12,8 @@
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/report/print_run.h"
-#include "sim/run/run.h"
-#include "sim/system/runs_on_host.h"
+#include "sim/harness/run.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/verdict/judge.h"
 
 namespace wringer::cli {

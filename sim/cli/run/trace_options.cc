@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/suggest.h"
 #include "sim/cli/terminal.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::cli {

@@ -4,7 +4,7 @@
 #define WR_SIM_CLI_RUN_TRACE_OPTIONS_H_
 
 #include "sim/cli/commands.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 
 namespace wringer::cli {
 

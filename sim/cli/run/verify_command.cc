@@ -11,8 +11,8 @@
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/report/print_run.h"
-#include "sim/run/run.h"
-#include "sim/system/runs_on_host.h"
+#include "sim/harness/run.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/world/core/divergence.h"
 
 namespace wringer::cli {

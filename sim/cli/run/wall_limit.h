@@ -7,7 +7,7 @@
 #ifndef WR_SIM_CLI_RUN_WALL_LIMIT_H_
 #define WR_SIM_CLI_RUN_WALL_LIMIT_H_
 
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::cli {

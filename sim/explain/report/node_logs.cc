@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <vector>
 
-#include "sim/run/invariant.h"
-#include "sim/system/runs_on_host.h"
+#include "sim/harness/invariant.h"
+#include "sim/harness/system/runs_on_host.h"
 
 namespace wringer::cli {
 namespace {

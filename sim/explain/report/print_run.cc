@@ -13,9 +13,9 @@
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/verdict_words.h"
-#include "sim/rules/guarantees.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
+#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "reports/report/run_report.h"
 #include "sim/explain/judged_run.h"
 #include "sim/explain/report/exit_code.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/verdict/judge.h"
 

@@ -21,10 +21,10 @@
 #include "sim/explain/report/stories.h"
 #include "sim/explain/report/words.h"
 #include "sim/explain/story_question.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
-#include "sim/system/runs_on_host.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {

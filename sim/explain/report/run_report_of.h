@@ -10,7 +10,7 @@
 #include "reports/report/run_report.h"
 #include "sim/explain/incident.h"
 #include "sim/explain/report/print_run.h"
-#include "sim/run/record/recorders.h"
+#include "sim/harness/record/recorders.h"
 
 namespace wringer::cli {
 

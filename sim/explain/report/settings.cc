@@ -5,7 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
 
 namespace wringer::cli {
 namespace {

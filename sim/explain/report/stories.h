@@ -8,7 +8,7 @@
 
 #include "reports/report/run_report.h"
 #include "sim/explain/causes.h"
-#include "sim/run/record/story_recorder.h"
+#include "sim/harness/record/story_recorder.h"
 
 namespace wringer::cli {
 

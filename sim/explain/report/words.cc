@@ -16,8 +16,8 @@
 #include "sim/explain/report/program.h"
 #include "sim/explain/slow_spells.h"
 #include "sim/explain/verdict_words.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "sim/system/system.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::cli {

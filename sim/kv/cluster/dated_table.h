@@ -7,7 +7,7 @@
 #include "engine/base/group.h"
 #include "engine/base/types.h"
 #include "engine/shard/table.h"
-#include "sim/run/shard_map.h"
+#include "sim/harness/shard_map.h"
 
 namespace wringer::sim {
 

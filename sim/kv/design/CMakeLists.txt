@@ -4,6 +4,6 @@ wringer_library(
   sim_design
   SOURCES common.cc design.cc expectation.cc primary_backup.cc quorum.cc raft.cc
           risk.cc single.cc spare.cc
-  HEADERS cluster_state.h draw.h
+  HEADERS cluster_state.h
   DEPS engine_base sim_rules sim_kv_scenario
   PRIVATE_DEPS absl::strings)

@@ -1,5 +1,5 @@
 // A read-only view of a running cluster between two events. A design uses it to
-// decide whether the cluster can continue. sim/run implements it.
+// decide whether the cluster can continue. sim/harness implements it.
 #ifndef WR_SIM_KV_DESIGN_CLUSTER_STATE_H_
 #define WR_SIM_KV_DESIGN_CLUSTER_STATE_H_
 

@@ -20,8 +20,8 @@
 #include "engine/settings/units.h"
 #include "sim/kv/design/expectation.h"
 #include "sim/kv/scenario/kv_spec.h"
-#include "sim/rules/rules.h"
 #include "sim/scenario/scenario.h"
+#include "sim/verdict/rules/rules.h"
 
 namespace wringer::replication {
 struct ReplicationOptions;

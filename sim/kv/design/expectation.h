@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "sim/kv/scenario/kv_spec.h"
-#include "sim/rules/guarantees.h"
+#include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 

@@ -21,8 +21,8 @@
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/run_and_judge.h"
+#include "sim/harness/run.h"
 #include "sim/kv/doctor/self_test.h"
-#include "sim/run/run.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::cli {

@@ -4,8 +4,8 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
+#include "sim/harness/run.h"
 #include "sim/kv/scenario/kv_spec.h"
-#include "sim/run/run.h"
 
 namespace wringer::sim {
 namespace {

@@ -18,10 +18,10 @@
 #include "engine/base/types.h"
 #include "engine/replica/contract/introspection.h"
 #include "engine/shard/table.h"
+#include "sim/harness/inside_facts.h"
+#include "sim/harness/run_observer.h"
 #include "sim/kv/oracle/promises.h"
-#include "sim/rules/rules.h"
-#include "sim/run/inside_facts.h"
-#include "sim/run/run_observer.h"
+#include "sim/verdict/rules/rules.h"
 #include "sim/world/core/world.h"
 
 namespace wringer::sim {

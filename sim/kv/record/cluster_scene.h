@@ -15,10 +15,10 @@
 #include "engine/base/types.h"
 #include "engine/shard/ownership.h"
 #include "reports/scene/scene.h"
+#include "sim/harness/record/scene_recorder.h"
 #include "sim/kv/oracle/cluster_observer.h"
 #include "sim/kv/record/message_reader.h"
 #include "sim/kv/scenario/kv_spec.h"
-#include "sim/run/record/scene_recorder.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {

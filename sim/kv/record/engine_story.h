@@ -13,7 +13,7 @@
 
 #include "engine/replica/contract/introspection.h"
 #include "engine/wire/messages.h"
-#include "sim/run/record/story_recorder.h"
+#include "sim/harness/record/story_recorder.h"
 
 namespace wringer::sim {
 

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "sim/harness/record/causal_path.h"
 #include "sim/kv/oracle/cluster_observer.h"
 #include "sim/kv/record/log_differences.h"
-#include "sim/run/record/causal_path.h"
 
 namespace wringer::sim {
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "engine/shard/change.h"
-#include "sim/run/record/story_recorder.h"
+#include "sim/harness/record/story_recorder.h"
 
 namespace wringer::sim {
 

@@ -11,8 +11,8 @@
 
 #include "engine/base/types.h"
 #include "reports/report/run_report.h"
+#include "sim/harness/record/copy_recorder.h"
 #include "sim/kv/oracle/cluster_observer.h"
-#include "sim/run/record/copy_recorder.h"
 #include "sim/world/core/trace.h"
 
 namespace wringer::sim {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "engine/base/types.h"
-#include "sim/run/record/story_recorder.h"
+#include "sim/harness/record/story_recorder.h"
 #include "sim/world/core/message_watcher.h"
 
 namespace wringer::sim {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/record/story_recorder.h"
+#include "sim/harness/record/story_recorder.h"
 
 namespace wringer::sim {
 

@@ -13,8 +13,8 @@
 
 #include "engine/replica/contract/introspection.h"
 #include "engine/txn/step.h"
+#include "sim/harness/record/story_recorder.h"
 #include "sim/kv/oracle/oracle.h"
-#include "sim/run/record/story_recorder.h"
 
 namespace wringer::sim {
 

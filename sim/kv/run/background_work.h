@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "sim/harness/liveness_facts.h"
+#include "sim/harness/run.h"
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/run/final_reads.h"
 #include "sim/kv/run/recoverability.h"
-#include "sim/run/liveness_facts.h"
-#include "sim/run/run.h"
 
 namespace wringer::sim {
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "engine/base/types.h"
+#include "sim/harness/node_curves.h"
 #include "sim/kv/cluster/cluster.h"
-#include "sim/run/node_curves.h"
 
 namespace wringer::sim {
 

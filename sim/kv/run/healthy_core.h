@@ -16,8 +16,8 @@
 #include "engine/base/types.h"
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/design/cluster_state.h"
-#include "sim/rules/rules.h"
 #include "sim/scenario/scenario.h"
+#include "sim/verdict/rules/rules.h"
 #include "sim/world/fault/fault_driver.h"
 
 namespace wringer::sim {

@@ -20,12 +20,12 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "sim/harness/liveness_facts.h"
+#include "sim/harness/run.h"
+#include "sim/harness/run_loop.h"
+#include "sim/harness/stream_calls.h"
 #include "sim/kv/run/patient_client.h"
 #include "sim/kv/run/required_service.h"
-#include "sim/run/liveness_facts.h"
-#include "sim/run/run.h"
-#include "sim/run/run_loop.h"
-#include "sim/run/stream_calls.h"
 
 namespace wringer::sim {
 

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
+#include "sim/harness/liveness_facts.h"
+#include "sim/harness/run_loop.h"
 #include "sim/kv/cluster/cluster.h"
-#include "sim/run/liveness_facts.h"
-#include "sim/run/run_loop.h"
 
 namespace wringer::sim {
 

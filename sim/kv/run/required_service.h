@@ -9,10 +9,10 @@
 #include <optional>
 #include <vector>
 
+#include "sim/harness/liveness_facts.h"
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/run/recoverability.h"
 #include "sim/kv/run/trouble.h"
-#include "sim/run/liveness_facts.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/world/fault/fault_driver.h"
 

@@ -12,6 +12,8 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
+#include "sim/harness/run_loop.h"
+#include "sim/harness/run_parts.h"
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/cluster/replica_text.h"
 #include "sim/kv/cluster/translate.h"
@@ -26,8 +28,6 @@
 #include "sim/kv/run/run_oracles.h"
 #include "sim/kv/run/settling.h"
 #include "sim/kv/scenario/synced_store.h"
-#include "sim/run/run_loop.h"
-#include "sim/run/run_parts.h"
 #include "sim/scenario/names.h"
 #include "sim/world/fault/fault_plan.h"
 

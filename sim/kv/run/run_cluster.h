@@ -17,7 +17,7 @@
 
 #include "engine/query/query.h"
 #include "engine/query/run.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 
 namespace wringer::sim {
 

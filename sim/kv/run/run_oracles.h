@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "sim/harness/run.h"
 #include "sim/kv/cluster/cluster.h"
 #include "sim/kv/oracle/by_node.h"
 #include "sim/kv/oracle/config_oracle.h"
@@ -45,7 +46,6 @@
 #include "sim/kv/oracle/state_oracle.h"
 #include "sim/kv/oracle/unsynced_losses.h"
 #include "sim/kv/run/group_events.h"
-#include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/world.h"
 

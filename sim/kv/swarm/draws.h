@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "engine/base/random.h"
-#include "sim/kv/design/draw.h"
+#include "sim/harness/nemesis/chooser.h"
 #include "sim/kv/swarm/features.h"
 #include "sim/kv/swarm/swarm.h"
 #include "sim/scenario/scenario.h"

@@ -17,8 +17,8 @@
 #include "engine/client/updates.h"
 #include "engine/query/run.h"
 #include "reports/history/history.h"
+#include "sim/harness/workload_counts.h"
 #include "sim/kv/workload/op_source.h"
-#include "sim/run/workload_counts.h"
 #include "sim/world/core/world.h"
 
 namespace wringer::sim {

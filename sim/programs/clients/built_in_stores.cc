@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "engine/base/status_macros.h"
-#include "sim/guest/client/etcd_client.h"
-#include "sim/guest/client/postgres_client.h"
-#include "sim/guest/client/redis_client.h"
 #include "sim/programs/spec/programs_spec.h"
+#include "sim/programs/wire/etcd_client.h"
+#include "sim/programs/wire/postgres_client.h"
+#include "sim/programs/wire/redis_client.h"
 
 namespace wringer::sim {
 namespace {

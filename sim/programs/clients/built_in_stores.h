@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "sim/guest/net/network_stack.h"
-#include "sim/programs/clients/store.h"
+#include "sim/harness/workloads/store.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {

@@ -13,9 +13,9 @@
 #include <utility>
 
 #include "reports/history/json_reader.h"
-#include "sim/black_box/later.h"
 #include "sim/guest/guests.h"
-#include "sim/programs/clients/store.h"
+#include "sim/harness/black_box/later.h"
+#include "sim/harness/workloads/store.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim {

@@ -2,8 +2,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/settings/units.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/checks.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {

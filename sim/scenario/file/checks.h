@@ -1,6 +1,6 @@
 // Checks that involve several tables.
 //
-// A check is skipped if a table that its CrossCheck (sim/system) lists
+// A check is skipped if a table that its CrossCheck (sim/harness/system) lists
 // has a mistake, so it may rely on the types and bounds of those tables.
 // CheckFaults also runs when some faults have mistakes; its diagnostics about
 // those faults are dropped. A system adds checks of its own.

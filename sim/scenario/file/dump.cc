@@ -1,8 +1,8 @@
 #include "engine/settings/dump.h"
 
 #include "absl/strings/str_cat.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 

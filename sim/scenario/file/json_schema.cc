@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/settings/toml_text.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/schema/schema.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "sim/system/system.h"
+#include "sim/harness/system/system.h"
 
 namespace wringer::sim {
 

@@ -10,10 +10,10 @@
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
 #include "engine/settings/passwords.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/file/settings.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/regions.h"
-#include "sim/system/system.h"
 
 namespace wringer::sim {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
+#include "sim/harness/run.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/swarm.h"
-#include "sim/run/run.h"
 
 namespace wringer::sim {
 namespace {

@@ -9,9 +9,9 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "sim/harness/run.h"
 #include "sim/kv/cluster/translate.h"
 #include "sim/kv/swarm/swarm.h"
-#include "sim/run/run.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {

@@ -9,12 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
+#include "sim/harness/run.h"
 #include "sim/kv/design/design.h"
 #include "sim/kv/design/expectation.h"
 #include "sim/kv/run/settling.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/features.h"
-#include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/random_kinds.h"
 

@@ -7,9 +7,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sim/guest/client/etcd_client.h"
-#include "sim/guest/client/redis_client.h"
 #include "sim/guest/net/tcp_stream.h"
+#include "sim/programs/wire/etcd_client.h"
+#include "sim/programs/wire/redis_client.h"
 
 namespace wringer::sim::guest {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sim/guest/client/redis_client.h"
+#include "sim/programs/wire/redis_client.h"
 #include "tests/sim/guest/guest_cluster.h"
 
 namespace wringer::sim::guest {

@@ -32,8 +32,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "engine/base/slice.h"
+#include "sim/harness/inside_facts.h"
 #include "sim/kv/oracle/oracle.h"
-#include "sim/run/inside_facts.h"
 
 namespace wringer::sim {
 

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/settings/units.h"
 #include "gtest/gtest.h"
+#include "sim/harness/run.h"
 #include "sim/kv/scenario/schema.h"
-#include "sim/run/run.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/schema/schema.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "sim/run/run.h"
+#include "sim/harness/run.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {

@@ -1,0 +1,32 @@
+wringer_library(
+  sim_run
+  SOURCES
+    run_loop.cc
+    run_parts.cc
+    stream_calls.cc
+  HEADERS
+    halt.h
+    inside_facts.h
+    invariant.h
+    liveness_facts.h
+    node_curves.h
+    run.h
+    run_observer.h
+    shard_map.h
+    workload_counts.h
+  DEPS
+    engine_base
+    reports_history
+    reports_stats
+    sim_core
+    sim_fault
+    sim_machine
+    sim_net
+    sim_rules
+    sim_scenario
+    sim_system
+    absl::statusor)
+
+add_subdirectory(black_box)
+add_subdirectory(record)
+add_subdirectory(system)

@@ -1,0 +1,24 @@
+// A replica has stopped serving by its own decision.
+#ifndef WR_SIM_HARNESS_HALT_H_
+#define WR_SIM_HARNESS_HALT_H_
+
+#include <string>
+
+#include "engine/base/types.h"
+
+namespace wringer::sim {
+
+struct Halt {
+  NodeId node;
+  Nanos at = 0;  // since the load began
+  std::string why{};
+  // Its data is intact, but has entries that the other replicas have lost.
+  bool diverged = false;
+  bool disk_was_full = false;  // at this time or earlier
+
+  std::string text() const { return NodeName(node) + ": " + why; }
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_HALT_H_

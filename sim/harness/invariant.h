@@ -1,0 +1,34 @@
+// What a run has shown about the invariants that its system states itself.
+#ifndef WR_SIM_HARNESS_INVARIANT_H_
+#define WR_SIM_HARNESS_INVARIANT_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "engine/base/types.h"
+#include "sim/verdict/rules/rules.h"
+
+namespace wringer::sim {
+
+// The words of the trace lines (env::Component::kNode) in which such a system
+// logs a text, or names its state.
+inline constexpr char kLogWord[] = "node.log";
+inline constexpr char kStateWord[] = "node.state";
+
+struct Invariant {
+  Rule rule;  // one of the kind RuleKind::kInvariant
+  std::string name;
+  std::uint64_t held = 0;  // how often its condition was true
+
+  struct Failure {
+    Nanos at = 0;   // counts from the start of the load
+    NodeId node{};  // kNoNode: the system as a whole
+    std::string detail{};
+  };
+  std::optional<Failure> failure{};  // the first one
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_INVARIANT_H_

@@ -1,0 +1,72 @@
+// Curves for reports: how far each replica lagged behind, and how much work was
+// queued for it. The time since the load began is divided into periods of equal
+// length (buckets), and a curve has one value for each.
+#ifndef WR_SIM_HARNESS_NODE_CURVES_H_
+#define WR_SIM_HARNESS_NODE_CURVES_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "engine/base/types.h"
+
+namespace wringer::sim {
+
+// What a node did in a part of the run.
+struct NodeWork {
+  Nanos stalled = 0;           // time that writes waited for the engine
+  std::uint64_t flushes = 0;   // memtables and checkpoints written
+  std::uint64_t merged = 0;    // bytes that compactions wrote
+  std::uint64_t received = 0;  // bytes of replica snapshots
+  std::uint64_t executed = 0;  // log entries
+
+  NodeWork& operator+=(const NodeWork& other) {
+    stalled += other.stalled;
+    flushes += other.flushes;
+    merged += other.merged;
+    received += other.received;
+    executed += other.executed;
+    return *this;
+  }
+};
+
+// A period in which every sample of a node's lag exceeded expect.lag.max.
+struct LagSpell {
+  Nanos first = 0;  // time of the first sample, since the load began
+  Nanos last = 0;
+  std::uint64_t greatest = 0;  // the greatest lag in the period
+};
+
+struct NodeCurve {
+  NodeId node;
+  // With a log: the number of entries that another replica has executed and
+  // this node has not, summed over its groups. Without a log: the number of
+  // keys of which another owner has a newer version. The maximum in each
+  // bucket.
+  std::vector<std::uint64_t> lag;
+  // Not stored in buckets, because a wide bucket would join separate periods.
+  std::vector<LagSpell> lag_spells;
+  // Entries that the node had appended as leader and not executed yet. The
+  // maximum in each bucket.
+  std::vector<std::uint64_t> backlog;
+  // How many requests waited for the disk or were served by it: the mean of
+  // each bucket, in thousandths.
+  std::vector<std::uint64_t> disk_queue;
+  // Messages that had arrived and waited for the node's CPU. The maximum in
+  // each bucket.
+  std::vector<std::uint64_t> waiting;
+  // Bytes of the disk that are used by files, or filled by a fault. The maximum
+  // in each bucket.
+  std::vector<std::uint64_t> disk_used;
+  // The part of disk_used that the replicated logs take.
+  std::vector<std::uint64_t> log;
+  std::vector<NodeWork> work;
+};
+
+struct NodeCurves {
+  Nanos bucket = 0;  // width of a bucket; the first begins with the load
+  std::vector<NodeCurve> nodes;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_NODE_CURVES_H_

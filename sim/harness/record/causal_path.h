@@ -1,0 +1,109 @@
+// Explains the result of an operation by the messages and disk operations that
+// led to it. They are recorded while the run is repeated.
+//
+// For every call in the PathQuestion, CausalPath records the messages between
+// the client and the nodes. In a system without a log, it also records the
+// messages of the node that executed the call. If one link loses several
+// messages of a call for the same reason, they form one step. At most
+// kStepsMost steps are kept; further steps are only counted.
+#ifndef WR_SIM_HARNESS_RECORD_CAUSAL_PATH_H_
+#define WR_SIM_HARNESS_RECORD_CAUSAL_PATH_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "engine/base/group.h"
+#include "engine/base/types.h"
+#include "sim/harness/run_observer.h"
+#include "sim/world/core/trace.h"
+
+namespace wringer::sim {
+
+struct PathCall {
+  std::uint32_t client = 0;
+  NodeId node;  // the node that answered; kNoNode if unknown
+  Nanos from = 0;
+  Nanos to = 0;
+};
+
+struct PathQuestion {
+  GroupId group = kFirstDataGroup;
+  std::vector<std::uint64_t> entries;  // indexes in its log, ascending
+  std::vector<PathCall> calls;
+  bool has_log = true;
+  // The logs are compared at this time, or after this event if it is earlier.
+  Nanos until = 0;
+  std::uint64_t last_event = 0;
+};
+
+struct PathStep {
+  Nanos at = 0;
+  NodeId node;
+  std::string what;   // "has entry 17"
+  std::string cause;  // "from n2, sent at 7.108500000 s (m#812)"
+  // For a lost message: how many more the link lost, and when it lost the last.
+  std::uint64_t more = 0;
+  Nanos last = 0;
+};
+
+class CausalPath : public RunObserver {
+ public:
+  static constexpr std::size_t kStepsMost = 200;
+
+  explicit CausalPath(PathQuestion question) : question_(std::move(question)) {}
+
+  // Call it for every network line of the trace, through
+  // RunOptions::trace_sink.
+  void OnTrace(const TraceLine& line);
+  const std::vector<PathStep>& steps() const { return steps_; }
+  std::size_t cut() const { return cut_; }
+  // Replicas that had not received the entry at time `by`, ascending.
+  virtual std::vector<NodeId> Without(std::uint64_t /*index*/,
+                                      Nanos /*by*/) const {
+    return {};
+  }
+  // A sentence for each replica whose log differs from the others.
+  virtual std::vector<std::string> DifferentLogs() const { return {}; }
+  // Add these to RunOptions::run_observers.
+  virtual std::vector<RunObserver*> observers() { return {this}; }
+
+  void Attach(const World* world, const NodeAccess&) override {
+    world_ = world;
+  }
+  void AfterEvent(const EventRecord&) override { received_.clear(); }
+
+ protected:
+  void Add(NodeId node, std::string what, std::string cause);
+  // The cause of the current event, as text.
+  std::string CauseOf(const EventRecord& event) const;
+
+  const PathQuestion question_;
+  const World* world_ = nullptr;
+
+ private:
+  struct Message {
+    NodeId from;
+    Nanos sent = 0;
+  };
+
+  // Identifies a link that lost messages: call, sender, receiver and reason.
+  using LostLink =
+      std::tuple<const PathCall*, std::string, NodeId, std::string>;
+
+  void AddLost(LostLink link, const std::string& message);
+  const PathCall* CallBetween(NodeId client, NodeId node) const;
+
+  std::map<std::string, Message> sent_;  // by "m#812"
+  std::string received_;  // the message received in the current event
+  std::vector<PathStep> steps_;
+  std::map<LostLink, std::size_t> lost_;  // indexes into steps_
+  std::size_t cut_ = 0;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_RECORD_CAUSAL_PATH_H_

@@ -1,0 +1,45 @@
+// Records data that a page needs and that a RunResult does not contain: when
+// each disk held the writes that the stories are about, and the background work
+// of the nodes. It watches a second execution of the run, because the stories
+// are known only after the first.
+#ifndef WR_SIM_HARNESS_RECORD_COPY_RECORDER_H_
+#define WR_SIM_HARNESS_RECORD_COPY_RECORDER_H_
+
+#include <vector>
+
+#include "engine/base/group.h"
+#include "reports/report/run_report.h"
+#include "sim/harness/run_observer.h"
+#include "sim/world/core/trace.h"
+
+namespace wringer::sim {
+
+// This class sees nothing inside the nodes; a system may derive one that does.
+class CopyRecorder : public RunObserver {
+ public:
+  static constexpr std::size_t kWorksMost = 4'000;
+
+  // The log entry of the write that the story with the index `story` explains.
+  struct Entry {
+    std::size_t story = 0;
+    GroupId group;
+    LogPosition position;
+  };
+
+  // RunOptions::trace_sink must call this for every storage trace line.
+  virtual void OnTrace(const TraceLine&) {}
+
+  // Returns one copy for each node of the entry's group, in the order of
+  // `nodes`. Returns an empty list if the copies are unknown. Call this after
+  // the end of the run.
+  virtual std::vector<reports::ReportCopy> CopiesOf(
+      std::size_t /*story*/) const {
+    return {};
+  }
+  // Call this once, after the end of the run.
+  virtual std::vector<reports::ReportWork> TakeWorks() { return {}; }
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_RECORD_COPY_RECORDER_H_

@@ -1,0 +1,44 @@
+// Makes the observers that record a repetition of a run for people. Those of
+// this class see only the world. A system that we can look into derives better
+// ones.
+#ifndef WR_SIM_HARNESS_RECORD_RECORDERS_H_
+#define WR_SIM_HARNESS_RECORD_RECORDERS_H_
+
+#include <memory>
+#include <vector>
+
+#include "sim/harness/record/causal_path.h"
+#include "sim/harness/record/copy_recorder.h"
+#include "sim/harness/record/scene_recorder.h"
+#include "sim/harness/record/story_recorder.h"
+#include "sim/scenario/scenario.h"
+
+namespace wringer::sim {
+
+class Recorders {
+ public:
+  virtual ~Recorders() = default;
+
+  virtual std::unique_ptr<SceneRecorder> NewScene(
+      const Scenario&, const SceneRecorder::Options& options) const {
+    return std::make_unique<SceneRecorder>(options);
+  }
+  virtual std::unique_ptr<CausalPath> NewPath(
+      const PathQuestion& question) const {
+    return std::make_unique<CausalPath>(question);
+  }
+  virtual std::unique_ptr<StoryRecorder> NewStory(const Scenario&,
+                                                  const StoryQuestion&) const {
+    return std::make_unique<StoryRecorder>();
+  }
+  // Tracks the copies of these log entries on these nodes.
+  virtual std::unique_ptr<CopyRecorder> NewCopies(
+      const std::vector<CopyRecorder::Entry>&,
+      const std::vector<NodeId>&) const {
+    return std::make_unique<CopyRecorder>();
+  }
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_RECORD_RECORDERS_H_

@@ -1,0 +1,87 @@
+// Records the scene of a run, which pages animate: its messages, and when nodes
+// start and stop. A system that we can look into adds the logs of its nodes.
+//
+// If the scene begins after the start of the run, its first events describe the
+// state of each node at that time.
+#ifndef WR_SIM_HARNESS_RECORD_SCENE_RECORDER_H_
+#define WR_SIM_HARNESS_RECORD_SCENE_RECORDER_H_
+
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "reports/scene/scene.h"
+#include "sim/harness/run_observer.h"
+
+namespace wringer::sim {
+
+class SceneRecorder : public RunObserver {
+ public:
+  struct Options {
+    // The recorded time span, in simulated time since the start of the run.
+    Nanos from = std::numeric_limits<Nanos>::min();
+    Nanos to = std::numeric_limits<Nanos>::max();
+    std::size_t most_messages = 20'000;
+    bool files = false;  // records Scene::files, which takes time
+  };
+
+  explicit SceneRecorder(const Options& options) : options_(options) {}
+
+  // Call it after the run. `load_began`: RunResult::load_began.
+  reports::Scene Take(Nanos load_began);
+
+  void Attach(const World* world, const NodeAccess& access) override;
+  void AfterEvent(const EventRecord& event) override;
+  void OnSent(const MessageSent& sent) override;
+  void OnArrived(std::uint64_t id) override { EndMessage(id, false); }
+  void OnLost(std::uint64_t id) override { EndMessage(id, true); }
+  void OnNodeStarted(NodeId node) override;
+  void OnNodeStopped(const DeathNotice& death) override;
+
+ protected:
+  // Says what kind of message it is. Called for each message of the run.
+  virtual void Decode(const MessageSent&, reports::SceneMessage*) {}
+  void Add(NodeId node, reports::SceneEvent::Kind kind, std::uint64_t a,
+           std::uint64_t b = 0);
+
+  const World* world_ = nullptr;  // valid only during the run
+  reports::Scene scene_;
+
+ private:
+  struct File {
+    std::int64_t bytes = 0;
+    std::int64_t on_disk = 0;
+    bool operator==(const File&) const = default;
+  };
+  struct Files {
+    std::uint64_t change = 0;  // SimDisk::change_count() when last read
+    std::map<std::string, File> by_path;
+  };
+
+  // The state of a node at the beginning of the scene.
+  struct Before {
+    std::vector<reports::SceneEvent> last;        // last event of each kind
+    std::map<std::uint64_t, std::uint64_t> log;   // the last entries
+    std::map<std::uint64_t, std::uint64_t> held;  // key number -> write's tag
+  };
+
+  std::int32_t PlaceOf(NodeId party);
+  void Remember(const reports::SceneEvent& event, Before* before) const;
+  void Begin();
+  void EndMessage(std::uint64_t id, bool lost);
+  void LookAtFiles(NodeId node);
+
+  const Options options_;
+  NodeAccess access_;
+  std::map<NodeId, std::int32_t> places_;
+  std::map<NodeId, Files> files_;
+  std::map<NodeId, Before> before_;
+  absl::flat_hash_map<std::uint64_t, std::size_t> under_way_;  // by id
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_RECORD_SCENE_RECORDER_H_

@@ -1,0 +1,69 @@
+// Records what the nodes did on the way to a violation, as sentences for its
+// story. It watches a second execution of the run, because the violation is
+// known only after the first.
+#ifndef WR_SIM_HARNESS_RECORD_STORY_RECORDER_H_
+#define WR_SIM_HARNESS_RECORD_STORY_RECORDER_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "engine/base/group.h"
+#include "reports/history/history.h"
+#include "sim/harness/run_observer.h"
+
+namespace wringer::sim {
+
+// What the story is about. Times count from the start of the load.
+struct StoryQuestion {
+  Nanos load_began = 0;  // since the boot
+  Nanos from = 0;
+  Nanos first_wrong = 0;  // the first step that breaks a rule
+  Nanos until = 0;
+  NodeId node{};  // the node that made that step; may be kNoNode
+  GroupId group = kFirstDataGroup;
+  LogIndex entry{};  // in the log of `group`; 0: none
+  std::string key{};
+  // The writes and transactions of the story, by tag.
+  std::vector<reports::Tag> writes{};
+  // Set if a read returned `older`, although `newer` was written after it.
+  reports::Tag older = 0;
+  reports::Tag newer = 0;
+  std::string evidence{};      // the sentences of the oracles
+  Nanos incomplete_move = -1;  // when a shard arrived incomplete; -1: never
+  bool about_copies = false;   // the wrong step miscounts the copies of `entry`
+  bool about_state = false;    // the data of a replica is wrong
+  bool about_moving = false;   // a shard move does not end
+  bool about_applying = false;  // the wrong step applies `entry`
+  bool waiting = false;  // the violation is that something did not happen
+};
+
+struct NodeStep {
+  Nanos at = 0;
+  NodeId node{};       // may be kNoNode
+  std::string text{};  // "n2 applies entry 17 of term 3."
+  std::string detail{};
+};
+
+struct NodeAccount {
+  // What happened to the entry, the key or the transactions of the question.
+  std::vector<NodeStep> steps{};
+  // Rare events before the first wrong step. They need not be causes.
+  std::vector<NodeStep> context{};
+  // The votes for the last leader before the first wrong step.
+  std::vector<NodeStep> votes{};
+  std::string why{};  // set if `steps` explain the violation
+};
+
+// This class sees nothing inside the nodes; a system may derive one that does.
+class StoryRecorder : public RunObserver {
+ public:
+  // Call this after the end of the run. `history` is that of the run.
+  virtual NodeAccount Account(const reports::History& /*history*/) const {
+    return {};
+  }
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_RECORD_STORY_RECORDER_H_

@@ -1,0 +1,211 @@
+// Executes one run of (build, scenario, seed), starting from an empty world.
+// Checks, reports, shrinking and comparison all work on its result. The phases
+// are the system's: run_cluster.h, or sim/harness/black_box/black_box.h.
+//
+// Deterministic: equal (build, scenario, seed) give equal digests. Trace
+// filter, observers and oracles do not change it. A run has no verdict:
+// sim/verdict judges the result.
+#ifndef WR_SIM_HARNESS_RUN_H_
+#define WR_SIM_HARNESS_RUN_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "engine/base/run_context.h"
+#include "reports/history/history.h"
+#include "sim/harness/halt.h"
+#include "sim/harness/inside_facts.h"
+#include "sim/harness/invariant.h"
+#include "sim/harness/liveness_facts.h"
+#include "sim/harness/node_curves.h"
+#include "sim/harness/run_observer.h"
+#include "sim/harness/shard_map.h"
+#include "sim/harness/workload_counts.h"
+#include "sim/scenario/scenario.h"
+#include "sim/world/core/trace.h"
+#include "sim/world/core/world.h"
+#include "sim/world/fault/ledger.h"
+#include "sim/world/net/sim_network.h"
+
+namespace wringer::sim {
+
+struct RunOptions {
+  std::uint64_t seed = 0;
+  // Trace lines that pass the filter go to the sink. No sink: no trace.
+  TraceFilter trace_filter;
+  TraceHub::Sink trace_sink;
+  // Observers are called for every event. They must not change the run.
+  std::vector<WorldObserver*> observers;
+  // These also see messages and nodes.
+  std::vector<RunObserver*> run_observers;
+  // Stops the run at this time of the scenario. Until then the run is the same
+  // as without the option.
+  std::optional<Nanos> until;
+  // Called between events. If it returns true, the run ends because it took too
+  // much real time. Real time has no other influence on a run.
+  std::function<bool()> out_of_time;
+  // Called between events with the simulated time since the load began, so that
+  // a long run can show how far it is. Must not change the run.
+  std::function<void(Nanos elapsed)> on_progress;
+  bool oracles = true;
+  OwnPart own;  // options that only this system has
+  // For self-tests: faults of this kind do nothing, and the ledger must show
+  // that.
+  std::optional<FaultKind> inert;
+  // Printed together with the seed when a WR_CHECK fails.
+  std::string replay_line;
+  // Fiber stacks that consecutive runs can reuse. Null: the run allocates its
+  // own.
+  fiber::StackReserve* stacks = nullptr;
+  // Called when a WR_CHECK fails, after its message is printed and before the
+  // abort.
+  void (*on_check_failed)(void* object, const std::string& what) = nullptr;
+  void* on_check_failed_object = nullptr;
+};
+
+// How the run ended.
+enum class RunEnd : std::uint8_t {
+  kCompleted,   // every phase ran
+  kStuck,       // after settling, replicas differ or requests stay unanswered
+  kEventLimit,  // run.limits.events: inconclusive
+  kWallLimit,   // RunOptions::out_of_time: inconclusive; ignore the digest
+  kStopped,     // RunOptions::until
+};
+
+struct NodeMetrics {
+  NodeId node;
+  // How long writes waited for background work of the storage engine, since the
+  // last boot.
+  Nanos stalled = 0;
+};
+
+// What clients, the network and the disks of all replicas did from the start
+// of the load to its end: the costs of a design. Boot, preload and settling are
+// left out.
+struct LoadWork {
+  std::uint64_t operations = 0;           // successful
+  std::uint64_t writes = 0;               // acknowledged
+  std::uint64_t value_bytes_written = 0;  // by them, except transactions
+  std::uint64_t messages = 0;
+  std::uint64_t message_bytes = 0;
+  std::uint64_t syncs = 0;                 // fsync calls on files
+  std::uint64_t file_bytes_written = 0;    // by write calls
+  std::uint64_t device_bytes_written = 0;  // by the page cache, in whole pages
+  std::uint64_t device_bytes_read = 0;
+};
+
+struct RunMetrics {
+  LoadWork load;
+  // The size of the files of all replicas when the load ended.
+  std::uint64_t disk_bytes_used = 0;
+  WorkloadCounts operations;
+  NetworkStats network;
+  std::vector<NodeMetrics> nodes;
+  std::uint64_t promises_checked = 0;
+  std::uint64_t shadows_checked = 0;  // recoveries on a copy of a disk
+  std::uint64_t entries_checked = 0;
+};
+
+struct RunResult {
+  std::uint64_t seed = 0;
+  // When each operation was due, by client and ordinal.
+  std::vector<std::vector<Nanos>> schedule;
+  std::uint64_t digest = 0;
+  std::vector<DigestMark> digest_marks;
+  std::uint64_t events = 0;
+  RunEnd end = RunEnd::kCompleted;
+  // Duration of boot and preload. `load_ended` and the times in the scenario,
+  // the history, the ledger and the findings count from the end of the preload.
+  Nanos load_began = 0;
+  Nanos load_ended = 0;
+  Nanos ended = 0;  // simulated time since the boot
+  // How long the replicas needed to become equal after the clients stopped, or
+  // after a late write. Unset: they were never equal while the clients were
+  // idle.
+  std::optional<Nanos> converged_after;
+  LivenessFacts liveness;
+  // Nodes that failed permanently when the load ended; empty if all were
+  // healed.
+  std::vector<NodeId> lost;
+  // Nodes that halted permanently because a fault damaged their disks. The
+  // cluster need not wait for them.
+  std::vector<NodeId> refusing;
+  // Nodes whose damaged disks lost the end of a log in an undetectable way.
+  std::vector<NodeId> silent_losers;
+  // Set for kStuck: what the run waited for in vain, and for how long.
+  std::string stuck_on;
+  Nanos waited = 0;
+  // Set for kStuck: the cluster was still making progress on the load's work.
+  bool still_busy = false;
+  // Set for kStuck: the replicas agree, and only locks or a move are left.
+  bool only_work_left = false;
+  // "n1 considers n3 dead": a failure detector kept suspecting a healthy node.
+  // Empty if this did not happen, or if no detector runs.
+  std::string false_suspicion;
+  bool detectors_checked = false;
+  // Set for kStuck if the design need not recover from these faults.
+  std::optional<Waived> stuck_waived;
+  // A group has used a term again after a silent loss.
+  bool term_reused = false;
+
+  // Acknowledged writes that no replica has at the end: no replica has their
+  // log entry or, in leaderless models, their version or a newer one. Unset if
+  // the losses are unknown, because the run did not settle or had no oracles.
+  std::optional<std::vector<reports::OpIndex>> lost_by_logs;
+  // Unset if unknown: for example, if the run did not settle, or the cluster
+  // has shards or no log.
+  std::optional<LogForks> forks;
+  // The final version of each key that transactions use, if it is known.
+  std::map<reports::KeyId, reports::Tag> txn_versions;
+  std::set<reports::KeyId> txn_expired;  // those whose last version has expired
+  PurgeResult purge;                     // only in runs with times to live
+  // Set only for leaderless models.
+  std::optional<CopyCoverage> copies;
+  // Statistics of write conflicts, if several leaders accept writes.
+  std::optional<WriteConflicts> conflicts;
+
+  OwnPart own;  // results that only this system has
+
+  // Which group owned which keys, and since when. One table with one shard if
+  // the cluster has one group.
+  std::vector<DatedShards> shards;
+  // The members of each group at first, and then every change. Empty without
+  // shards.
+  std::vector<DatedMembers> members;
+
+  // Includes faults, node events and the final state. Seal() has been called.
+  reports::History history;
+  Ledger ledger;
+  std::vector<Finding> findings;
+  OracleUses oracle_uses;
+  std::vector<Invariant> invariants;  // the failed ones first, by time
+  RunMetrics metrics;
+  NodeCurves curves;
+  // Marks reached, with counts. Mutants that were on, and how often their line
+  // was executed.
+  std::vector<std::pair<Mark, std::uint64_t>> marks;
+  std::vector<std::pair<Mutant, std::uint64_t>> mutants;
+  std::vector<std::string> defects;  // calls by code of a node that was down
+  std::vector<Halt> halts;
+};
+
+// Calls System::Run of the scenario's system. REQUIRES: the scenario passed the
+// parser's checks.
+absl::StatusOr<RunResult> Run(const Scenario& scenario,
+                              const RunOptions& options);
+
+// All faults that are planned for this seed. Targets that are roles, such as
+// "leader", are not resolved yet. `scenario dump` writes this list, and the
+// shrinker edits it.
+std::vector<FaultSpec> PlanFaults(const Scenario& scenario, std::uint64_t seed);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_RUN_H_

@@ -1,0 +1,65 @@
+// Moves the time of a run on, for all its phases, and keeps its limits.
+#ifndef WR_SIM_HARNESS_RUN_LOOP_H_
+#define WR_SIM_HARNESS_RUN_LOOP_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "absl/functional/function_ref.h"
+#include "sim/harness/run.h"
+#include "sim/world/core/world.h"
+
+namespace wringer::sim {
+
+class RunLoop {
+ public:
+  // How often a phase checks whether it is over. Such a check is called a look.
+  // It is not an event, so it does not change the digest.
+  static constexpr Nanos kLookEvery = 10 * kMillisecond;
+
+  // All arguments must outlive the loop.
+  RunLoop(World* world, const RunOptions* options)
+      : world_(world), options_(*options) {}
+
+  // `look` is called at every look, and must not change the run.
+  void set_on_look(std::function<void()> look) { on_look_ = std::move(look); }
+  // Call it when the load begins: RunOptions::until counts from now.
+  void StartLoad();
+
+  // Runs until `done` returns true or until `deadline`, in the world's time.
+  // Returns true if done. Ends early if no event is left, or if over().
+  bool RunUntil(Nanos deadline, absl::FunctionRef<bool()> done,
+                Nanos look_every = kLookEvery);
+  // Like RunUntil, for at most `time` from now.
+  bool RunFor(Nanos time, absl::FunctionRef<bool()> done) {
+    return RunUntil(world_->now() + time, done);
+  }
+  void RunTo(Nanos deadline) {
+    RunUntil(deadline, [] { return false; });
+  }
+
+  // Set once a limit of events, of real time or RunOptions::until has ended the
+  // run.
+  std::optional<RunEnd> cut_short() const { return cut_short_; }
+  bool over() const { return cut_short_.has_value(); }
+  StopReason stop() const { return stop_; }
+
+ private:
+  bool OutOfTime();
+
+  World* const world_;
+  const RunOptions& options_;
+  std::function<void()> on_look_;
+  std::optional<Nanos> until_;  // in the world's time
+  std::optional<RunEnd> cut_short_;
+  StopReason stop_ = StopReason::kDeadline;
+  // The real time is checked at this event number, or after this many looks.
+  std::uint64_t next_time_check_ = 0;
+  int looks_to_time_check_ = 0;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_RUN_LOOP_H_

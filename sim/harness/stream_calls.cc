@@ -1,0 +1,189 @@
+#include "sim/harness/stream_calls.h"
+
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::Interval;
+using reports::Outcome;
+
+// A window is moved, and sampled, in steps of this part of its length.
+constexpr Nanos kSteps = 8;
+// With fewer calls, bad luck may hit them all.
+constexpr std::uint64_t kEnoughCalls = 10;
+
+std::uint64_t CountBefore(const std::vector<Nanos>& times, Nanos time) {
+  return std::uint64_t(absl::c_lower_bound(times, time) - times.begin());
+}
+
+std::uint64_t CountIn(const std::vector<Nanos>& times, const Interval& time) {
+  return CountBefore(times, time.to_ns) - CountBefore(times, time.from_ns);
+}
+
+Request RequestOf(const reports::Operation& op) {
+  switch (op.kind) {
+    case reports::OpKind::kPut:
+      return Request::kPut;
+    case reports::OpKind::kCas:
+      return Request::kCas;
+    case reports::OpKind::kDelete:
+      return Request::kDelete;
+    case reports::OpKind::kGet:
+      break;
+  }
+  // A deletion that found no value is recorded as a get.
+  return op.write_asked == reports::WriteLevel::kNone ? Request::kGet
+                                                      : Request::kDelete;
+}
+
+// Calls `visit(stream, call, error)` for each call that had not returned before
+// `since`. A transaction is in the stream of group 0, and in that of each group
+// which it is known to have used. One that only read counts as a scan.
+template <typename Visit>
+void VisitCalls(const CallsView& view, Nanos since, Visit visit) {
+  const auto group = [&view](reports::KeyId key, Nanos at) {
+    return view.group_of ? view.group_of(key, at) : 0;
+  };
+  for (const reports::Operation& op : view.history.ops()) {
+    if (op.return_ns < since) continue;
+    visit(Stream{group(op.key, op.call_ns), RequestOf(op)}, op, op.error);
+  }
+  for (const reports::Scan& scan : view.history.scans()) {
+    if (scan.return_ns >= since) visit(Stream{0, Request::kScan}, scan, 0u);
+  }
+  for (const reports::Transaction& txn : view.history.transactions()) {
+    if (txn.return_ns < since) continue;
+    if (txn.ReadsOnly() && txn.outcome == Outcome::kOk) {
+      visit(Stream{0, Request::kScan}, txn, txn.error);
+      continue;
+    }
+    std::set<std::uint32_t> groups = {0};
+    for (const reports::TxnAccess& access : txn.accesses) {
+      groups.insert(group(access.key, txn.call_ns));
+    }
+    for (const std::uint32_t one : groups) {
+      visit(Stream{one, Request::kTransaction}, txn, txn.error);
+    }
+  }
+}
+
+}  // namespace
+
+void StreamCalls::Add(Nanos called, Nanos returned, bool answered) {
+  calls_.push_back(called);
+  returns_.push_back(returned);
+  if (!answered) return;
+  answered_calls_.push_back(called);
+  answers_.push_back(returned);
+}
+
+void StreamCalls::Sort() {
+  for (auto* times : {&calls_, &answered_calls_, &returns_, &answers_}) {
+    if (!absl::c_is_sorted(*times)) absl::c_sort(*times);
+  }
+}
+
+bool StreamCalls::Served(const Interval& time) const {
+  return 2 * CountIn(answered_calls_, time) > CountIn(calls_, time);
+}
+
+bool StreamCalls::ManyFail(const Interval& time) const {
+  const std::uint64_t all = CountIn(calls_, time);
+  return all >= kEnoughCalls && 5 * CountIn(answered_calls_, time) < 4 * all;
+}
+
+reports::Tally StreamCalls::Pending(const Interval& time) const {
+  return {.ok = CountIn(answers_, time),
+          .all = CountBefore(calls_, time.to_ns) -
+                 CountBefore(returns_, time.from_ns)};
+}
+
+bool StreamCalls::IsOutage(const Interval& time) const {
+  const reports::Tally calls = Pending(time);
+  if (10 * calls.ok > calls.all) return false;
+  const Nanos step = time.length() / kSteps;
+  // Few clients that wait for long timeouts make few calls.
+  bool always_waiting = !lossy_;
+  for (Nanos at = time.from_ns; at + step <= time.to_ns; at += step) {
+    always_waiting &= Pending({at, at + step}).all > 0;
+  }
+  return always_waiting ||
+         (calls.all >= kEnoughCalls &&
+          Pending({time.from_ns, time.from_ns + 2 * step}).all > 0 &&
+          Pending({time.to_ns - 2 * step, time.to_ns}).all > 0);
+}
+
+std::vector<Interval> StreamCalls::Outages(const Interval& span,
+                                           Nanos length) const {
+  std::vector<Interval> outages;
+  for (Nanos to = span.to_ns; to - length >= span.from_ns;
+       to -= length / kSteps) {
+    if (!IsOutage({to - length, to})) continue;
+    if (outages.empty() || outages.back().from_ns > to) {
+      outages.push_back({to, to});
+    }
+    outages.back().from_ns = to - length;
+  }
+  // An outage without any answer began with the last answer before it.
+  for (Interval& outage : outages) {
+    const std::uint64_t before = CountBefore(answers_, outage.from_ns);
+    if (CountIn(answers_, outage) > 0) continue;
+    outage.from_ns =
+        std::max(span.from_ns, before == 0 ? 0 : answers_[before - 1] + 1);
+  }
+  return outages;
+}
+
+std::map<Stream, StreamCalls> CallsView::Since(Nanos since) const {
+  std::map<Stream, StreamCalls> streams;
+  VisitCalls(*this, since,
+             [&](Stream stream, const auto& call, reports::NameId error) {
+               if (call.client > clients) return;
+               if (stream.request < Request::kGet) {
+                 stream.request = Request::kPut;
+               }
+               // If links may duplicate a request, a refusal proves nothing, so
+               // a write that met a lock may have an unknown outcome.
+               const bool conflict =
+                   error == 0 || history.name(error).empty()
+                       ? call.outcome == Outcome::kFail &&
+                             stream.request == Request::kTransaction
+                       : history.name(error) == "locked";
+               streams[stream].Add(call.call_ns, call.return_ns,
+                                   call.outcome == Outcome::kOk || conflict);
+             });
+  for (auto& [stream, calls] : streams) {
+    calls.Sort();
+    if (loses_writes && stream.request == Request::kPut) calls.AllowForLoss();
+  }
+  return streams;
+}
+
+std::set<Stream> CallsView::SucceededSince(Nanos since) const {
+  std::set<Stream> streams;
+  VisitCalls(*this, since, [&](Stream stream, const auto& call, auto) {
+    if (call.call_ns >= since && call.outcome == Outcome::kOk) {
+      streams.insert(stream);
+    }
+  });
+  return streams;
+}
+
+std::set<Request> CallsView::RequestsMade() const {
+  unsigned bits = 0;
+  for (const reports::Operation& op : history.ops()) {
+    if (op.client <= clients) bits |= 1u << unsigned(RequestOf(op));
+  }
+  std::set<Request> requests;
+  for (unsigned i = 0; bits >> i != 0; ++i) {
+    if ((bits >> i & 1) != 0) requests.insert(Request(i));
+  }
+  if (!history.scans().empty()) requests.insert(Request::kScan);
+  if (!history.transactions().empty()) requests.insert(Request::kTransaction);
+  return requests;
+}
+
+}  // namespace wringer::sim

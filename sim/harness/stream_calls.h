@@ -1,0 +1,73 @@
+// Tells from a history whether clients were served. It knows nothing of the
+// system that served them.
+#ifndef WR_SIM_HARNESS_STREAM_CALLS_H_
+#define WR_SIM_HARNESS_STREAM_CALLS_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "reports/history/history.h"
+#include "reports/stats/availability.h"
+#include "sim/harness/liveness_facts.h"
+
+namespace wringer::sim {
+
+// The calls of one stream. A call is answered if it succeeded, or if it failed
+// because of a conflict or a lock: that is an answer of a group that works.
+class StreamCalls {
+ public:
+  // REQUIRES: no other function has been called yet.
+  void Add(Nanos called, Nanos returned, bool answered);
+  // Call it after the last Add.
+  void Sort();
+  // From now on, a few unanswered calls are no outage, however long they wait.
+  void AllowForLoss() { lossy_ = true; }
+
+  bool AllAnswered() const { return answers_.size() == calls_.size(); }
+  // True if more than half of the calls made in `time` have been answered.
+  bool Served(const reports::Interval& time) const;
+  // True if `time` has enough calls to tell, and more than a fifth of them
+  // were not answered. A network that loses some messages causes fewer
+  // failures.
+  bool ManyFail(const reports::Interval& time) const;
+  // The calls that were pending in `time`, and those answered in it.
+  reports::Tally Pending(const reports::Interval& time) const;
+  // The parts of `span`, each at least `length` long, in which clients kept
+  // asking and at most a tenth of their calls were answered. The latest first.
+  std::vector<reports::Interval> Outages(const reports::Interval& span,
+                                         Nanos length) const;
+
+ private:
+  bool IsOutage(const reports::Interval& time) const;
+
+  bool lossy_ = false;
+  // Times, ascending.
+  std::vector<Nanos> calls_;
+  std::vector<Nanos> answered_calls_;
+  std::vector<Nanos> returns_;
+  std::vector<Nanos> answers_;
+};
+
+// A view of the calls in a history, from a time on.
+struct CallsView {
+  const reports::History& history;
+  reports::GroupOf group_of;  // empty: there is one group
+  std::uint32_t clients = 0;  // the workload's clients are 1 to `clients`
+  // The network loses messages without a fault, and one lost message keeps a
+  // write waiting until its deadline.
+  bool loses_writes = false;
+
+  // The workload's calls that had not returned before `since`. All writes of
+  // one key count as Request::kPut.
+  std::map<Stream, StreamCalls> Since(Nanos since) const;
+  // The streams in which a call of any client, made from `since` on, succeeded.
+  std::set<Stream> SucceededSince(Nanos since) const;
+  // The kinds of request that the workload has made.
+  std::set<Request> RequestsMade() const;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_STREAM_CALLS_H_

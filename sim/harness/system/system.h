@@ -1,0 +1,231 @@
+// The interface of a system under test. Scenario files, runs, verdicts,
+// campaigns and reports reach a system through it. Our database is one system
+// (sim/kv), and a user's own C++ code is another (sim/library).
+//
+// A system is stateless: all that belongs to one run lives inside Run.
+#ifndef WR_SIM_HARNESS_SYSTEM_SYSTEM_H_
+#define WR_SIM_HARNESS_SYSTEM_SYSTEM_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "engine/settings/diagnostics_by_path.h"
+#include "engine/settings/schema.h"
+#include "sim/scenario/scenario.h"
+
+namespace wringer::reports {
+struct CheckResult;  // reports/check/check_result.h
+struct Finding;
+}  // namespace wringer::reports
+
+namespace wringer::sim {
+
+struct RunOptions;  // sim/harness/run.h
+struct RunResult;
+class Recorders;  // sim/harness/record/recorders.h
+
+// What the judge and the reports must know of a system in one scenario.
+struct SystemTraits {
+  // The simulator sees inside the nodes: their logs, their stores, and which of
+  // them the system needs. Otherwise it sees only what they tell.
+  bool transparent = false;
+  // Its operations are not in RunResult::history. It checks, writes and draws
+  // them itself: AddOwnChecks, OwnHistoryText and OwnPageSection.
+  bool own_history = false;
+  bool has_log = false;     // writes have places in a replicated log
+  bool has_leader = false;  // without a leader, nothing is served
+  bool votes = false;       // a majority elects that leader
+  bool shows_unacknowledged_writes = false;
+  bool weak_quorums = false;  // a read may miss all copies of a write
+  bool sharded = false;       // several groups divide the keys
+  bool one_copy = false;      // no key has replicas that could differ
+  bool uses_config_service = false;
+  bool syncs_before_ack = true;
+  // Otherwise a power loss may leave files that a node must refuse.
+  bool syncs_its_store = true;
+  // If several leaders accept writes: their copies are synced; concurrent
+  // writes are all kept; counters and sets are merged.
+  bool syncs_copies = true;
+  bool keeps_concurrent = false;
+  bool merges = false;
+  // How long a node waits for an answer of another, and the key that says so.
+  Nanos node_timeout = 0;
+  Slice node_timeout_key{};
+};
+
+struct SystemWords {
+  std::string title;           // the subject of a headline: "Raft"
+  std::string summary;         // "raft, wal group 2 ms"
+  std::string design_class{};  // the names of its guarantees; may be empty
+  std::string model{};  // groups the runs of a campaign; empty: System::name()
+  std::string weakness{};  // appended to the reason of a waiver
+};
+
+// What the user asks of the swarm.
+struct SwarmChoice {
+  bool beyond = false;    // also more faults than the system must survive
+  std::string model{};    // one of SwarmNames::models; empty: any
+  std::string feature{};  // one of SwarmNames::features; empty: any
+  // Applies the user's settings. May be empty, and may be called several times.
+  std::function<void(Scenario*)> adjust{};
+};
+
+struct SwarmNames {
+  std::vector<std::string> models;
+  std::vector<std::string> features;
+};
+
+// A change of a scenario, as values of --set.
+struct Alternative {
+  std::vector<std::string> settings;
+  std::string text;
+};
+
+// A check of a scenario across tables. It is skipped if one of the tables in
+// `reads` has an error.
+struct CrossCheck {
+  void (*check)(const Scenario&, settings::DiagnosticsByPath*);
+  std::vector<Slice> reads;
+  // It also reads the faults. What it says about invalid ones is dropped.
+  bool reads_valid_faults = false;
+};
+
+class System {
+ public:
+  virtual ~System() = default;
+
+  // The value of the key `system` in its scenarios.
+  virtual Slice name() const = 0;
+
+  // ---- its scenarios ----
+  // The keys that they may have. The table describes a Scenario.
+  virtual const settings::Table& table() const = 0;
+  // Sets the values that `document` leaves open, where the table has no
+  // default.
+  virtual void SetDefaults(const settings::DocValue& document,
+                           Scenario* scenario) const = 0;
+  // Checks in addition to those of the world and the faults.
+  virtual std::vector<CrossCheck> Checks() const = 0;
+  // Removes passwords, before the scenario is copied into results and pages.
+  virtual void RemoveSecrets(Scenario*) const {}
+
+  // ---- its runs ----
+  // Makes one run from an empty world. Equal arguments must give equal digests.
+  // Fails if the run cannot start; a failure of the system is in the result.
+  virtual absl::StatusOr<RunResult> Run(const Scenario& scenario,
+                                        const RunOptions& options) const = 0;
+
+  // ---- its guarantees ----
+  virtual SystemTraits TraitsOf(const Scenario& scenario) const = 0;
+  // What it may violate under faults of these kinds, as bits of Guarantee
+  // (sim/verdict/rules/guarantees.h). [expect] overrides it.
+  virtual std::uint8_t MayViolate(const Scenario&,
+                                  const std::vector<FaultKind>&) const {
+    return 0;
+  }
+  // Why one missing node stops its reads or its writes; ok() if it does not.
+  virtual settings::InputError WhyOneStops(const Scenario&,
+                                           bool /*reads*/) const {
+    return {};
+  }
+
+  // ---- its reports ----
+  virtual SystemWords WordsFor(const Scenario& scenario) const = 0;
+  virtual const Recorders& recorders() const = 0;
+  // Why calls fail with this error; empty if the system cannot say.
+  virtual std::string ExplainError(const Scenario&, Slice /*error*/) const {
+    return "";
+  }
+  // Lines for the end of a verdict: a name and a text each.
+  virtual std::vector<std::pair<std::string, std::string>> Remarks(
+      const Scenario&, const RunResult&) const {
+    return {};
+  }
+  // Changes that may prevent a violation, the cheapest first. Runs try them.
+  virtual std::vector<Alternative> Remedies(const Scenario&) const {
+    return {};
+  }
+
+  // ---- with SystemTraits::own_history ----
+  // Each check has the id of a rule. Its findings have no `ops` and `calls`.
+  virtual void AddOwnChecks(const RunResult&,
+                            std::vector<reports::CheckResult>*) const {}
+  // The content of a history file.
+  virtual std::string OwnHistoryText(const RunResult&) const { return ""; }
+  // HTML that takes the place of the time line. The finding may be null.
+  virtual std::string OwnPageSection(const Scenario&, const RunResult&,
+                                     const reports::Finding*) const {
+    return "";
+  }
+
+  // ---- its campaigns ----
+  // The scenario of `seed`, drawn from `base`. A pure function.
+  virtual Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
+                             const SwarmChoice& choice) const = 0;
+  virtual SwarmNames swarm_names() const { return {}; }
+  // Short labels of a drawn scenario, by which `sweep --guided` prefers seeds.
+  virtual std::vector<std::string> PropertiesOf(const Scenario&) const {
+    return {};
+  }
+  // False if no run of the scenario can reach this mark (coverage probe).
+  virtual bool CanReach(const Scenario&, Slice /*mark*/) const { return false; }
+
+  // ---- for the shrinker ----
+  // The operations of a run as workload.script; empty if it takes no scripts.
+  virtual std::vector<ScriptedOp> ScriptOf(const Scenario&,
+                                           const RunResult&) const {
+    return {};
+  }
+  // True if the setting at this path cannot change a run of the scenario.
+  virtual bool IsUnused(const Scenario&, Slice /*path*/) const { return false; }
+  // Adapts the system's tables after `node` has left cluster.nodes, and the
+  // later nodes have moved up. Returns false if the node is needed.
+  virtual bool RemoveNode(NodeId /*node*/, Scenario*) const { return true; }
+  // Other parts that should make no difference to a bug: storage engines.
+  virtual std::vector<std::pair<std::string, Scenario>> Variants(
+      const Scenario&) const {
+    return {};
+  }
+
+  // True if its scenarios may have this key, such as "workload.script".
+  bool HasKey(Slice path) const {
+    return settings::FindField(table(), path) != nullptr;
+  }
+};
+
+// Makes a system known to this process while the registration lives. A scenario
+// without the key `system` belongs to the newest default. Not thread-safe.
+class SystemRegistration {
+ public:
+  enum Use : std::uint8_t { kByName, kDefault };
+  // `system` must outlive this object.
+  SystemRegistration(const System* system, Use use);
+  ~SystemRegistration();
+  SystemRegistration(const SystemRegistration&) = delete;
+  SystemRegistration& operator=(const SystemRegistration&) = delete;
+
+  const System* const system;
+  const Use use;
+};
+
+// Null if there is no such system.
+const System* FindSystem(Slice name);
+std::vector<Slice> SystemNames();
+// REQUIRES: the program has linked or registered one.
+const System& DefaultSystem();
+// REQUIRES: the scenario's system is registered; the parser checks that.
+const System& SystemOf(const Scenario& scenario);
+
+inline SystemTraits TraitsOf(const Scenario& scenario) {
+  return SystemOf(scenario).TraitsOf(scenario);
+}
+
+// The members of the config service; none if the system uses none.
+std::vector<NodeId> ConfigNodesOf(const Scenario& scenario);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_SYSTEM_SYSTEM_H_

@@ -1,0 +1,124 @@
+#include "sim/harness/workloads/call_recorder.h"
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "engine/base/hash.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::OpIndex;
+using reports::OpKind;
+using reports::Outcome;
+
+// The tag of a value that no write can have stored. Reading it is a phantom.
+constexpr reports::Tag kNoWrite = reports::Tag{1} << 62;
+
+}  // namespace
+
+reports::Tag CallRecorder::TagOf(Slice value) {
+  if (value.empty()) return reports::kInitialTag;
+  reports::Tag tag = 0;
+  const bool named = absl::ConsumePrefix(&value, "v") &&
+                     absl::SimpleAtoi(value, &tag) && tag != 0;
+  return named ? tag : kNoWrite;
+}
+
+OpIndex CallRecorder::Begin(NodeId client, OpKind kind, Slice key,
+                            Slice expected) {
+  reports::Operation op;
+  op.op_id = NextId();
+  op.client = client.value() - kClientNodeBase;
+  op.kind = kind;
+  op.key = history_->InternKey(key);
+  if (kind == OpKind::kGet) {
+    op.read_asked = op.read_given = reports::ReadLevel::kStrong;
+  } else {
+    op.written_digest = Hash64(absl::StrCat("v", op.op_id));
+    op.expected_tag = TagOf(expected);
+  }
+  return history_->Call(op, Now());
+}
+
+std::string CallRecorder::ValueOf(OpIndex op) const {
+  return absl::StrCat("v", history_->op(op).op_id);
+}
+
+void CallRecorder::Written(OpIndex op, NodeId server) {
+  history_->op(op).cas_succeeded = history_->op(op).kind == OpKind::kCas;
+  End(op, server, Outcome::kOk);
+  on_write_acked_(NodeId(kClientNodeBase + history_->op(op).client));
+}
+
+void CallRecorder::Read(OpIndex index, NodeId server, Slice value) {
+  reports::Operation& op = history_->op(index);
+  op.found = !value.empty();
+  op.observed_tag = TagOf(value);
+  op.observed_digest = op.found ? Hash64(value) : 0;
+  End(index, server, Outcome::kOk);
+}
+
+void CallRecorder::Failed(OpIndex op, NodeId server, Slice error) {
+  history_->op(op).error = history_->InternName(error);
+  End(op, server, Outcome::kFail);
+}
+
+void CallRecorder::Abandoned(OpIndex op, Slice error) {
+  if (!error.empty()) history_->op(op).error = history_->InternName(error);
+  End(op, kNoNode, Outcome::kUnknown);
+}
+
+void CallRecorder::End(OpIndex op, NodeId server, Outcome outcome) {
+  if (server != kNoNode) {
+    history_->op(op).node = history_->InternName(NodeName(server));
+  }
+  history_->Complete(op, outcome, Now());
+}
+
+void CallRecorder::NoteLocalRead(OpIndex index) {
+  reports::Operation& op = history_->op(index);
+  op.read_asked = op.read_given = reports::ReadLevel::kLocal;
+}
+
+std::size_t CallRecorder::BeginTxn(NodeId client) {
+  return history_->CallTxn(
+      {.op_id = NextId(), .client = client.value() - kClientNodeBase}, Now());
+}
+
+reports::TxnAccess& CallRecorder::AccessOf(std::size_t index, Slice key) {
+  const reports::KeyId id = history_->InternKey(key);
+  for (reports::TxnAccess& access : txn(index).accesses) {
+    if (access.key == id) return access;
+  }
+  return txn(index).accesses.emplace_back(reports::TxnAccess{.key = id});
+}
+
+void CallRecorder::EndTxn(std::size_t index, NodeId server, Outcome outcome,
+                          Slice error) {
+  txn(index).error = history_->InternName(error);
+  if (server != kNoNode)
+    txn(index).node = history_->InternName(NodeName(server));
+  history_->CompleteTxn(index, outcome, Now());
+  if (outcome == Outcome::kOk && txn(index).Writes()) {
+    on_write_acked_(NodeId(kClientNodeBase + txn(index).client));
+  }
+}
+
+WorkloadCounts CallRecorder::Counts() const {
+  WorkloadCounts counts;
+  const auto count = [&counts](Outcome outcome, bool writes) {
+    ++counts.called;
+    ++(outcome == Outcome::kOk     ? counts.ok
+       : outcome == Outcome::kFail ? counts.failed
+                                   : counts.unknown);
+    if (writes && outcome == Outcome::kOk) ++counts.writes_ok;
+  };
+  for (const reports::Operation& op : history_->ops())
+    count(op.outcome, op.WriteAcknowledged());
+  for (const reports::Transaction& txn : history_->transactions())
+    count(txn.outcome, txn.Writes());
+  return counts;
+}
+
+}  // namespace wringer::sim

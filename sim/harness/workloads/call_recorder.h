@@ -1,0 +1,76 @@
+// Records the operations of clients on registers in a history, for a system
+// that stores values and knows no version tags. Each write stores a value that
+// names it, so a read shows which write it saw.
+#ifndef WR_SIM_HARNESS_WORKLOADS_CALL_RECORDER_H_
+#define WR_SIM_HARNESS_WORKLOADS_CALL_RECORDER_H_
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "reports/history/history.h"
+#include "sim/harness/run.h"
+#include "sim/world/core/world.h"
+
+namespace wringer::sim {
+
+class CallRecorder {
+ public:
+  CallRecorder(const World* world, reports::History* history)
+      : world_(world), history_(history) {}
+
+  // Records a call of the client. `expected` is for a compare-and-set. Here and
+  // below, an empty value means that the key has none.
+  reports::OpIndex Begin(NodeId client, reports::OpKind kind, Slice key,
+                         Slice expected = {});
+  // The value that this put or compare-and-set must write: "v17".
+  std::string ValueOf(reports::OpIndex op) const;
+
+  // Exactly one of these ends an operation. `server` may be kNoNode.
+  void Written(reports::OpIndex op, NodeId server);
+  // For a get, or for a compare-and-set that found another value.
+  void Read(reports::OpIndex op, NodeId server, Slice value);
+  // The operation certainly has no effect.
+  void Failed(reports::OpIndex op, NodeId server, Slice error);
+  // The client gave up. The operation may still take effect.
+  void Abandoned(reports::OpIndex op, Slice error = {});
+
+  // Call it after Begin if the get may return an old value.
+  void NoteLocalRead(reports::OpIndex op);
+
+  // ---- transactions ----
+  // Returns the index in History::transactions(). The caller adds the accesses.
+  std::size_t BeginTxn(NodeId client);
+  reports::Transaction& txn(std::size_t index) {
+    return history_->transaction(index);
+  }
+  // The access of the transaction to `key`; a new one if it had none.
+  reports::TxnAccess& AccessOf(std::size_t index, Slice key);
+  // A transaction that fails without an `error` has met a conflict.
+  void EndTxn(std::size_t index, NodeId server, reports::Outcome outcome,
+              Slice error = {});
+  // The id of the write that stored `value`.
+  static reports::Tag TagOf(Slice value);
+
+  void set_on_write_acked(std::function<void(NodeId client)> tell) {
+    on_write_acked_ = std::move(tell);
+  }
+  WorkloadCounts Counts() const;
+
+ private:
+  void End(reports::OpIndex op, NodeId server, reports::Outcome outcome);
+  reports::Tag NextId() const {
+    return history_->size() + history_->transactions().size() + 1;
+  }
+  reports::Moment Now() const {
+    return {world_->events_run(), world_->scenario_now()};
+  }
+
+  const World* const world_;
+  reports::History* const history_;
+  std::function<void(NodeId)> on_write_acked_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_WORKLOADS_CALL_RECORDER_H_

@@ -1,0 +1,92 @@
+#include "sim/harness/workloads/list_transaction.h"
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "reports/history/describe.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr char kListsOnlyGrow[] = "lists only grow at their end";
+
+}  // namespace
+
+ListTransaction::ListTransaction(BlackBox* run, Store* store, ListOrder* order,
+                                 NodeId client)
+    : run_(*run),
+      store_(*store),
+      order_(*order),
+      client_(client),
+      number_(run->calls().BeginTxn(client)),
+      status_(store->Begin()) {}
+
+ListTransaction::Tail ListTransaction::Parse(Slice key, Slice list) {
+  const reports::KeyId id = AccessOf(key).key;
+  Tail tail;
+  std::string wrong;
+  for (const Slice element : absl::StrSplit(list, ' ', absl::SkipEmpty())) {
+    std::pair<Slice, Slice> parts = absl::StrSplit(element, ':');
+    tail.before_last = tail.last;
+    if (!absl::ConsumePrefix(&parts.first, "v") ||
+        !absl::SimpleAtoi(parts.first, &tail.last) ||
+        !absl::SimpleAtoi(parts.second, &tail.number.emplace())) {
+      wrong = absl::StrCat(key, " has \"", element, "\", which nobody wrote");
+      break;
+    }
+    const reports::Tag known =
+        order_.try_emplace({id, tail.last}, tail.before_last).first->second;
+    if (known == tail.before_last) continue;
+    wrong = absl::StrCat("in ", key, ", v", tail.last, " follows ",
+                         reports::VersionText(tail.before_last),
+                         ", but it followed ", reports::VersionText(known));
+  }
+  run_.Check(Rule::kAlways, kListsOnlyGrow, wrong.empty(), client_, wrong);
+  return tail;
+}
+
+std::int64_t ListTransaction::Read(Slice key, std::int64_t initial) {
+  if (!status_.ok()) return initial;
+  const absl::StatusOr<std::string> list = store_.Get(key, /*local=*/false);
+  status_ = list.status();
+  if (!list.ok()) return initial;
+  const Tail tail = Parse(key, *list);
+  reports::TxnAccess& access = AccessOf(key);
+  access.reads = true;
+  access.seen = tail.last;
+  access.number = tail.number.value_or(initial);
+  return access.number;
+}
+
+void ListTransaction::Append(Slice key, std::int64_t number) {
+  AccessOf(key).writes = true;
+  if (!status_.ok()) return;
+  const reports::Tag tag = record().op_id;
+  const absl::StatusOr<std::string> list =
+      store_.Append(key, absl::StrCat(" v", tag, ":", number));
+  status_ = list.status();
+  if (!list.ok()) return;
+  const Tail tail = Parse(key, *list);
+  AccessOf(key).replaced = tail.before_last;
+  if (tail.last == tag) return;
+  run_.Check(Rule::kAlways, kListsOnlyGrow, false, client_,
+             absl::StrCat(key, " ends with ", reports::VersionText(tail.last),
+                          " after v", tag, " was appended"));
+}
+
+absl::Status ListTransaction::Commit() {
+  using reports::Outcome;
+  const bool asked = status_.ok();
+  if (asked) status_ = store_.Commit();
+  const Outcome outcome = status_.ok() ? Outcome::kOk
+                          : asked && !guest::HadNoEffect(status_)
+                              ? Outcome::kUnknown
+                              : Outcome::kFail;
+  run_.calls().EndTxn(
+      number_, store_.server(), outcome,
+      status_.message() == kConflictError ? "" : status_.message());
+  return status_;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,55 @@
+// What a client can ask of the system under test, whatever the protocol. Keys
+// have strings as values, and "" means that a key has none.
+//
+// Every function may yield, and must run on a fiber of the client's machine.
+// Errors are as in sim/programs/wire/outcome.h.
+#ifndef WR_SIM_HARNESS_WORKLOADS_STORE_H_
+#define WR_SIM_HARNESS_WORKLOADS_STORE_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+#include "sim/programs/wire/outcome.h"
+
+namespace wringer::sim {
+
+// The message of an error that ends a transaction because of another one.
+inline constexpr char kConflictError[] = "conflict";
+
+class Store {
+ public:
+  virtual ~Store() = default;
+
+  // Creates what the other functions need. It is repeated until it succeeds.
+  virtual absl::Status Prepare() { return absl::OkStatus(); }
+  // With `local`, the server may answer from its own copy.
+  virtual absl::StatusOr<std::string> Get(Slice key, bool local) = 0;
+  virtual absl::Status Put(Slice key, Slice value) = 0;
+  // Returns false if the key does not have the value `expected`, which is not
+  // empty.
+  virtual absl::StatusOr<bool> CompareAndSet(Slice key, Slice expected,
+                                             Slice value) = 0;
+
+  // Between Begin and Commit come only Get and Append. An error of any of the
+  // four ends the transaction, and only one of Commit may leave it committed.
+  virtual absl::Status Begin() { return NoTransactions(); }
+  // Adds `text` to the end of the value, and returns the new value.
+  virtual absl::StatusOr<std::string> Append(Slice /*key*/, Slice /*text*/) {
+    return NoTransactions();
+  }
+  virtual absl::Status Commit() { return NoTransactions(); }
+
+  // The node that the last call has asked; kNoNode if that is not known.
+  virtual NodeId server() const = 0;
+
+ private:
+  static absl::Status NoTransactions() {
+    return guest::NoEffect("this protocol has no transactions");
+  }
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_WORKLOADS_STORE_H_
