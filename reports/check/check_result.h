@@ -112,6 +112,9 @@ struct CheckResult {
   // operation. The other lost writes were overwritten, or their loss shows only
   // in the final state or the logs.
   std::uint64_t noticed = 0;
+  // Only for lost writes: how many writes are known to have survived the
+  // faults. The others were overwritten before anybody checked.
+  std::uint64_t verified = 0;
   std::uint64_t coverage = 0;  // operations that the check looked at
   // Operations that the check skipped, because their consistency level does not
   // give the checked guarantee.

@@ -43,9 +43,10 @@ class LostAckChecker {
   }
 
   CheckResult Run() {
+    FindLastFault();
     for (const KeyId key : index_.keys()) Key(key);
     result_.coverage = acked_count_;
-    result_.summary = absl::StrCat(acked_count_, " acknowledged");
+    result_.summary = VerifiedText(result_);
     if (!result_.holds()) {
       result_.summary = absl::StrCat(result_.violations, " of ", acked_count_,
                                      " acknowledged writes");
@@ -56,6 +57,9 @@ class LostAckChecker {
                   &result_);
     } else if (!tested_) {
       SetUntested("nothing was read after an acknowledged write", &result_);
+    } else if (at_risk_ > 0 && at_risk_verified_ == 0 && !judged_end_) {
+      SetUntested("no write from before the last fault was read after it",
+                  &result_);
     }
     if (!judged_end_ && acked_count_ > 0) {
       result_.notes.push_back(
@@ -84,7 +88,37 @@ class LostAckChecker {
       tested_ |= (read || cas) && earliest_[0] < op.call_seq;
     }
     if (authority_ != nullptr) AtTheEnd(key);
+    CountVerified();
     Report();
+  }
+
+  // A write is verified if the final state has it, or if a client saw it after
+  // the last fault began. Any other write may have been lost unnoticed.
+  void CountVerified() {
+    for (const Acked& write : acked_) {
+      const Operation& op = history_.op(write.op);
+      const bool at_risk = op.return_ns <= last_fault_ns_;
+      const bool verified =
+          HeldAtTheEnd(op) ||
+          (write.last_met > 0 && write.last_met >= last_fault_seq_);
+      result_.verified += verified;
+      at_risk_ += at_risk;
+      at_risk_verified_ += at_risk && verified;
+    }
+  }
+
+  // Faults have only times. Finds the first call after the last one.
+  void FindLastFault() {
+    for (const FaultWindow& fault : history_.faults()) {
+      if (fault.effective)
+        last_fault_ns_ = std::max(last_fault_ns_, fault.start_ns);
+    }
+    if (last_fault_ns_ == kNoFault) return;
+    last_fault_seq_ = kNeverSeq;
+    for (const Operation& op : history_.ops()) {
+      if (op.call_ns <= last_fault_ns_) continue;
+      last_fault_seq_ = std::min(last_fault_seq_, op.call_seq);
+    }
   }
 
   // Returns the replica whose final state counts for the key, or null. With one
@@ -335,6 +369,12 @@ class LostAckChecker {
   bool tested_ = false;  // some loss would have been detectable
   CheckResult result_;
   std::uint64_t acked_count_ = 0;
+  static constexpr std::int64_t kNoFault = -kNeverNs;
+  std::int64_t last_fault_ns_ = kNoFault;
+  std::uint64_t last_fault_seq_ = 0;
+  // The writes that were acknowledged before the last fault.
+  std::uint64_t at_risk_ = 0;
+  std::uint64_t at_risk_verified_ = 0;
   std::vector<Acked> acked_;  // of the current key, in order of call
   std::vector<Loss> losses_;  // of the current key, not yet reported
   // [i]: the earliest return among acked_[i] and later writes.
@@ -344,6 +384,11 @@ class LostAckChecker {
 };
 
 }  // namespace
+
+std::string VerifiedText(const CheckResult& check) {
+  return absl::StrCat(check.verified, " of ", check.coverage,
+                      " acknowledged writes verified");
+}
 
 CheckResult CheckLostAcks(const HistoryIndex& index, bool may_stay_apart,
                           bool weak_quorums) {

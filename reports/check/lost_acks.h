@@ -27,6 +27,10 @@ namespace wringer::reports {
 CheckResult CheckLostAcks(const HistoryIndex& index, bool may_stay_apart,
                           bool weak_quorums);
 
+// The summary of that check if it holds: "412 of 478 acknowledged writes
+// verified".
+std::string VerifiedText(const CheckResult& check);
+
 }  // namespace wringer::reports
 
 #endif  // WR_REPORTS_CHECK_LOST_ACKS_H_

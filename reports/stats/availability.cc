@@ -44,6 +44,16 @@ std::int64_t PatienceOf(const std::vector<ClientCall>& calls) {
                     kPatienceMost);
 }
 
+// The longest time without a call in which clients still count as active. With
+// random pauses, ten times the median gap is rare. `calls` is sorted.
+std::int64_t MaxPauseOf(const std::vector<ClientCall>& calls) {
+  std::vector<std::int64_t> gaps;
+  for (std::size_t i = 1; i < calls.size(); ++i) {
+    gaps.push_back(calls[i].call_ns - calls[i - 1].call_ns);
+  }
+  return gaps.size() < kAnswersLeast ? 0 : 10 * MedianOf(&gaps);
+}
+
 // The share of `interval` that is left without `unserved` ns.
 std::uint32_t ShareServed(const Interval& interval, std::int64_t unserved) {
   if (interval.length() <= 0) return 1000000u;
@@ -157,7 +167,8 @@ void Service::AddOutagesOf(const Service& reads) {
 
 // Takes the intervals in which at least one client waited, and splits them at
 // each successful answer. A wait longer than `patience_` is an outage. After a
-// failed call, the wait continues if a client calls again within `patience_`.
+// failed call, the wait continues if a client calls again within its usual
+// pause.
 void Service::FindOutages(const std::vector<ClientCall>& calls) {
   std::vector<std::int64_t> answers;
   for (const ClientCall& call : calls) {
@@ -165,9 +176,10 @@ void Service::FindOutages(const std::vector<ClientCall>& calls) {
     if (ok && call.return_ns < asked_.to_ns) answers.push_back(call.return_ns);
   }
   absl::c_sort(answers);
+  const std::int64_t pause = std::max(patience_, MaxPauseOf(calls));
   std::optional<Interval> wait;
   const auto add = [&](std::int64_t from, std::int64_t to) {
-    if (wait && from - wait->to_ns <= patience_) {
+    if (wait && from - wait->to_ns <= pause) {
       wait->to_ns = to;
       return;
     }

@@ -16,7 +16,8 @@
 // perhaps only eight operations fail. For this reason time is measured as well.
 // An outage is an interval longer than Service::patience() in which clients
 // waited and none got a successful answer. A successful answer ends an outage,
-// but the next outage may begin at the same moment.
+// but the next outage may begin at the same moment. The usual pauses between
+// failing calls do not end it.
 //
 // For the same reason, both shares can miss that some clients are cut off while
 // the others are served. So the time of each client is measured too. A client

@@ -76,6 +76,7 @@ void AddEvidence(const JudgedRun& run, const RuleResult& broken,
   } else if (broken.rule == Rule::kNoHalt) {
     incident->at = result.halts[broken.evidence].at;
   } else if (broken.rule == Rule::kAvailable ||
+             broken.rule == Rule::kRecoversInTime ||
              broken.rule == Rule::kCarriesLoad) {
     const auto& time = result.liveness.outages[broken.evidence].time;
     waited(time.from_ns, time.length());

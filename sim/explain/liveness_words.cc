@@ -5,8 +5,12 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "sim/explain/why_unserved.h"
@@ -49,6 +53,14 @@ std::string WaivedText(const Scenario& scenario, const Waived& waived) {
   return waived.text() + SystemOf(scenario).WordsFor(scenario).weakness;
 }
 
+std::string ListText(const std::vector<std::string>& keys) {
+  const std::size_t shown = std::min(keys.size(), kKeysShown);
+  return absl::StrCat(
+      absl::StrJoin(keys.begin(), keys.begin() + std::ptrdiff_t(shown), ", "),
+      keys.size() > shown ? absl::StrCat(" and ", keys.size() - shown, " more")
+                          : "");
+}
+
 // ---- outages ----
 
 // ", though the last fault ended at 12.0 s", or what else disturbed last.
@@ -58,7 +70,7 @@ std::string DisturbanceText(const JudgedRun& run, const Interval& time) {
     if (entry.verdict() != FaultVerdict::kEffective) continue;
     if (entry.fired_at >= time.to_ns) continue;
     if (entry.ended_at < 0 || entry.ended_at >= time.to_ns) {
-      return ", though the design had the nodes that it needs";
+      return ", though the system had the nodes that it needs";
     }
     fault = std::max(fault, entry.ended_at);
   }
@@ -92,9 +104,52 @@ std::string CauseText(const JudgedRun& run, const Outage& outage) {
   return "";
 }
 
+// ". If that is acceptable, set run.settle = \"5s\""; empty without a setting.
+std::string AllowanceText(const LivenessFacts& facts, Nanos needed) {
+  if (facts.recovery_setting.empty()) return "";
+  return absl::StrCat(". If that is acceptable, set ", facts.recovery_setting,
+                      " = \"", needed / kSecond + 1, "s\"");
+}
+
+std::string PerSecondText(const reports::Tally& calls, const Interval& time) {
+  const auto tenths = calls.ok * 10 * kSecond / std::uint64_t(time.length());
+  return tenths >= 100 ? CountText(tenths / 10)
+                       : absl::StrCat(tenths / 10, ".", tenths % 10);
+}
+
+// "only 62.1 % of 580 puts succeeded from 7 s to 18 s, against 100 % without
+// faults".
+std::string DegradationText(const JudgedRun& run, const Outage& outage) {
+  const std::string time =
+      absl::StrCat(" from ", ShortDuration(outage.time.from_ns), " to ",
+                   ShortDuration(outage.time.to_ns), ", against ");
+  const std::string text =
+      outage.kind == Outage::Kind::kSlow
+          ? absl::StrCat("only ", PerSecondText(outage.calls, outage.time),
+                         " operations per second succeeded", time,
+                         PerSecondText(outage.control, outage.time))
+          : absl::StrCat("only ",
+                         reports::ShareText(outage.calls.OkPerMillion()),
+                         " of ", CountText(outage.calls.all), " ",
+                         NameOf(outage.stream, true), " calls succeeded", time,
+                         reports::ShareText(outage.control.OkPerMillion()));
+  return absl::StrCat(text, " in a run without faults",
+                      DisturbanceText(run, outage.time));
+}
+
+std::string SlowRecoveryText(const JudgedRun& run, const Outage& outage) {
+  return absl::StrCat(
+      "slow recovery: ", NameOf(outage.stream, false), " succeeded again ",
+      ShortDuration(outage.time.length()), " after the last fault ended at ",
+      ShortDuration(outage.time.from_ns), ", but the recovery time is ",
+      ShortDuration(outage.recovery_time),
+      AllowanceText(run.result.liveness, outage.time.length()));
+}
+
 // "none of 3,402 writes succeeded from 13.2 s to 20 s, though the last fault
 // ended at 12.0 s: no node led".
 std::string OutageText(const JudgedRun& run, const Outage& outage) {
+  if (outage.kind != Outage::Kind::kDown) return DegradationText(run, outage);
   const reports::Tally& calls = outage.calls;
   std::string text = absl::StrCat(
       calls.ok == 0 ? "none" : absl::StrCat("only ", CountText(calls.ok)),
@@ -104,8 +159,14 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
   if (outage.waiver) {
     return absl::StrCat(text, "; not required: ", Info(*outage.waiver).reason);
   }
-  absl::StrAppend(&text, DisturbanceText(run, outage.time),
-                  CauseText(run, outage));
+  if (outage.remains_without.empty()) {
+    absl::StrAppend(&text, DisturbanceText(run, outage.time),
+                    CauseText(run, outage));
+  } else {
+    absl::StrAppend(&text, "; the outage remains in a rerun without ",
+                    ListText(outage.remains_without),
+                    ", and nothing else waives it");
+  }
   const std::optional<bool>& control =
       run.result.liveness.served_without_faults;
   if (control == false) {
@@ -118,15 +179,41 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
   return text;
 }
 
-// ---- the patient client ----
+// ---- nodes and single requests ----
+
+std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
+  const LivenessFacts& facts = run.result.liveness;
+  const UnreadyNode& first = facts.unready[result.evidence];
+  std::vector<NodeId> others;
+  for (const UnreadyNode& one : facts.unready) {
+    if (one.late == first.late && one.node != first.node) {
+      others.push_back(one.node);
+    }
+  }
+  const std::string also =
+      others.empty() ? "" : absl::StrCat(" (also ", NodeNames(others), ")");
+  if (first.late) {
+    return absl::StrCat(
+        "slow recovery: ", NodeName(first.node), also, " was ready only ",
+        ShortDuration(first.waited),
+        " after the faults were healed, but the recovery time is ",
+        ShortDuration(facts.recovery_time), AllowanceText(facts, first.waited));
+  }
+  return absl::StrCat(NodeName(first.node), also, " ", first.why, ", ",
+                      ShortDuration(first.waited),
+                      " after the faults were healed",
+                      result.waiver ? "; allowed by expect.nodes_recover" : "");
+}
 
 std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {
-  std::string text =
-      absl::StrCat("no ", NameOf(one.stream, true), " is answered in ",
-                   ShortDuration(one.waited),
-                   one.under_faults ? " while the permanent faults last"
-                                    : WithoutText(run.result),
-                   one.error.empty() ? "" : absl::StrCat(" (", one.error, ")"));
+  std::string text = absl::StrCat(
+      "no ", NameOf(one.stream, true),
+      one.key.empty() ? "" : absl::StrCat(" of \"", one.key, "\""),
+      " is answered", one.node == kNoNode ? "" : " by " + NodeName(one.node),
+      " in ", ShortDuration(one.waited),
+      one.under_faults ? " while the permanent faults last"
+                       : WithoutText(run.result),
+      one.error.empty() ? "" : absl::StrCat(" (", one.error, ")"));
   if (one.waived) {
     return absl::StrCat(
         text, "; not required: ", WaivedText(run.scenario, *one.waived));
@@ -138,14 +225,6 @@ std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {
   if (one.error == "no space")
     text += ": the disks are full; raise disk.capacity";
   return text;
-}
-
-std::string KeysText(const std::vector<std::string>& keys) {
-  const std::size_t shown = std::min(keys.size(), kKeysShown);
-  return absl::StrCat(
-      absl::StrJoin(keys.begin(), keys.begin() + std::ptrdiff_t(shown), ", "),
-      keys.size() > shown ? absl::StrCat(" and ", keys.size() - shown, " more")
-                          : "");
 }
 
 // Says which groups no longer answer, and why.
@@ -194,7 +273,7 @@ std::string DeadText(const JudgedRun& run) {
   if (locked.empty()) return text;
   return absl::StrCat(text, ", but undecided transactions keep ",
                       Counted(locked.size(), "key"),
-                      " of them locked for good: ", KeysText(locked));
+                      " of them locked for good: ", ListText(locked));
 }
 
 // ---- settling and background work ----
@@ -226,7 +305,7 @@ std::string WorkText(const JudgedRun& run, const RuleResult& result) {
       work.rule == Rule::kLocksEnd
           ? "a transaction still locks " + (facts.locked_keys.empty()
                                                 ? "all keys of " + node
-                                                : KeysText(facts.locked_keys))
+                                                : ListText(facts.locked_keys))
       : work.rule == Rule::kMoveEnds    ? "a shard still moves"
       : work.rule == Rule::kUpgradeEnds ? node + " still has the old format"
       : work.rule == Rule::kIndexEnds   ? node + " has an incomplete index"
@@ -242,7 +321,14 @@ std::string HeldText(const JudgedRun& run, Rule rule) {
   if (rule == Rule::kSettles) return SettlingText(run.result);
   if (rule == Rule::kAvailable) {
     return absl::StrCat("no outage of ", ShortDuration(facts.recovery_time),
-                        " while the design had the nodes that it needs");
+                        " while service was required");
+  }
+  if (rule == Rule::kNodesRecover) {
+    return absl::StrCat(Counted(facts.nodes_checked, "node"),
+                        " ready in the end");
+  }
+  if (rule == Rule::kCarriesLoad) {
+    return "each kind of operation is back at its usual success rate";
   }
   if (rule != Rule::kServes) return "";
   const bool faults =
@@ -250,6 +336,37 @@ std::string HeldText(const JudgedRun& run, Rule rule) {
                      [](const LedgerEntry& entry) { return entry.fired; });
   return absl::StrCat("each kind of operation is answered",
                       faults ? " after the faults" : " to the end");
+}
+
+std::string UntestedText(const JudgedRun& run, Rule rule) {
+  const LivenessFacts& facts = run.result.liveness;
+  if (rule == Rule::kCarriesLoad) {
+    return run.result.lost.empty()
+               ? "success rate not measured: too few calls after the last fault"
+               : "success rate not measured: some nodes failed permanently";
+  }
+  return absl::StrCat(
+      facts.clients_stopped < facts.recovery_time
+          ? "not checked: the load is shorter than the"
+          : "not checked: service was never required for the whole",
+      " recovery time of ", ShortDuration(facts.recovery_time));
+}
+
+// `failure` is one line, followed by the indented last lines of some nodes.
+std::string StartFailureText(Slice failure) {
+  const std::vector<Slice> lines = absl::StrSplit(failure, '\n');
+  Slice output;
+  for (const Slice line : lines) {
+    if (absl::StartsWith(line, "    ")) {
+      output = absl::StripAsciiWhitespace(line);
+    } else if (!output.empty()) {
+      break;
+    }
+  }
+  return absl::StrCat(
+      "after a fault during its first start, the system does ",
+      "not start: ", absl::StripSuffix(lines.front(), ". Its last lines:"),
+      output.empty() ? "" : "; last output: ", output);
 }
 
 Slice LabelOf(Rule rule) {
@@ -263,7 +380,13 @@ Slice LabelOf(Rule rule) {
     case Rule::kServes:
       return "serves";
     case Rule::kCarriesLoad:
-      return "carries the load";
+      return "recovers after faults";
+    case Rule::kNodesRecover:
+      return "nodes recover";
+    case Rule::kReadyInTime:
+      return "ready in time";
+    case Rule::kRecoversInTime:
+      return "recovers in time";
     case Rule::kAvailable:
       return "available";
     case Rule::kDetector:
@@ -295,6 +418,7 @@ bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
       if (result.status == RuleStatus::kHeld) {
         return verdict.recovery > Recovery::kNotRequired;
       }
+      if (!run.result.liveness.start_failure.empty()) return false;
       return result.status == RuleStatus::kUntested ||
              ShowsDeath(run.result.liveness.unanswered[result.evidence]);
     case Rule::kCarriesLoad:
@@ -328,24 +452,6 @@ bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
 
 // ---- the worst that clients saw ----
 
-// Extends `time` over the adjacent outages if no call succeeded between them.
-// `service` ends an outage whenever all clients pause between two calls.
-Interval WithItsNeighbours(const reports::Service& service, Interval time) {
-  const auto joins = [&service](const Interval& gap) {
-    return gap.length() < kSecond && service.Open(gap).ok == 0;
-  };
-  const std::vector<Interval>& all = service.outages();
-  for (const Interval& next : all) {
-    if (next.from_ns > time.to_ns && joins({time.to_ns, next.from_ns}))
-      time.to_ns = next.to_ns;
-  }
-  for (auto last = all.rbegin(); last != all.rend(); ++last) {
-    if (last->to_ns < time.from_ns && joins({last->to_ns, time.from_ns}))
-      time.from_ns = last->from_ns;
-  }
-  return time;
-}
-
 void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
   const Streams streams(run.result, run.result.liveness.clients_stopped);
   const reports::ServedStream* worst = nullptr;
@@ -357,8 +463,7 @@ void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
     }
   }
   if (worst == nullptr) return;
-  const Interval time =
-      WithItsNeighbours(worst->service, worst->service.longest_wait());
+  const Interval time = worst->service.longest_wait();
   const Reason why =
       WhyUnserved(run.scenario, run.result, streams, *worst, time);
   lines->push_back(
@@ -437,11 +542,24 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
     case Rule::kSettlesInTime:
       return absl::StrCat(SettlingText(facts), "   (limit ",
                           ShortDuration(*run.scenario.expect.converges), ")");
+    case Rule::kNodesRecover:
+    case Rule::kReadyInTime:
+      return UnreadyText(run, result);
     case Rule::kServes:
+      if (!facts.liveness.start_failure.empty()) {
+        return StartFailureText(facts.liveness.start_failure);
+      }
       if (result.status != RuleStatus::kViolated) {
+        if (facts.stuck_on.empty())
+          return "no client made a call after the faults";
         return "the cluster was still busy with the load: " + facts.stuck_on;
       }
       return UnansweredText(run, facts.liveness.unanswered[result.evidence]);
+    case Rule::kRecoversInTime:
+      if (result.status == RuleStatus::kViolated) {
+        return SlowRecoveryText(run, facts.liveness.outages[result.evidence]);
+      }
+      [[fallthrough]];
     case Rule::kCarriesLoad:
     case Rule::kAvailable:
       return OutageText(run, facts.liveness.outages[result.evidence]);
@@ -449,6 +567,10 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
       return absl::StrCat(facts.false_suspicion, ", but it is healthy");
     case Rule::kNoHalt: {
       const Halt& halt = facts.halts[result.evidence];
+      if (halt.faulted) {
+        return absl::StrCat("a process crashed on ", NodeName(halt.node),
+                            " at ", ShortDuration(halt.at), ": ", halt.why);
+      }
       return absl::StrCat(NodeName(halt.node), " halted at ",
                           ShortDuration(halt.at),
                           ", although its disk is sound: ", halt.why);
@@ -463,7 +585,6 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   if (IsToldElsewhere(run, result)) return std::nullopt;
   VerdictLine line{LineSign::kNeutral, std::string(LabelOf(result.rule)), "",
                    ""};
-  const LivenessFacts& facts = run.result.liveness;
   if (result.status == RuleStatus::kHeld) {
     line.sign = LineSign::kHolds;
     line.text = HeldText(run, result.rule);
@@ -472,20 +593,8 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   }
   if (result.status == RuleStatus::kUntested) {
     if (IsWork(result.rule)) return std::nullopt;
-    if (!TraitsOf(run.scenario).transparent) {
-      line.text = "not checked during faults; [expect] can set a floor";
-      return line;
-    }
-    if (facts.served_without_faults != false) {
-      line.text = absl::StrCat(
-          "not checked: the design never had the nodes that it needs for its "
-          "recovery time of ",
-          ShortDuration(facts.recovery_time));
-      if (facts.clients_stopped < facts.recovery_time) {
-        line.text = absl::StrCat(
-            "not checked: the load is shorter than the recovery time of ",
-            ShortDuration(facts.recovery_time));
-      }
+    if (result.evidence == kNoEvidence) {
+      line.text = UntestedText(run, result.rule);
       return line;
     }
   }
@@ -504,14 +613,38 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
 
 std::string WhyNotRecovered(const JudgedRun& run) {
   for (const RuleResult& result : run.verdict.rules) {
-    const bool of_phase = result.rule == Rule::kSurvives ||
-                          result.rule == Rule::kServes ||
-                          result.rule == Rule::kCarriesLoad;
-    if (of_phase && result.status != RuleStatus::kHeld) {
+    const bool of_phase =
+        result.rule == Rule::kSurvives || result.rule == Rule::kServes ||
+        result.rule == Rule::kNodesRecover || result.rule == Rule::kCarriesLoad;
+    if (of_phase && result.status != RuleStatus::kHeld &&
+        result.evidence != kNoEvidence) {
       return LivenessSummary(run, result);
     }
   }
   return "";
+}
+
+void AddFinalReads(const JudgedRun& run, std::vector<VerdictLine>* lines) {
+  const FinalReadFacts& reads = run.result.liveness.final_reads;
+  if (reads.status == FinalReadFacts::Status::kNotOffered &&
+      run.result.end == RunEnd::kCompleted &&
+      run.result.metrics.operations.called > 0 &&
+      !run.result.history.final_state().recorded) {
+    lines->push_back({LineSign::kNeutral, "final reads",
+                      "not checked: these clients choose their own operations",
+                      ""});
+  }
+  if (reads.read_from.empty() && reads.refusing.empty()) return;
+  std::vector<std::string> parts;
+  if (!reads.read_from.empty()) {
+    parts.push_back("every key read from " + NodeNames(reads.read_from));
+  }
+  if (!reads.refusing.empty()) {
+    parts.push_back("not from " + NodeNames(reads.refusing));
+  }
+  lines->push_back(
+      {reads.refusing.empty() ? LineSign::kHolds : LineSign::kNeutral,
+       "final reads", absl::StrJoin(parts, "; "), ""});
 }
 
 void AddWorstService(const JudgedRun& run, std::vector<VerdictLine>* lines) {

@@ -22,6 +22,10 @@ std::string WhyNoRecovery(const JudgedRun& run);
 // Why the liveness phase did not end with Recovery::kRecovered; else empty.
 std::string WhyNotRecovered(const JudgedRun& run);
 
+// Says which nodes the final reads covered, or that there were none.
+void AddFinalReads(const JudgedRun& run,
+                   std::vector<reports::VerdictLine>* lines);
+
 // Adds the longest outage, and the operations that did not succeed, if any.
 void AddWorstService(const JudgedRun& run,
                      std::vector<reports::VerdictLine>* lines);

@@ -30,7 +30,7 @@ void Tell(LineSign sign, const char* name, std::string text, Lines* lines) {
 
 void TellIdlePlan(const JudgedRun& run, Lines* lines) {
   const FaultsSpec& faults = run.scenario.faults;
-  if (faults.random &&
+  if (faults.random && !faults.timeline.empty() &&
       run.result.ledger.entries().size() == faults.timeline.size()) {
     Tell(LineSign::kWarning, "faults",
          "[faults.random] drew no fault for this seed", lines);

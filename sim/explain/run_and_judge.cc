@@ -105,9 +105,9 @@ RunRecord RunAndJudge(const OneRun& run) {
   RunRecord record;
   const auto result = Run(run.scenario, options);
   if (!result.ok()) {
-    record.verdict = RunVerdict::kFailed;
-    record.violation = "scenario/cannot-run";
-    record.summary = std::string(result.status().message());
+    // This is no finding, so it must never enter a baseline.
+    record.verdict = RunVerdict::kInconclusive;
+    record.summary = absl::StrCat("cannot run: ", result.status().message());
     return record;
   }
   Count(*result, &record);

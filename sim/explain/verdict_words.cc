@@ -34,6 +34,7 @@ std::string IdleFaultsText(const Ledger& ledger) {
     ++planned;
     fired |= entry.fired;
   }
+  if (ledger.entries().empty()) return "no fault was generated for this seed";
   if (planned == 0) return "the timeline has only heal faults";
   return absl::StrCat("none of ", planned, " planned faults ",
                       fired ? "had an effect" : "fired");
@@ -54,6 +55,8 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
                        "no client asked for anything during the load");
     case Rule::kFaultsAct:
       return Undecided("faults", IdleFaultsText(run.result.ledger));
+    case Rule::kReadsEverything:
+      return Undecided("final reads", "they could not be completed");
     case Rule::kFaultsAreSeen:
       return ServiceLevelLine(run, result);
     case Rule::kBugsAreReached:
@@ -66,11 +69,10 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
 
 // "n2 at 1.2 s: transaction 7", or less if less is known.
 std::string FailureText(const Invariant::Failure& failure) {
-  const std::string at = ShortDuration(failure.at);
-  return absl::StrCat(failure.node == kNoNode
-                          ? absl::StrCat("still false at ", at)
-                          : absl::StrCat(NodeName(failure.node), " at ", at),
-                      failure.detail.empty() ? "" : ": ", failure.detail);
+  return absl::StrCat(
+      failure.node == kNoNode ? "still false" : NodeName(failure.node),
+      failure.at < 0 ? " before the load" : " at " + ShortDuration(failure.at),
+      failure.detail.empty() ? "" : ": ", failure.detail);
 }
 
 VerdictLine InvariantLine(const Invariant& one) {
@@ -173,6 +175,7 @@ std::vector<VerdictLine> LinesOf(const JudgedRun& run) {
     if (auto line = LineOf(run, result)) lines.push_back(*std::move(line));
   }
   AddTurnedOff(run.verdict, &lines);
+  AddFinalReads(run, &lines);
   AddWorstService(run, &lines);
   AddRemarks(run, &lines);
   return lines;

@@ -1,9 +1,16 @@
 wringer_library(
   sim_run
   SOURCES
+    assertions.cc
+    deployment.cc
+    experiments.cc
+    liveness.cc
     run_loop.cc
-    run_parts.cc
+    runner.cc
+    service_periods.cc
     stream_calls.cc
+    success_rate.cc
+    trouble.cc
   HEADERS
     halt.h
     inside_facts.h
@@ -25,8 +32,11 @@ wringer_library(
     sim_rules
     sim_scenario
     sim_system
-    absl::statusor)
+    absl::statusor
+  PRIVATE_DEPS absl::strings)
 
 add_subdirectory(black_box)
+add_subdirectory(nemesis)
 add_subdirectory(record)
 add_subdirectory(system)
+add_subdirectory(workloads)

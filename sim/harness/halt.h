@@ -1,4 +1,5 @@
-// A replica has stopped serving by its own decision.
+// A node has stopped serving by its own decision, or one of its processes has
+// crashed.
 #ifndef WR_SIM_HARNESS_HALT_H_
 #define WR_SIM_HARNESS_HALT_H_
 
@@ -15,6 +16,9 @@ struct Halt {
   // Its data is intact, but has entries that the other replicas have lost.
   bool diverged = false;
   bool disk_was_full = false;  // at this time or earlier
+  // A process died of a signal such as SIGSEGV. Unlike an exit or an abort,
+  // that is never a deliberate reaction to a damaged disk.
+  bool faulted = false;
 
   std::string text() const { return NodeName(node) + ": " + why; }
 };

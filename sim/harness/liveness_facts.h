@@ -32,26 +32,73 @@ struct Stream {
   auto operator<=>(const Stream&) const = default;
 };
 
-// A time, at least as long as the recovery time, in which clients kept asking
-// and at most a tenth of their calls succeeded. Here kPut stands for all writes
-// of one key.
+// The stream of all writes (Request::kPut) if `stream` is a put, delete or
+// compare-and-set; otherwise `stream` itself.
+inline Stream WithWritesMerged(Stream stream) {
+  if (stream.request < Request::kGet) stream.request = Request::kPut;
+  return stream;
+}
+
+// A time in which clients kept asking and were not served as they should be.
 struct Outage {
+  enum class Kind : std::uint8_t {
+    // At most a tenth of the calls succeeded, for at least the recovery time.
+    // Request::kPut stands for all writes of one key.
+    kDown,
+    // After the recovery time, and with no fault active, more calls failed than
+    // in the control run.
+    kErrors,
+    // Likewise, but fewer calls succeeded per second. The tallies count the
+    // calls of all streams.
+    kSlow,
+  };
+
   Stream stream;
   reports::Interval time;
   reports::Tally calls;
   Nanos recovery_time = 0;
-  std::optional<Waiver> waiver{};  // unset: the design had to serve
+  std::optional<Waiver> waiver{};  // unset: the system had to serve
   // It lasted until the liveness phase gave up waiting for it.
   bool open = false;
+  Kind kind = Kind::kDown;
+  // It began with a fault that had ended when `time` begins.
+  bool follows_fault = false;
+  reports::Tally control{};  // unless kDown: the control run in the same time
+  // Set if faults seemed to waive the outage, but a rerun showed that it
+  // remains without them: their ids.
+  std::vector<std::string> remains_without{};
 };
 
-// A request that one patient client could not get answered, without other load.
+// A request that got no successful response after the faults.
 struct Unanswered {
   Stream stream;
   Nanos waited = 0;
   std::string error{};             // of its last attempt; may be empty
   std::optional<Waived> waived{};  // unset: the design had to answer
   bool under_faults = false;       // permanent faults were still in force
+  NodeId node{};                   // set if only this node was asked
+  std::string key{};               // set if only this key was requested
+};
+
+// A node that did not return to service after the faults, or did so too late.
+struct UnreadyNode {
+  NodeId node;
+  std::string why;    // "does not listen on port 80"
+  Nanos waited = 0;   // since the faults were healed
+  bool late = false;  // it did become ready, after `waited`
+};
+
+struct FinalReadFacts {
+  enum class Status : std::uint8_t {
+    kNotOffered,  // the system's clients cannot read on demand
+    kIncomplete,
+    kComplete,
+  };
+  Status status = Status::kNotOffered;
+  // If the nodes were read one by one: those that returned every key, and those
+  // that refused.
+  std::vector<NodeId> read_from{};
+  std::vector<NodeId> refusing{};
 };
 
 // Work that the cluster does by itself. `rule` demands that it ends.
@@ -70,8 +117,22 @@ struct LivenessFacts {
   // The longest time in which the faults did not change, and the design had to
   // serve. If it is below `recovery_time`, availability was not tested.
   Nanos longest_required = 0;
-  Nanos recovery_time = 0;  // when no node is silent
+  Nanos recovery_time = 0;       // when no node is silent
+  std::string recovery_setting;  // see RecoveryPolicy::setting
   std::vector<Outage> outages;
+  // Why the system did not start, if a fault during its first start is the
+  // cause. The run then has no load.
+  std::string start_failure;
+  // Calls from this time on show whether the healed system serves.
+  Nanos served_since = 0;
+  // The liveness phase ended at its time limit, with requests still failing.
+  bool gave_up = false;
+  // There were faults, and after them enough calls to compare the success rate
+  // with the fault-free one.
+  bool rate_measured = false;
+  std::size_t nodes_checked = 0;  // for readiness
+  std::vector<UnreadyNode> unready;
+  FinalReadFacts final_reads;
   // True if every kind of request was answered after the faults, or is in
   // `unanswered`.
   bool probed = false;

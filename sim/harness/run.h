@@ -1,6 +1,6 @@
 // Executes one run of (build, scenario, seed), starting from an empty world.
-// Checks, reports, shrinking and comparison all work on its result. The phases
-// are the system's: run_cluster.h, or sim/harness/black_box/black_box.h.
+// Checks, reports, shrinking and comparison all work on its result. runner.h
+// describes the phases.
 //
 // Deterministic: equal (build, scenario, seed) give equal digests. Trace
 // filter, observers and oracles do not change it. A run has no verdict:
@@ -196,8 +196,9 @@ struct RunResult {
   std::vector<Halt> halts;
 };
 
-// Calls System::Run of the scenario's system. REQUIRES: the scenario passed the
-// parser's checks.
+// Makes the run, and the reruns that its verdict needs (experiments.h). Fails
+// if the system cannot start even without faults; any other failure of the
+// system is in the result. REQUIRES: the scenario passed the parser's checks.
 absl::StatusOr<RunResult> Run(const Scenario& scenario,
                               const RunOptions& options);
 

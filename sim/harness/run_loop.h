@@ -40,6 +40,9 @@ class RunLoop {
     RunUntil(deadline, [] { return false; });
   }
 
+  // Ends the run at the next look, as RunOptions::until does.
+  void Stop() { cut_short_ = cut_short_.value_or(RunEnd::kStopped); }
+
   // Set once a limit of events, of real time or RunOptions::until has ended the
   // run.
   std::optional<RunEnd> cut_short() const { return cut_short_; }

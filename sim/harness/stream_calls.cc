@@ -52,7 +52,8 @@ void VisitCalls(const CallsView& view, Nanos since, Visit visit) {
     visit(Stream{group(op.key, op.call_ns), RequestOf(op)}, op, op.error);
   }
   for (const reports::Scan& scan : view.history.scans()) {
-    if (scan.return_ns >= since) visit(Stream{0, Request::kScan}, scan, 0u);
+    if (scan.return_ns >= since)
+      visit(Stream{0, Request::kScan}, scan, reports::NameId{0});
   }
   for (const reports::Transaction& txn : view.history.transactions()) {
     if (txn.return_ns < since) continue;
@@ -70,18 +71,45 @@ void VisitCalls(const CallsView& view, Nanos since, Visit visit) {
   }
 }
 
+CallsByStream GroupCalls(const CallsView& view, Nanos since,
+                         bool merge_writes) {
+  CallsByStream streams;
+  VisitCalls(view, since, [&](Stream stream, const auto& call, auto error) {
+    if (call.client > view.clients) return;
+    if (merge_writes) stream = WithWritesMerged(stream);
+    // If links may duplicate a request, a refusal proves nothing, so a write
+    // that met a lock may have an unknown outcome.
+    const Slice name = view.history.name(error);
+    const bool conflict = name.empty()
+                              ? call.outcome == Outcome::kFail &&
+                                    stream.request == Request::kTransaction
+                              : name == "locked" || name == "conflict";
+    streams[stream].Add(call.call_ns, call.return_ns,
+                        call.outcome == Outcome::kOk || conflict);
+  });
+  for (auto& [stream, calls] : streams) {
+    calls.Sort();
+    if (view.loses_writes && stream.request < Request::kGet) {
+      calls.AllowForLoss();
+    }
+  }
+  return streams;
+}
+
 }  // namespace
 
 void StreamCalls::Add(Nanos called, Nanos returned, bool answered) {
   calls_.push_back(called);
   returns_.push_back(returned);
+  if (returned != reports::kNeverNs) completed_calls_.push_back(called);
   if (!answered) return;
   answered_calls_.push_back(called);
   answers_.push_back(returned);
 }
 
 void StreamCalls::Sort() {
-  for (auto* times : {&calls_, &answered_calls_, &returns_, &answers_}) {
+  for (auto* times :
+       {&calls_, &completed_calls_, &answered_calls_, &returns_, &answers_}) {
     if (!absl::c_is_sorted(*times)) absl::c_sort(*times);
   }
 }
@@ -99,6 +127,21 @@ reports::Tally StreamCalls::Pending(const Interval& time) const {
   return {.ok = CountIn(answers_, time),
           .all = CountBefore(calls_, time.to_ns) -
                  CountBefore(returns_, time.from_ns)};
+}
+
+reports::Tally StreamCalls::Completed(const Interval& time) const {
+  return {.ok = CountIn(answered_calls_, time),
+          .all = CountIn(completed_calls_, time)};
+}
+
+std::optional<Nanos> StreamCalls::StartOfLast(std::size_t count) const {
+  if (completed_calls_.size() < count) return std::nullopt;
+  return completed_calls_[completed_calls_.size() - count];
+}
+
+std::optional<Nanos> StreamCalls::FirstAnswered(Nanos since) const {
+  const auto first = absl::c_lower_bound(answered_calls_, since);
+  return first == answered_calls_.end() ? std::nullopt : std::optional(*first);
 }
 
 bool StreamCalls::IsOutage(const Interval& time) const {
@@ -137,29 +180,20 @@ std::vector<Interval> StreamCalls::Outages(const Interval& span,
   return outages;
 }
 
-std::map<Stream, StreamCalls> CallsView::Since(Nanos since) const {
-  std::map<Stream, StreamCalls> streams;
-  VisitCalls(*this, since,
-             [&](Stream stream, const auto& call, reports::NameId error) {
-               if (call.client > clients) return;
-               if (stream.request < Request::kGet) {
-                 stream.request = Request::kPut;
-               }
-               // If links may duplicate a request, a refusal proves nothing, so
-               // a write that met a lock may have an unknown outcome.
-               const bool conflict =
-                   error == 0 || history.name(error).empty()
-                       ? call.outcome == Outcome::kFail &&
-                             stream.request == Request::kTransaction
-                       : history.name(error) == "locked";
-               streams[stream].Add(call.call_ns, call.return_ns,
-                                   call.outcome == Outcome::kOk || conflict);
-             });
-  for (auto& [stream, calls] : streams) {
-    calls.Sort();
-    if (loses_writes && stream.request == Request::kPut) calls.AllowForLoss();
-  }
-  return streams;
+CallsByStream CallsView::Since(Nanos since) const {
+  return GroupCalls(*this, since, /*merge_writes=*/true);
+}
+
+CallsByStream CallsView::ByKindSince(Nanos since) const {
+  return GroupCalls(*this, since, /*merge_writes=*/false);
+}
+
+std::string CallsView::LastError(const Stream& wanted) const {
+  reports::NameId last = 0;
+  VisitCalls(*this, 0, [&](Stream stream, const auto&, reports::NameId error) {
+    if (error != 0 && WithWritesMerged(stream) == wanted) last = error;
+  });
+  return std::string(history.name(last));
 }
 
 std::set<Stream> CallsView::SucceededSince(Nanos since) const {

@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "reports/history/history.h"
@@ -34,6 +36,13 @@ class StreamCalls {
   bool ManyFail(const reports::Interval& time) const;
   // The calls that were pending in `time`, and those answered in it.
   reports::Tally Pending(const reports::Interval& time) const;
+  // The calls made in `time` that have returned, and how many were answered.
+  reports::Tally Completed(const reports::Interval& time) const;
+  // When the `count`-th latest call that has returned was made; unset if there
+  // are fewer.
+  std::optional<Nanos> StartOfLast(std::size_t count) const;
+  // When the first answered call from `since` on was made.
+  std::optional<Nanos> FirstAnswered(Nanos since) const;
   // The parts of `span`, each at least `length` long, in which clients kept
   // asking and at most a tenth of their calls were answered. The latest first.
   std::vector<reports::Interval> Outages(const reports::Interval& span,
@@ -45,10 +54,13 @@ class StreamCalls {
   bool lossy_ = false;
   // Times, ascending.
   std::vector<Nanos> calls_;
+  std::vector<Nanos> completed_calls_;
   std::vector<Nanos> answered_calls_;
   std::vector<Nanos> returns_;
   std::vector<Nanos> answers_;
 };
+
+using CallsByStream = std::map<Stream, StreamCalls>;
 
 // A view of the calls in a history, from a time on.
 struct CallsView {
@@ -61,7 +73,11 @@ struct CallsView {
 
   // The workload's calls that had not returned before `since`. All writes of
   // one key count as Request::kPut.
-  std::map<Stream, StreamCalls> Since(Nanos since) const;
+  CallsByStream Since(Nanos since) const;
+  // Like Since, but with a stream for each kind of write.
+  CallsByStream ByKindSince(Nanos since) const;
+  // The error of the last failed call of this stream of Since; may be empty.
+  std::string LastError(const Stream& stream) const;
   // The streams in which a call of any client, made from `since` on, succeeded.
   std::set<Stream> SucceededSince(Nanos since) const;
   // The kinds of request that the workload has made.

@@ -10,10 +10,11 @@
 #include "sim/kv/record/cluster_story.h"
 #include "sim/kv/record/entry_path.h"
 #include "sim/kv/record/page_recorder.h"
-#include "sim/kv/run/run_cluster.h"
+#include "sim/kv/run/kv_deployment.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/scenario/schema.h"
 #include "sim/kv/scenario/synced_store.h"
+#include "sim/kv/swarm/draws.h"
 #include "sim/kv/swarm/features.h"
 #include "sim/kv/swarm/swarm.h"
 
@@ -71,9 +72,9 @@ class KvSystem final : public System {
     }
   }
 
-  absl::StatusOr<RunResult> Run(const Scenario& scenario,
-                                const RunOptions& options) const override {
-    return RunCluster(scenario, options);
+  absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
+      Testbed* testbed) const override {
+    return DeployCluster(testbed);
   }
 
   SystemTraits TraitsOf(const Scenario& scenario) const override {
@@ -127,6 +128,9 @@ class KvSystem final : public System {
     return SaferSettings(scenario);
   }
 
+  NemesisFacts NemesisFactsOf(const Scenario& scenario) const override {
+    return swarm::FactsOf(scenario);
+  }
   Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
                      const SwarmChoice& choice) const override {
     return sim::DrawSwarm(base, seed,

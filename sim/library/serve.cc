@@ -73,7 +73,8 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
                          kServeUsage);
   }
   if (with_client && !parts.client) {
-    return cli::Complain("this system has no clients", "leave --client out");
+    return cli::Complain("--client needs a body from Clients()",
+                         "leave --client out");
   }
   posix::WorldOptions options{.folder = words[1], .network = {.self = self}};
   posix::NetworkOptions& network = options.network;

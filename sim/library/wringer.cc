@@ -11,7 +11,6 @@
 #include "sim/cli/command_line.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/run_and_judge.h"
-#include "sim/harness/black_box/world_swarm.h"
 #include "sim/library/serve.h"
 #include "sim/library/simulated.h"
 #include "sim/scenario/file/scenario_file.h"
@@ -51,6 +50,12 @@ Simulation& Simulation::Clients(std::uint32_t count, Body body) {
   return *this;
 }
 
+Simulation& Simulation::StoreClients(std::uint32_t count, Connect connect) {
+  parts_.clients = count;
+  parts_.store = std::move(connect);
+  return *this;
+}
+
 int Simulation::Main(int argc, char** argv) const {
   WR_CHECK_MSG(parts_.servers > 0, "call Servers() first");
   if (argc > 1 && Slice(argv[1]) == "serve") {
@@ -83,9 +88,16 @@ std::string Simulation::FirstFailure(std::uint64_t seeds,
   for (std::uint64_t i = 1; i <= (only ? 1 : seeds); ++i) {
     const std::uint64_t seed = only.value_or(i);
     again = absl::StrCat("repeat it with WRINGER_SEED=", seed, "\n");
-    const sim::RunRecord record = sim::RunAndJudge(
-        {sim::DrawWorldSwarm(*base.scenario, seed, /*beyond=*/false), seed,
-         again, /*marks_over_all=*/true, &stacks});
+    const sim::Scenario drawn = system.DrawSwarm(*base.scenario, seed, {});
+    const sim::OneRun run{drawn, seed, again, /*marks_over_all=*/true, &stacks};
+    const sim::RunRecord record = sim::RunAndJudge(run);
+    const bool replays = i == 1 || i == seeds;
+    if (replays && sim::RunAndJudge(run).digest != record.digest) {
+      return absl::StrCat(
+          "seed ", seed,
+          ": two runs differ, so the code is not deterministic. "
+          "Use Node's clock and random numbers, and no globals");
+    }
     const std::string failure = FailureText(record);
     if (!failure.empty()) {
       return absl::StrCat("seed ", seed, ": ", failure, "; ", again);

@@ -11,13 +11,20 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "sim/harness/workloads/store.h"
 #include "sim/library/node.h"
 
 namespace wringer {
+
+// A key-value client, and the two kinds of error that its requests can return.
+using sim::NoEffect;
+using sim::Store;
+using sim::UnknownEffect;
 
 // A system under test: the code of its servers and clients, and what must be
 // true in the end.
@@ -35,6 +42,13 @@ class Simulation {
   // Clients start with the load, and are stopped after the faults. They never
   // crash.
   Simulation& Clients(std::uint32_t count, Body body);
+  // Instead of Clients, for a key-value store: Wringer generates the operations
+  // of [workload], and reads all data from every node in the end. `connect`
+  // runs on the client's fiber, and gets the servers to contact, the preferred
+  // one first.
+  using Connect =
+      std::function<std::unique_ptr<Store>(Node&, std::vector<NodeId> servers)>;
+  Simulation& StoreClients(std::uint32_t count, Connect connect);
 
   // `holds` must become true within run.settle (5 s) after the faults have
   // ended and the clients have stopped. It gets the object of
@@ -67,6 +81,7 @@ class Simulation {
     std::uint32_t clients = 0;
     Body server;
     Body client;
+    Connect store;
     std::vector<End> ends;
   };
 

@@ -22,8 +22,8 @@ wringer_library(
 
 wringer_library(
   sim_maelstrom
-  SOURCES clients.cc maelstrom_run.cc maelstrom_system.cc sequence_page.cc
-  DEPS reports_render sim_black_box sim_guest sim_maelstrom_checks sim_scenario_format
+  SOURCES clients.cc maelstrom_deployment.cc maelstrom_system.cc sequence_page.cc
+  DEPS reports_render sim_guest_deployment sim_maelstrom_checks sim_scenario_format
   PRIVATE_DEPS absl::strings)
 target_link_options(sim_maelstrom INTERFACE
                     LINKER:--undefined=wringer_maelstrom_system)

@@ -6,9 +6,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "sim/harness/black_box/black_box_system.h"
+#include "sim/guest/deployment/guest_system.h"
 #include "sim/maelstrom/checks/workload_checks.h"
-#include "sim/maelstrom/maelstrom_run.h"
+#include "sim/maelstrom/maelstrom_deployment.h"
 #include "sim/maelstrom/protocol/workloads.h"
 #include "sim/maelstrom/sequence_page.h"
 #include "sim/scenario/names.h"
@@ -49,19 +49,15 @@ const EnumNames& NamesOf<sim::maelstrom::Topology>() {
 namespace wringer::sim::maelstrom {
 namespace {
 
-struct WordsCodec : ConditionListCodec {
-  static constexpr Slice kType = "list of strings";
-};
-
 const Table& ExerciseTable() {
   using S = Exercise;
   static const Table kTable = Section<S>(
       "The program, and what is asked of it.",
       {Value<BlockTextCodec, &S::run>("run", "shell command at every start")
            .Required(),
-       Value<Maybe<WordsCodec>, &S::environment>("environment", "NAME=value",
-                                                 "[\"DEBUG=1\"]"),
-       Value<Maybe<WordsCodec>, &S::folders>(
+       Value<Maybe<StringListCodec>, &S::environment>(
+           "environment", "NAME=value", "[\"DEBUG=1\"]"),
+       Value<Maybe<StringListCodec>, &S::folders>(
            "folders", "further folders of this machine to show, read-only",
            "[\"/home/me/raft\"]"),
        Value<ChoiceCodec<Workload>, &S::workload>("workload",
@@ -137,7 +133,8 @@ const Table& LengthTable() {
 }
 
 const Table& ViolationsTable() {
-  static const Table kTable = Only(ExpectTable(), {"violation", "also"});
+  static const Table kTable =
+      Only(BlackBoxExpectTable(), {"violation", "also", "crashes"});
   return kTable;
 }
 
@@ -194,11 +191,7 @@ void CheckRequests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   }
 }
 
-const ExerciseResult& Own(const RunResult& result) {
-  return result.own.As<ExerciseResult>();
-}
-
-class MaelstromSystem final : public BlackBoxSystem {
+class MaelstromSystem final : public GuestSystem {
  public:
   Slice name() const override { return "maelstrom"; }
 
@@ -213,6 +206,7 @@ class MaelstromSystem final : public BlackBoxSystem {
       table.fields.insert(
           std::ranges::find(table.fields, Slice("run"), &Field::key),
           SubTable<&Scenario::own, kAs<Exercise>>("maelstrom", ExerciseTable));
+      table.fields.push_back(SubTable<&Scenario::host>("host", HostTable));
       return table;
     }();
     return kTable;
@@ -225,9 +219,9 @@ class MaelstromSystem final : public BlackBoxSystem {
     return checks;
   }
 
-  absl::StatusOr<RunResult> Run(const Scenario& scenario,
-                                const RunOptions& options) const override {
-    return RunExercise(scenario, options);
+  absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
+      Testbed* testbed) const override {
+    return DeployExercise(testbed);
   }
 
   SystemTraits TraitsOf(const Scenario&) const override {
@@ -241,22 +235,25 @@ class MaelstromSystem final : public BlackBoxSystem {
 
   std::vector<std::pair<std::string, std::string>> Remarks(
       const Scenario& scenario, const RunResult& result) const override {
-    auto remarks = Own(result).judgement.figures;
+    auto remarks = ExerciseResultOf(result).judgement.figures;
     if (ExerciseOf(scenario).first_node == 0) {
       remarks.emplace_back(
           "names", absl::StrCat("the programs know n", scenario.cluster.nodes,
                                 " as n0"));
     }
+    absl::c_move(GuestSystem::Remarks(scenario, result),
+                 std::back_inserter(remarks));
     return remarks;
   }
 
   void AddOwnChecks(const RunResult& result,
                     std::vector<reports::CheckResult>* checks) const override {
-    absl::c_copy(Own(result).judgement.checks, std::back_inserter(*checks));
+    absl::c_copy(ExerciseResultOf(result).judgement.checks,
+                 std::back_inserter(*checks));
   }
 
   std::string OwnHistoryText(const RunResult& result) const override {
-    return JepsenHistory(Own(result).transcript);
+    return JepsenHistory(ExerciseResultOf(result).transcript);
   }
 
   std::string OwnPageSection(const Scenario& scenario, const RunResult& result,
@@ -266,7 +263,7 @@ class MaelstromSystem final : public BlackBoxSystem {
 
   std::vector<ScriptedOp> ScriptOf(const Scenario&,
                                    const RunResult& result) const override {
-    return Own(result).script;
+    return ExerciseResultOf(result).script;
   }
 };
 

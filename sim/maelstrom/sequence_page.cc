@@ -13,7 +13,7 @@
 #include "reports/render/figures/sequence_figure.h"
 #include "reports/render/html_text.h"
 #include "reports/render/style.h"
-#include "sim/maelstrom/maelstrom_run.h"
+#include "sim/maelstrom/maelstrom_deployment.h"
 #include "sim/maelstrom/protocol/workloads.h"
 #include "sim/scenario/names.h"
 
@@ -42,11 +42,10 @@ class SequencePage {
       : scenario_(scenario),
         result_(result),
         finding_(finding),
-        events_(result.own.As<ExerciseResult>().transcript.events),
+        events_(ExerciseResultOf(result).transcript.events),
         end_(events_.size()) {
     if (finding != nullptr) {
-      proof_ =
-          result.own.As<ExerciseResult>().judgement.proofs.at(finding->kind);
+      proof_ = ExerciseResultOf(result).judgement.proofs.at(finding->kind);
     }
     if (!proof_.empty()) {
       end_ = proof_.back() + 1;

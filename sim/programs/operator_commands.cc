@@ -103,7 +103,8 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit) {
                                said.empty() ? "" : " after: ", said);
   if (spec.retry) return Schedule(&*found, kSecond);
   found->state = State::kFailed;
-  run_.Check(Rule::kAlways, SuccessOf(spec), false, found->node, found->result);
+  run_.assertions().Check(
+      {Rule::kAlways, false, SuccessOf(spec), found->result}, found->node);
 }
 
 void OperatorCommands::OnNodeStopped(NodeId node) {
@@ -133,10 +134,11 @@ std::vector<std::pair<std::string, std::string>> OperatorCommands::Conclude()
     const CommandSpec& spec = *command.spec;
     const bool done = command.state == State::kDone;
     if (command.state == State::kDue || command.state == State::kRunning) {
-      run_.Check(Rule::kInTheEnd, SuccessOf(spec), false, kNoNode,
-                 command.result);
+      run_.assertions().Check(
+          {Rule::kInTheEnd, false, SuccessOf(spec), command.result}, kNoNode);
     } else if (done && spec.at.phase == CommandTime::Phase::kEnd) {
-      run_.Check(Rule::kAlways, SuccessOf(spec), true, command.node, "");
+      run_.assertions().Check({Rule::kAlways, true, SuccessOf(spec)},
+                              command.node);
     } else if (done && spec.at.phase == CommandTime::Phase::kLoad) {
       remarks.emplace_back(spec.name, command.result);
     }

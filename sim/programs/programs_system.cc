@@ -3,11 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "sim/guest/deployment/host_record.h"
-#include "sim/harness/black_box/black_box_system.h"
-#include "sim/harness/black_box/world_swarm.h"
-#include "sim/harness/system/runs_on_host.h"
-#include "sim/programs/programs_run.h"
+#include "sim/guest/deployment/guest_system.h"
+#include "sim/programs/programs_deployment.h"
 #include "sim/programs/spec/programs_checks.h"
 #include "sim/programs/spec/programs_schema.h"
 #include "sim/programs/spec/programs_spec.h"
@@ -19,11 +16,7 @@ namespace {
 // Real programs need more real time than our own database.
 constexpr Nanos kWallLimit = 1200 * kSecond;
 
-const guest::Audit& AuditOf(const RunResult& result) {
-  return result.own.As<ProgramsResult>().audit;
-}
-
-class ProgramsSystem final : public BlackBoxSystem, public RunsOnHost {
+class ProgramsSystem final : public GuestSystem {
  public:
   Slice name() const override { return "programs"; }
   const settings::Table& table() const override { return ProgramsTable(); }
@@ -55,9 +48,9 @@ class ProgramsSystem final : public BlackBoxSystem, public RunsOnHost {
     return checks;
   }
 
-  absl::StatusOr<RunResult> Run(const Scenario& scenario,
-                                const RunOptions& options) const override {
-    return RunPrograms(scenario, options);
+  absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
+      Testbed* testbed) const override {
+    return DeployPrograms(testbed);
   }
 
   SystemWords WordsFor(const Scenario& scenario) const override {
@@ -72,48 +65,14 @@ class ProgramsSystem final : public BlackBoxSystem, public RunsOnHost {
             summary};
   }
 
-  std::vector<std::pair<std::string, std::string>> Remarks(
-      const Scenario&, const RunResult& result) const override {
-    return result.own.As<ProgramsResult>().remarks;
-  }
-
-  // Real programs need long to recover. So faults are drawn as for a longer
-  // run, which leaves more time between them.
-  Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                     const SwarmChoice& choice) const override {
-    Scenario longer = base;
-    if (choice.adjust) choice.adjust(&longer);
-    const Nanos length = longer.run.length;
-    longer.run.length *= 3;
-    Scenario drawn = DrawWorldSwarm(longer, seed, choice.beyond);
-    drawn.run.length = length;
-    std::erase_if(drawn.faults.timeline, [length](const FaultSpec& fault) {
-      return fault.trigger.at >= length;
-    });
-    return drawn;
+  NemesisFacts NemesisFactsOf(const Scenario& scenario) const override {
+    NemesisFacts facts = GuestSystem::NemesisFactsOf(scenario);
+    facts.has_leader = facts.leader_changes = KnowsLeader(scenario);
+    return facts;
   }
 
   // Commands and configuration files name the nodes.
   bool RemoveNode(NodeId, Scenario*) const override { return false; }
-
-  void RecordCalls(RunOptions* options) const override {
-    options->own.As<ProgramsOptions>().audit = true;
-  }
-  CallComparison CompareCalls(const RunResult& first,
-                              const RunResult& second) const override {
-    return CompareAudits(AuditOf(first), AuditOf(second));
-  }
-  void KeepNodesIn(const std::string& folder,
-                   RunOptions* options) const override {
-    options->own.As<ProgramsOptions>().keep_in = folder;
-  }
-  void NoteHost(const RunResult& result, Scenario* capsule) const override {
-    capsule->own.As<ProgramsSpec>().host = HostSpecOf(AuditOf(result));
-  }
-  std::vector<std::string> HostChanges(const Scenario& capsule) const override {
-    const std::optional<HostSpec>& host = Programs(capsule).host;
-    return host ? ChangesSince(*host) : std::vector<std::string>();
-  }
 };
 
 const ProgramsSystem kPrograms;

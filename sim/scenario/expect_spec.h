@@ -66,6 +66,14 @@ struct LagSpec {
   bool operator==(const LagSpec&) const = default;
 };
 
+// When a system must serve, once it has had its recovery time. The built-in
+// database derives this from its design instead.
+enum class MustServe : std::uint8_t {
+  kWithoutFaults,
+  kWithMajority,  // also while a majority of the nodes is up and connected
+  kAlways,        // while clients can reach any node that is up
+};
+
 struct ExpectSpec {
   std::optional<Consistency> consistency;
   std::optional<std::uint64_t> lost_acks;  // greatest number tolerated
@@ -83,6 +91,12 @@ struct ExpectSpec {
   // If true, the cluster must serve again after the faults. If false, it may
   // stay unavailable after more faults than its design can survive.
   bool survives = true;
+  MustServe serves = MustServe::kWithoutFaults;
+  // After the faults, every node must become ready again, and as many nodes
+  // must serve clients as before.
+  bool nodes_recover = true;
+  // Programs that may die of a signal such as SIGSEGV; "*" stands for all.
+  std::vector<std::string> crashes;
   AvailabilitySpec availability;
   LatencySpec latency;
   ThroughputSpec throughput;
@@ -120,6 +134,14 @@ struct CapsuleSpec {
   // The digest at some points of the run: "event-number.simulated-ns.digest".
   std::vector<std::string> checkpoints;
   bool operator==(const CapsuleSpec&) const = default;
+};
+
+// What the run of a capsule has used of its machine, if its nodes are
+// programs of that machine.
+struct HostSpec {
+  std::string machine;
+  std::vector<std::string> files;  // "HASH PATH"
+  bool operator==(const HostSpec&) const = default;
 };
 
 // Read by `wringer compare` only. Values are TOML text, checked like --set.

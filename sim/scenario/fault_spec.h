@@ -49,6 +49,8 @@ struct FaultTrigger {
   Role role = Role::kLeader;
   std::string fault;
   std::optional<Target> node;  // unset: on any node
+  // Earlier occurrences do not count. Unset: those during the boot count too.
+  std::optional<Nanos> from;
   std::uint64_t count = 1;
   Nanos after = 0;
   bool operator==(const FaultTrigger&) const = default;

@@ -119,6 +119,10 @@ WR_ENUM_NAMES(Consistency, kNone, "consistency level",
               {"regular", "the last completed or a concurrent write"},
               {"eventual", "only what was written, and convergence"},
               {"none", "not checked"})
+WR_ENUM_NAMES(MustServe, kAlways, "condition",
+              {"without-faults", "while no fault is active"},
+              {"with-majority", "while a majority of the nodes is connected"},
+              {"always", "while clients can reach any node"})
 
 template <>
 const FlagNames<IoCalls>& FlagsOf<IoCalls>() {

@@ -82,6 +82,7 @@ struct Scenario {
   std::optional<RegressionSpec> regression;
   std::optional<MatrixSpec> matrix;
   std::optional<CapsuleSpec> capsule;
+  std::optional<HostSpec> host;
   OwnPart own;  // the tables that the system adds
 
   bool operator==(const Scenario&) const = default;

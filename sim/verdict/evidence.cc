@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
+#include "reports/check/lost_acks.h"
 #include "reports/history/describe.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
@@ -38,7 +39,7 @@ reports::Finding LostFinding(const reports::History& history,
                    leaderless ? "" : absl::StrCat(write.place.entry()),
                    leaderless ? "" : " of the log."),
       absl::StrCat(leaderless
-                       ? "At the end no replica has it, or anything newer. "
+                       ? "No replica kept it until a later write replaced it. "
                        : "At the end no replica has that entry: the log "
                          "continued without it. ",
                    "Perhaps no client has noticed this."),
@@ -259,16 +260,23 @@ std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result) {
 void AddLostByLogs(const reports::History& history,
                    const std::vector<reports::OpIndex>& lost,
                    std::vector<CheckResult>* checks) {
+  const bool by_logs = absl::c_any_of(
+      history.ops(), [](const Operation& op) { return op.place.present(); });
   for (CheckResult& check : *checks) {
     if (check.id != "lost-acks") continue;
     if (!lost.empty()) {
       AddLost(history, lost, &check);
+    } else if (check.status != CheckStatus::kViolated && check.coverage > 0 &&
+               by_logs) {
+      // Even the writes that no client read are in the logs.
+      check.status = CheckStatus::kHolds;
+      check.verified = check.coverage;
+      check.summary = reports::VerifiedText(check);
     } else if (check.status == CheckStatus::kNotApplicable &&
                check.coverage > 0) {
-      // No client read the writes, but the logs show that none was lost.
       check.status = CheckStatus::kHolds;
       check.summary =
-          absl::StrCat(check.coverage, " acknowledged, by the logs");
+          absl::StrCat(check.coverage, " acknowledged, by the stores");
     }
   }
 }

@@ -148,7 +148,9 @@ class Judgement {
   void JudgeValidity(bool whole) {
     if (!whole && !verdict_.stopped) Undecided(Rule::kWithinLimits);
     if (!whole) return;
+    if (!result_.liveness.start_failure.empty()) return;
     JudgeFaults();
+    JudgeFinalReads();
     // A scenario that expects a violation fails if that does not appear.
     if (expect_.violation) return;
     const std::uint64_t asked = TraitsOf(scenario_).own_history
@@ -158,6 +160,15 @@ class Judgement {
     // A planted bug whose line never ran changed nothing.
     for (std::size_t i = 0; i < result_.mutants.size(); ++i) {
       if (result_.mutants[i].second == 0) Untested(Rule::kBugsAreReached, i);
+    }
+  }
+
+  // A violation, even a waived one, explains why the data could not be read.
+  void JudgeFinalReads() {
+    const LivenessFacts& facts = result_.liveness;
+    if (facts.final_reads.status == FinalReadFacts::Status::kIncomplete &&
+        facts.unanswered.empty() && verdict_.violations.empty()) {
+      Undecided(Rule::kReadsEverything);
     }
   }
 
@@ -171,7 +182,8 @@ class Judgement {
              (entry.verdict() == FaultVerdict::kEffective ||
               (entry.fired && may_miss));
     };
-    if (!entries.empty() && absl::c_none_of(entries, counts)) {
+    if ((!entries.empty() || scenario_.faults.random) &&
+        absl::c_none_of(entries, counts)) {
       Untested(Rule::kFaultsAct);
     }
   }

@@ -22,13 +22,19 @@ class LivenessRules {
         verdict_(verdict) {}
 
   void Judge() {
+    if (!facts_.start_failure.empty()) {
+      Add(Rule::kServes, kViolated);
+      JudgeHalts();
+      verdict_->recovery = Recovery::kFailed;
+      return;
+    }
     JudgeAnswers();
     JudgeSurvival();
     JudgeSettling();
-    if (scenario_.workload.clients > 0) {
-      JudgeRequests();
-      if (!TraitsOf(scenario_).own_history) JudgeOutages();
-    }
+    const bool has_clients = scenario_.workload.clients > 0;
+    if (has_clients) JudgeRequests();
+    JudgeNodes();
+    if (has_clients && !TraitsOf(scenario_).own_history) JudgeOutages();
     JudgeConvergenceTime();
     if (!result_.false_suspicion.empty()) {
       Add(Rule::kDetector, kViolated);
@@ -129,15 +135,39 @@ class LivenessRules {
     }
   }
 
-  // Adds the outages that lasted until the liveness phase gave up (`open`), or
-  // the others. Returns true if one of them has no waiver.
-  bool AddOutages(Rule rule, bool open) {
+  void JudgeNodes() {
+    const std::optional<Waiver> waiver =
+        expect_.nodes_recover ? std::nullopt : std::optional(Waiver::kScenario);
+    for (std::size_t i = 0; i < facts_.unready.size(); ++i) {
+      Add(facts_.unready[i].late ? Rule::kReadyInTime : Rule::kNodesRecover,
+          kViolated, waiver, i);
+    }
+    if (facts_.unready.empty() && facts_.nodes_checked > 0) {
+      Add(Rule::kNodesRecover, kHeld);
+    }
+  }
+
+  Rule RuleOf(const Outage& outage) const {
+    // Without a fault or an overload, there is nothing to recover from.
+    const bool disturbed =
+        facts_.served_without_faults.has_value() ||
+        absl::c_any_of(result_.ledger.entries(),
+                       [](const LedgerEntry& entry) { return entry.fired; });
+    if (!outage.remains_without.empty()) return Rule::kAvailable;
+    if (outage.open && (disturbed || outage.waiver)) return Rule::kCarriesLoad;
+    return outage.follows_fault && !outage.waiver ? Rule::kRecoversInTime
+                                                  : Rule::kAvailable;
+  }
+
+  // Returns true if one of the rule's outages has no waiver.
+  bool AddOutages(Rule rule) {
     bool any = false;
     for (std::size_t i = 0; i < facts_.outages.size(); ++i) {
       const Outage& outage = facts_.outages[i];
-      if (outage.open != open) continue;
+      if (RuleOf(outage) != rule) continue;
       any |= !outage.waiver;
-      if (outage.waiver || facts_.served_without_faults.value_or(true)) {
+      if (outage.waiver || outage.kind != Outage::Kind::kDown ||
+          facts_.served_without_faults.value_or(true)) {
         Add(rule, kViolated, outage.waiver, i);
       } else {
         // The load is too high. A scenario that expects a violation must not
@@ -149,16 +179,19 @@ class LivenessRules {
   }
 
   void JudgeOutages() {
-    const bool open = AddOutages(Rule::kCarriesLoad, /*open=*/true);
-    const auto gave_up = [](const Outage& outage) { return outage.open; };
-    if (absl::c_none_of(facts_.outages, gave_up) && facts_.probed &&
-        facts_.unanswered.empty()) {
-      Add(Rule::kCarriesLoad, kHeld);
+    bool broken = AddOutages(Rule::kCarriesLoad);
+    const auto fired = [](const LedgerEntry& entry) { return entry.fired; };
+    if (verdict_->Find(Rule::kCarriesLoad) == nullptr && facts_.probed &&
+        facts_.unanswered.empty() &&
+        absl::c_any_of(result_.ledger.entries(), fired)) {
+      Add(Rule::kCarriesLoad, facts_.rate_measured ? kHeld : kUntested, {},
+          kNoEvidence);
     }
-    if (AddOutages(Rule::kAvailable, /*open=*/false) || open) return;
+    broken |= AddOutages(Rule::kRecoversInTime);
+    if (AddOutages(Rule::kAvailable) || broken) return;
     const bool tested = facts_.longest_required >= facts_.recovery_time &&
                         facts_.longest_required > 0;
-    Add(Rule::kAvailable, tested ? kHeld : kUntested);
+    Add(Rule::kAvailable, tested ? kHeld : kUntested, {}, kNoEvidence);
   }
 
   // True if the fault may have left the node's disk in a state that the node
@@ -178,6 +211,7 @@ class LivenessRules {
   }
 
   std::optional<Waiver> WaiverOf(const Halt& halt) const {
+    if (halt.faulted) return std::nullopt;
     if (halt.diverged && (verdict_->allowed & kDur) != 0) {
       return Waiver::kBeyondDesign;
     }
@@ -224,9 +258,12 @@ class LivenessRules {
   Recovery RecoveryOf() const {
     Recovery worst = Recovery::kRecovered;
     for (const RuleResult& result : verdict_->rules) {
-      const bool of_phase =
-          result.rule == Rule::kServes || result.rule == Rule::kCarriesLoad;
-      if (!of_phase || result.status == kHeld) continue;
+      const bool of_phase = result.rule == Rule::kServes ||
+                            result.rule == Rule::kCarriesLoad ||
+                            result.rule == Rule::kNodesRecover;
+      const bool unmeasured =
+          result.rule == Rule::kCarriesLoad && result.evidence == kNoEvidence;
+      if (!of_phase || result.status == kHeld || unmeasured) continue;
       worst = std::max(worst, result.status != kViolated ? Recovery::kOverloaded
                               : result.waiver ? Recovery::kNotRequired
                                               : Recovery::kFailed);

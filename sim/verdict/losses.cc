@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "reports/check/lost_acks.h"
 #include "reports/history/describe.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/evidence.h"
@@ -114,7 +115,9 @@ std::set<KeyVersion> KeptVersions(const Scenario& scenario,
     if (!txn.Writes() || (!ok && !replaces_seen)) continue;
     for (const reports::TxnAccess& access : txn.accesses) {
       if (!access.writes) continue;
-      previous[{access.key, txn.op_id}] = ok ? access.replaced : access.seen;
+      previous[{access.key, txn.op_id}] =
+          ok || access.replaced != reports::kInitialTag ? access.replaced
+                                                        : access.seen;
     }
   }
   std::set<KeyVersion> kept;
@@ -298,7 +301,8 @@ void AddLostTransactions(const Scenario& scenario, const RunResult& result,
       check.summary = "the final data does not show which transactions it has";
     } else if (!result.txn_versions.empty() || check.holds()) {
       check.status = CheckStatus::kHolds;
-      check.summary = absl::StrCat(check.coverage, " acknowledged");
+      if (!unknown) check.verified += acknowledged;
+      check.summary = reports::VerifiedText(check);
     }
   }
 }
@@ -323,7 +327,8 @@ void CorrectByConflicts(const WriteConflicts& conflicts,
     check.noticed = 0;
     check.findings.clear();
     check.notes.clear();
-    check.summary = absl::StrCat(all, " acknowledged");
+    check.verified = all;
+    check.summary = reports::VerifiedText(check);
   }
 }
 

@@ -26,13 +26,16 @@ enum class RuleStatus : std::uint8_t {
 // "held", "violated", "untested", "undecided".
 Slice RuleStatusName(RuleStatus status);
 
+inline constexpr std::size_t kNoEvidence = ~std::size_t{0};
+
 struct RuleResult {
   Rule rule;
   RuleStatus status = RuleStatus::kHeld;
   std::optional<Waiver> waiver{};  // why it need not hold
   // An index into the list that has the rule's evidence: Verdict::checks,
   // ExpectSpec::marks, or the findings, defects, halts, mutants, ledger,
-  // outages, unanswered requests or unfinished work of the RunResult.
+  // outages, unanswered requests, unready nodes or unfinished work of the
+  // RunResult. It may be kNoEvidence unless the rule is violated or undecided.
   std::size_t evidence = 0;
 
   // True if a violation would have failed the run.

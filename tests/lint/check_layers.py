@@ -56,8 +56,10 @@ def check_ours(layers, findings, file, line, includer, path):
     (row, own), (_, target) = row_of(layers, includer), row_of(layers, path)
     if row is None or own == target:
         return  # a missing row is reported once, by check_rows
-    allowed = any(allows(entry, path) for entry in row["may"])
-    barred = any(path.startswith(e + "/") for e in row.get("except", ()))
+    allowed = [entry for entry in row["may"] if allows(entry, path)]
+    barred = any(path.startswith(e + "/") and
+                 not any(entry.startswith(e + "/") for entry in allowed)
+                 for e in row.get("except", ()))
     if not allowed or barred:
         why = f" ({row['why']})" if "why" in row else ""
         findings.add(file, line, f'{own} may not include "{path}"'

@@ -1,5 +1,7 @@
 add_subdirectory(world)
 add_subdirectory(scenario)
+add_subdirectory(harness)
+add_subdirectory(judge)
 add_subdirectory(kv)
 add_subdirectory(crashcheck)
 add_subdirectory(guest)

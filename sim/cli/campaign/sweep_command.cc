@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -35,6 +36,9 @@ namespace {
 // For at most this many failure buckets, one run is repeated to verify the
 // printed replay command.
 constexpr std::size_t kVerifiedKinds = 16;
+// Passing runs are repeated too, so that nondeterministic code is noticed.
+constexpr std::uint64_t kPassedRunsPerReplay = 50;
+constexpr std::size_t kMaxPassedReplays = 16;
 constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
 // For at most this many runs, the scenario is drawn again to see whether the
 // swarm changed a value given with --set.
@@ -92,7 +96,8 @@ class Sweep {
       const absl::Status resumed = campaign_->Resume(
           options_.force, [this](const sim::RunRecord& record, bool) {
             Sample(record);
-            if (IsOutdated(record)) {
+            if (record.verdict == sim::RunVerdict::kFailed &&
+                IsOutdated(record)) {
               outdated_.emplace(record.seed, record.scenario);
             }
           });
@@ -151,9 +156,8 @@ class Sweep {
     return kHeld;
   }
 
-  // True for a failed run of another build or scenario, which --force accepts.
+  // True for a run of another build or scenario, which --force accepts.
   bool IsOutdated(const sim::RunRecord& record) const {
-    if (record.verdict != sim::RunVerdict::kFailed) return false;
     return record.build != BuildId() ||
            std::ranges::none_of(plan_->scenarios(), [&](const auto& planned) {
              return planned.path == record.scenario &&
@@ -161,9 +165,13 @@ class Sweep {
            });
   }
 
-  // Keeps the runs with the lowest seeds, so that the sample does not depend on
-  // the order in which runs end.
+  // Keeps the runs with the highest or lowest seeds, so that the samples do not
+  // depend on the order in which runs end.
   void Sample(const sim::RunRecord& record) {
+    if (record.verdict == sim::RunVerdict::kPassed && !IsOutdated(record)) {
+      passed_[{record.seed, record.scenario}] = record.digest;
+      if (passed_.size() > kMaxPassedReplays) passed_.erase(passed_.begin());
+    }
     if (!options_.swarm.on || options_.settings.empty()) return;
     sample_.emplace(record.seed, record.scenario);
     if (sample_.size() > kSampledRuns) sample_.erase(--sample_.end());
@@ -385,31 +393,56 @@ class Sweep {
     Out(line);
   }
 
-  // Repeats one run of each kind to verify the replay line that will be
-  // printed.
-  void Verify(SweepOutcome* outcome) {
-    std::vector<const sim::FailureKind*> kinds;
-    for (const auto& [name, kind] : outcome->tally->kinds) {
+  // A run to repeat, and the result that it must have again.
+  struct Replay {
+    std::string name;  // for the report
+    std::string scenario;
+    std::uint64_t seed = 0;
+    std::uint64_t digest = 0;
+    std::string fingerprint{};
+  };
+
+  // One run of each failure bucket, to verify the replay command that will be
+  // printed, and a few runs that passed.
+  std::vector<Replay> RunsToReplay(const sim::Tally& tally) const {
+    std::vector<Replay> replays;
+    for (const auto& [name, kind] : tally.kinds) {
       if (outdated_.contains({kind.seed, kind.scenario})) {
         Err(absl::StrCat("warning: ", name,
                          " was found before the build or the scenario changed, "
                          "so its replay may differ\n"));
       } else if (kind.digest != 0) {  // 0: the run killed its worker
-        kinds.push_back(&kind);
+        replays.push_back(
+            {name, kind.scenario, kind.seed, kind.digest, kind.fingerprint});
       }
     }
-    kinds.resize(std::min(kinds.size(), kVerifiedKinds));
+    replays.resize(std::min(replays.size(), kVerifiedKinds));
+    std::uint64_t left = 1 + tally.passed() / kPassedRunsPerReplay;
+    for (auto run = passed_.rbegin(); run != passed_.rend() && left > 0;
+         ++run, --left) {
+      const auto& [seed, path] = run->first;
+      replays.push_back(
+          {absl::StrCat("the passing seed ", SeedText(seed), " of ", path),
+           path, seed, run->second});
+    }
+    return replays;
+  }
+
+  // The replays use new worker processes. So they also differ if one run of a
+  // worker leaves state behind for the next, as rand() does.
+  void Verify(SweepOutcome* outcome) {
+    const std::vector<Replay> replays = RunsToReplay(*outcome->tally);
     sim::WorkerPool pool(CampaignLimits().pool, [&](std::uint64_t job) {
       for (const sim::PlannedScenario& planned : plan_->scenarios()) {
-        if (planned.path != kinds[job]->scenario) continue;
-        return sim::EncodeRecord(Judged(planned, kinds[job]->seed));
+        if (planned.path != replays[job].scenario) continue;
+        return sim::EncodeRecord(Judged(planned, replays[job].seed));
       }
       return std::string();
     });
     std::uint64_t next = 0;
     pool.Run(
         [&]() -> std::optional<std::uint64_t> {
-          if (next >= kinds.size()) return std::nullopt;
+          if (next >= replays.size()) return std::nullopt;
           return next++;
         },
         [&](const sim::JobResult& result) {
@@ -419,10 +452,10 @@ class Sweep {
             return;
           }
           const auto record = sim::DecodeRecord(result.output);
-          const sim::FailureKind& kind = *kinds[result.job];
-          const bool same = record.ok() && record->digest == kind.digest &&
-                            record->fingerprint == kind.fingerprint;
-          if (!same) outcome->unstable.push_back(kind.Name());
+          const Replay& replay = replays[result.job];
+          const bool same = record.ok() && record->digest == replay.digest &&
+                            record->fingerprint == replay.fingerprint;
+          if (!same) outcome->unstable.push_back(replay.name);
         },
         [] { return interrupted == 0; });
   }
@@ -499,7 +532,9 @@ class Sweep {
   std::vector<sim::Part> missing_;  // parts that did not end
   bool unfinished_ = false;         // see SweepOutcome
   fiber::StackReserve stacks_;      // used in workers
-  std::set<std::pair<std::uint64_t, std::string>> sample_;    // seed and path
+  std::set<std::pair<std::uint64_t, std::string>> sample_;  // seed and path
+  std::map<std::pair<std::uint64_t, std::string>, std::uint64_t>
+      passed_;                                                // digests
   std::set<std::pair<std::uint64_t, std::string>> outdated_;  // see IsOutdated
 };
 

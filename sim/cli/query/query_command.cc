@@ -15,7 +15,7 @@
 #include "sim/cli/terminal.h"
 #include "sim/harness/run.h"
 #include "sim/kv/cluster/translate.h"
-#include "sim/kv/run/run_cluster.h"
+#include "sim/kv/run/kv_deployment.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 

@@ -160,6 +160,12 @@ std::string PassHead(const PrintedRun& run) {
           : absl::StrCat(" through ", Counted(effective, "fault"), ".");
   const CheckResult* lost = FindCheck(v, "lost-acks");
   const CheckResult* order = FindCheck(v, "linearizable");
+  if (lost != nullptr && lost->holds() && lost->verified < lost->coverage) {
+    return absl::StrCat(
+        DesignName(run.scenario), " kept the ", CountText(lost->verified),
+        " of ", CountText(lost->coverage),
+        " acknowledged writes that could be verified,", through);
+  }
   if (lost != nullptr && lost->holds() && lost->coverage > 0) {
     return absl::StrCat(DesignName(run.scenario), " kept all ",
                         CountText(lost->coverage), " acknowledged writes",

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "sim/guest/audit.h"
 #include "sim/harness/system/runs_on_host.h"
-#include "sim/programs/spec/programs_spec.h"
+#include "sim/scenario/expect_spec.h"
 #include "sim/world/disk/durable_image.h"
 
 namespace wringer::sim {

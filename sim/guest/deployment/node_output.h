@@ -1,31 +1,16 @@
-// What the programs of one node print: their last lines, their whole log, and
-// the assertions among the lines.
+// What the programs of one node print: their last lines, and their whole log.
 #ifndef WR_SIM_GUEST_DEPLOYMENT_NODE_OUTPUT_H_
 #define WR_SIM_GUEST_DEPLOYMENT_NODE_OUTPUT_H_
 
 #include <deque>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
-#include "sim/verdict/rules/rules.h"
 
 namespace wringer::sim {
-
-struct Assertion {
-  Rule rule;  // kAlways or kSometimes
-  bool holds = false;
-  Slice name{};
-  Slice detail{};
-};
-
-// Finds "WRINGER always false NAME: DETAIL" anywhere in the line. "sometimes"
-// and "true" are the other words, and the detail is optional. The result points
-// into `line`.
-std::optional<Assertion> FindAssertion(Slice line);
 
 class NodeOutput {
  public:

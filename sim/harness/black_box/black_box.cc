@@ -1,251 +1,286 @@
-// The phases of the run. What faults do to its nodes is in black_box_nodes.cc.
 #include "sim/harness/black_box/black_box.h"
 
+#include <algorithm>
 #include <set>
-#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "engine/base/status_macros.h"
-#include "sim/harness/run_parts.h"
-#include "sim/harness/stream_calls.h"
+#include "reports/history/describe.h"
+#include "sim/harness/system/system.h"
+#include "sim/harness/trouble.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
-namespace {
 
-// How long the clients go on at least after the faults.
-constexpr Nanos kLeastService = 250 * kMillisecond;
-constexpr Nanos kServiceLookEvery = 50 * kMillisecond;
+using reports::NodeEventKind;
 
-// The streams that clients have used since `since`, without a success.
-std::set<Stream> Unserved(const CallsView& calls, Nanos since) {
-  std::set<Stream> streams;
-  for (const auto& [stream, unused] : calls.Since(since))
-    streams.insert(stream);
-  for (Stream stream : calls.SucceededSince(since)) {
-    if (stream.request < Request::kGet) stream.request = Request::kPut;
-    streams.erase(stream);
-  }
-  return streams;
-}
-
-}  // namespace
-
-BlackBox::BlackBox(const Scenario* scenario, const RunOptions* options)
-    : scenario_(*scenario),
-      options_(*options),
-      world_(WorldOptionsOf(*scenario, *options, &stacks_)),
-      trace_(&world_),
-      loop_(&world_, options),
-      network_(&world_, NetworkOptionsOf(*scenario)),
-      calls_(&world_, &result_.history),
-      servers_(ReplicasOf(*scenario)) {
-  for (std::uint32_t i = 1; i <= scenario->workload.clients; ++i) {
+BlackBox::BlackBox(Testbed* testbed)
+    : testbed_(*testbed),
+      calls_(&testbed->world, &testbed->result.history),
+      servers_(ReplicasOf(testbed->scenario)) {
+  for (std::uint32_t i = 1; i <= scenario().workload.clients; ++i) {
     clients_.push_back(NodeId(kClientNodeBase + i));
   }
+  calls_.set_on_write_acked([this](NodeId server) {
+    // A client need not say which server responded.
+    const bool only = server == kNoNode && servers_.size() == 1;
+    Trigger(FaultEvent::kWriteAcked, only ? servers_.front() : server);
+  });
 }
 
-absl::StatusOr<RunResult> BlackBox::Run() {
-  WR_RETURN_IF_ERROR(SetUp());
-  if (const absl::Status booted = Boot(); !booted.ok()) {
-    Collect();
-    return booted;
-  }
-  booting_ = false;
-  if (!loop_.over()) Load();
-  if (!loop_.over()) AwaitService();
-  result_.liveness.clients_stopped = world_.scenario_now();
-  if (!loop_.over()) ReadEverything();
-  StopClients();
-  if (!loop_.over()) AwaitEnd();
-  Collect();
-  return std::move(result_);
-}
-
-absl::Status BlackBox::SetUp() {
-  result_.seed = options_.seed;
-  Watch(options_, &world_);
-  loop_.set_on_look([] {});
-  if (options_.trace_sink) {
-    trace_.Listen(options_.trace_filter, [this](TraceLine line) {
-      line.in_preload = booting_ && line.at > 0;
-      options_.trace_sink(line);
-    });
-  }
-  std::vector<FaultSpec> plan = PlanFaults(scenario_, options_.seed);
+absl::Status BlackBox::CreateMachines(std::uint32_t extra_clients) {
+  NetworkOptions links = NetworkOptionsOf(scenario());
+  links.clients += extra_clients;
+  network_ = std::make_unique<SimNetwork>(&world(), links);
   DiskEventHook on_disk_event;
-  if (WantsDiskEvents(plan)) {
+  if (testbed_.WantsDiskEvents()) {
     on_disk_event = [this](FaultEvent event, NodeId node) {
       Trigger(event, node);
     };
   }
-  for (const std::vector<NodeId>* nodes :
-       {&servers_, &std::as_const(clients_)}) {
-    for (const NodeId id : *nodes) {
-      WR_ASSIGN_OR_RETURN(const DiskOptions disk,
-                          DiskOptionsOf(scenario_, id, options_.seed));
-      machines_[id] = std::make_unique<Machine>(
-          MachineParts{&world_, &network_, trace_.ForNode(id), on_disk_event},
-          id, disk);
-      network_.SetTrace(id, trace_.ForNode(id));
-      if (!IsClient(id)) SetClocks(scenario_.clocks, &machine(id).runtime());
-    }
+  std::vector<NodeId> all = servers_;
+  for (std::uint32_t i = 1; i <= links.clients; ++i) {
+    all.push_back(NodeId(kClientNodeBase + i));
   }
-  SetLinks(scenario_, this);
+  for (const NodeId id : all) {
+    WR_ASSIGN_OR_RETURN(const DiskOptions disk,
+                        DiskOptionsOf(scenario(), id, world().seed()));
+    env::Trace* const trace = testbed_.trace.ForNode(id);
+    machines_[id] = std::make_unique<Machine>(
+        MachineParts{&world(), network_.get(), trace, on_disk_event}, id, disk);
+    network_->SetTrace(id, trace);
+    if (!IsClient(id)) SetClocks(scenario().clocks, &machine(id).runtime());
+  }
+  SetLinks(scenario(), this);
   const NodeAccess access{
       .describe = [this](NodeId id) { return Up(id) ? "up" : "down"; },
       .disk =
           [this](NodeId id) {
             return machines_.contains(id) ? &machine(id).disk() : nullptr;
           }};
-  for (RunObserver* run_observer : options_.run_observers) {
-    run_observer->Attach(&world_, access);
-    world_.AddObserver(run_observer);
-    network_.AddWatcher(run_observer);
+  for (RunObserver* observer : testbed_.options.run_observers) {
+    observer->Attach(&world(), access);
+    world().AddObserver(observer);
+    network_->AddWatcher(observer);
   }
-  driver_ = std::make_unique<FaultDriver>(
-      this, std::move(plan),
-      FaultDriverOptions{.inert = options_.inert,
-                         .trace = trace_.ForNode(kNoNode)});
-  calls_.set_on_write_acked([this](NodeId client) {
-    driver_->OnEvent(FaultEvent::kWriteAcked, client);
-  });
-  return Prepare();
-}
-
-absl::Status BlackBox::Boot() {
-  for (const NodeId node : servers_) Restart(node);
-  AwaitReady();
   return absl::OkStatus();
 }
 
+// ---- when the system must serve ----
+
+// A call that was sent during a fault may wait for its whole timeout.
+RecoveryPolicy BlackBox::recovery_policy() const {
+  const Nanos settle = scenario().run.settle;
+  return {.recovery_time = std::max(
+              kSecond, settle + std::min(settle, scenario().workload.timeout)),
+          .setting = "run.settle",
+          .max_watch = kNever,
+          .grace = 10 * kSecond,
+          .max_grace = 60 * kSecond,
+          .compares_throughput = true};
+}
+
+ServiceRequirement BlackBox::RequiredService(const FaultState& faults) {
+  ServiceRequirement required{recovery_policy().recovery_time};
+  std::set<NodeId> down;
+  for (const NodeId node : servers_) {
+    if (!Up(node) || Paused(node)) down.insert(node);
+  }
+  const std::vector<const ResolvedFault*> active = testbed_.driver->InForce();
+  const bool lingers = faults.now < faults.calm_since;
+  const MustServe serves = scenario().expect.serves;
+  if (serves == MustServe::kWithoutFaults) {
+    if (!down.empty()) required.waiver = Waiver::kNeedsNodes;
+    if (!active.empty() || lingers) required.waiver = Waiver::kFaultActive;
+    return required;
+  }
+  const Trouble trouble = FindTrouble(servers_, down, leader_, active);
+  const std::size_t sound = servers_.size() - trouble.nodes.size();
+  // A client may wait for each silent node in turn.
+  required.recovery_time +=
+      static_cast<Nanos>(trouble.nodes.size()) *
+      std::min(scenario().run.settle, scenario().workload.timeout);
+  if (trouble.clients) {
+    required.waiver = Waiver::kClientsCutOff;
+  } else if (sound == 0) {
+    required.waiver = Waiver::kNeedsNodes;
+  } else if (serves == MustServe::kWithMajority &&
+             2 * sound <= servers_.size()) {
+    required.waiver = Waiver::kNoMajority;
+  } else if (lingers || !trouble.gray.empty()) {
+    required.waiver = Waiver::kGrayFailure;
+  }
+  return required;
+}
+
+// ---- the end of a run ----
+
+Nanos BlackBox::HealFaults() {
+  // A disk call that began during a fault may still fail, and stop its node.
+  constexpr Nanos kLastDiskErrors = 2 * kSecond;
+  testbed_.driver->HealAll();
+  const bool disk_fault = absl::c_any_of(
+      testbed_.driver->Audit().entries(), [](const LedgerEntry& entry) {
+        return entry.fired &&
+               InfoOf(entry.fault.kind).breaks == FaultClass::kDamage;
+      });
+  return world().now() + (disk_fault ? kLastDiskErrors : 0);
+}
+
+bool BlackBox::RestartNodes() {
+  bool started = false;
+  for (const NodeId node : servers_) {
+    if (Up(node)) continue;
+    Restart(node);
+    started = true;
+  }
+  return started;
+}
+
+// Without clients, nothing else gives restarted nodes time to run.
+void BlackBox::AwaitConvergence() {
+  constexpr Nanos kMinTimeAfterHealing = 250 * kMillisecond;
+  loop().RunTo(testbed_.result.load_began + testbed_.result.liveness.healed +
+               kMinTimeAfterHealing);
+}
+
+absl::Status BlackBox::Report() {
+  // The charts end here, before the final reads.
+  RunResult& result = testbed_.result;
+  result.history.final_state().healed_ns = result.liveness.clients_stopped;
+  return absl::OkStatus();
+}
+
+void BlackBox::ShutDown() {
+  std::vector<std::string>& defects = testbed_.result.defects;
+  for (const auto& [id, host] : machines_) {
+    if (!IsClient(id) && Up(id)) StopServer(host.get(), Death::kProcess, {});
+    absl::c_copy(host->runtime().defects(), std::back_inserter(defects));
+  }
+}
+
+// ---- nodes ----
+
 void BlackBox::Trigger(FaultEvent event, NodeId node) {
-  if (driver_ != nullptr) driver_->OnEvent(event, node);
+  if (testbed_.driver != nullptr) testbed_.driver->OnEvent(event, node);
 }
 
-LoadWork BlackBox::WorkSoFar() const {
-  const WorkloadCounts counts = calls_.Counts();
-  LoadWork work{.operations = counts.ok,
-                .writes = counts.writes_ok,
-                .messages = network_.stats().messages,
-                .message_bytes = network_.stats().bytes};
-  for (const NodeId node : servers_) {
-    const DiskStats& disk = machine(node).disk().stats();
-    work.syncs += disk.syncs;
-    work.file_bytes_written += disk.bytes_written;
-    work.device_bytes_written += disk.device_bytes_written;
-    work.device_bytes_read += disk.device_bytes_read;
-  }
-  return work;
-}
-
-void BlackBox::Load() {
-  const LoadWork before = WorkSoFar();
-  result_.load_began = world_.now();
-  world_.StartScenarioClock();
-  result_.history.CountTimesFrom(result_.load_began);
-  for (auto& [rule, by_name] : invariants_) {
-    for (auto& [name, one] : by_name) {
-      if (one.failure) one.failure->at -= result_.load_began;
-    }
-  }
-  driver_->Start();
-  loop_.StartLoad();
-  for (const NodeId client : clients_) StartNode(&machine(client));
-  loop_.RunTo(result_.load_began + scenario_.run.length);
-  result_.load_ended = world_.scenario_now();
-  result_.metrics.load = WorkSoFar();
-  for (const auto amount :
-       {&LoadWork::operations, &LoadWork::writes, &LoadWork::messages,
-        &LoadWork::message_bytes, &LoadWork::syncs,
-        &LoadWork::file_bytes_written, &LoadWork::device_bytes_written,
-        &LoadWork::device_bytes_read}) {
-    result_.metrics.load.*amount -= before.*amount;
-  }
-  for (const NodeId node : servers_) {
-    result_.metrics.disk_bytes_used += machine(node).disk().used_bytes();
+void BlackBox::Trace(NodeId node, Slice word, Slice detail) {
+  env::Trace* const trace = testbed_.trace.ForNode(node);
+  if (trace->on(env::Component::kNode)) {
+    trace->Log(env::Component::kNode, word, detail);
   }
 }
 
-void BlackBox::AwaitService() {
-  LivenessFacts& facts = result_.liveness;
-  facts.healed = world_.scenario_now();
-  driver_->HealAll();
-  for (const NodeId node : servers_) {
-    if (!Up(node)) Restart(node);
-  }
-  const CallsView calls{result_.history, nullptr, scenario_.workload.clients};
-  loop_.RunTo(world_.now() + kLeastService);
-  loop_.RunUntil(
-      result_.load_began + facts.healed + scenario_.run.settle,
-      [&] {
-        return ClientsFinished() || Unserved(calls, facts.healed).empty();
-      },
-      kServiceLookEvery);
-  if (loop_.over()) return;
-  const std::set<Stream> unserved = Unserved(calls, facts.healed);
-  // Clients that have given up show nothing about the servers.
-  if (!unserved.empty() && ClientsFinished()) return;
-  facts.probed = !calls.Since(facts.healed).empty();
-  for (const Stream& stream : unserved) {
-    facts.unanswered.push_back({stream, scenario_.run.settle});
+void BlackBox::Log(NodeId node, Slice text) { Trace(node, kLogWord, text); }
+
+void BlackBox::Note(NodeId node, NodeEventKind kind, Slice note) {
+  if (IsClient(node)) return;
+  // Programs that explain themselves have terms of their own.
+  const bool counted =
+      kind == NodeEventKind::kLeader && !TraitsOf(scenario()).own_history;
+  testbed_.result.history.AddNodeEvent(
+      {.ns = world().scenario_now(),
+       .node = testbed_.result.history.InternName(NodeName(node)),
+       .kind = kind,
+       .term = counted ? ++leaderships_ : 0,
+       .note = std::string(counted ? reports::kCountedTerm : note)});
+}
+
+void BlackBox::NoteState(NodeId node, Slice state) {
+  if (std::exchange(states_[node], std::string(state)) == state) return;
+  Trace(node, kStateWord, state);
+  if (state == "leader") {
+    if (node != leader_) former_leader_ = std::exchange(leader_, node);
+    Note(node, NodeEventKind::kLeader);
+    if (testbed_.driver == nullptr) return;
+    testbed_.driver->OnEvent(FaultEvent::kLeaderChanged, node);
+    testbed_.driver->OnRole(Role::kLeader, node);
+  } else if (state == "follower") {
+    Note(node, NodeEventKind::kFollower);
+    if (testbed_.driver != nullptr)
+      testbed_.driver->OnRole(Role::kFollowers, node);
+  } else {
+    Note(node, NodeEventKind::kPeer, state);
   }
 }
 
-void BlackBox::StopClients() {
-  for (const NodeId client : clients_) {
-    if (machine(client).up()) StopNode(&machine(client), Death::kProcess, {});
-  }
+std::vector<NodeId> BlackBox::Zone(Slice name) const {
+  return ZoneOf(scenario(), name);
 }
 
-void BlackBox::AwaitEnd() {
-  loop_.RunFor(scenario_.run.settle, [this] { return EndHolds(false); });
-  if (!loop_.over()) EndHolds(true);
+bool BlackBox::Up(NodeId node) const {
+  return machines_.contains(node) && machine(node).up();
 }
 
-void BlackBox::Collect() {
-  result_.end = loop_.cut_short().value_or(RunEnd::kCompleted);
-  CollectFaults(driver_->Audit(), &result_);
-  CollectWorld(world_, &result_);
-  result_.metrics.operations = calls_.Counts();
-  result_.metrics.network = network_.stats();
-  Report(&result_);
-  driver_.reset();
-  for (const auto& [id, one] : machines_) {
-    if (Up(id)) StopNode(one.get(), Death::kProcess, {});
-    const std::vector<std::string>& defects = one->runtime().defects();
-    result_.defects.insert(result_.defects.end(), defects.begin(),
-                           defects.end());
-  }
-  for (const auto& [rule, by_name] : invariants_) {
-    for (const auto& [name, one] : by_name) result_.invariants.push_back(one);
-  }
-  const auto order = [](const Invariant& one) {
-    return one.failure ? one.failure->at : reports::kNeverNs;
-  };
-  absl::c_stable_sort(result_.invariants, [&](const auto& a, const auto& b) {
-    return order(a) < order(b);
-  });
-  result_.history.Seal();
+bool BlackBox::Paused(NodeId node) const {
+  return Up(node) && machine(node).runtime().paused();
 }
 
-void BlackBox::Check(Rule rule, Slice name, bool condition, NodeId node,
-                     Slice detail) {
-  StringMap<Invariant>& by_name = invariants_[rule];
-  auto known = by_name.find(name);
-  if (known == by_name.end()) {
-    const std::string key(name);
-    known = by_name.emplace(key, Invariant{rule, key}).first;
+NodeDisk* BlackBox::Disk(NodeId node) {
+  if (IsClient(node) || !machines_.contains(node)) return nullptr;
+  return &machine(node).node_disk();
+}
+
+void BlackBox::SetPaused(Machine* host, bool paused) {
+  paused ? host->runtime().Pause() : host->runtime().Resume();
+}
+
+void BlackBox::Restart(NodeId node) {
+  const bool again = machine(node).runtime().incarnation() != Incarnation{};
+  Note(node, NodeEventKind::kUp);
+  Note(node, NodeEventKind::kPeer, "up");
+  StartServer(&machine(node));
+  for (RunObserver* run_observer : testbed_.options.run_observers) {
+    run_observer->OnNodeStarted(node);
   }
-  Invariant& invariant = known->second;
-  if (condition) {
-    ++invariant.held;
-  } else if (rule != Rule::kSometimes && !invariant.failure) {
-    invariant.failure = {world_.scenario_now(), node, std::string(detail)};
-    if (node != kNoNode)
-      Trace(node, "node.violation", absl::StrCat(name, ": ", detail));
+  if (again) Trigger(FaultEvent::kNodeUp, node);
+}
+
+DeathReport BlackBox::Kill(NodeId node, Death death,
+                           const PowerLossChoice& choice) {
+  Machine& victim = machine(node);
+  const bool was_up = Up(node);
+  // A file system that has become read-only must be mounted again.
+  if (death == Death::kProcess && victim.disk().read_only()) {
+    death = Death::kOsCrash;
   }
+  const DeathReport report = StopServer(&victim, death, choice);
+  victim.node_disk().TellLosses();
+  for (RunObserver* run_observer : testbed_.options.run_observers) {
+    run_observer->OnNodeStopped({.node = node,
+                                 .incarnation = victim.runtime().incarnation(),
+                                 .power_lost = death != Death::kProcess,
+                                 .disk_wiped = death == Death::kWipe});
+  }
+  if (!was_up) return report;
+  states_.erase(node);
+  Note(node, NodeEventKind::kDown);
+  Trigger(FaultEvent::kNodeDown, node);
+  return report;
+}
+
+void BlackBox::Pause(NodeId node) {
+  Note(node, NodeEventKind::kPaused);
+  SetPaused(&machine(node), true);
+}
+
+std::uint64_t BlackBox::Resume(NodeId node) {
+  Note(node, NodeEventKind::kResumed);
+  const std::uint64_t waited = network_->WaitingFor(node);
+  SetPaused(&machine(node), false);
+  return waited;
+}
+
+CommandResult BlackBox::ChangeConfig(ConfigAction, NodeId,
+                                     const std::vector<NodeId>&) {
+  return {false, "this system takes no commands"};
+}
+
+CommandResult BlackBox::ChangeMembership(MembershipAction,
+                                         const std::vector<NodeId>&, GroupId) {
+  return {false, "this system takes no commands"};
 }
 
 }  // namespace wringer::sim

@@ -1,7 +1,9 @@
 #include "sim/harness/black_box/black_box_system.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
-#include "sim/harness/black_box/world_swarm.h"
+#include "sim/harness/nemesis/swarm.h"
 #include "sim/harness/record/recorders.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
@@ -30,6 +32,18 @@ void RefuseCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   }
 }
 
+void CheckWorkload(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& workload = scenario.workload;
+  if (workload.mix.total() == 0) {
+    diagnostics->Error("workload.mix", "no operation has a weight",
+                       "give put a weight");
+  }
+  if (workload.pace.kind == PaceSpec::Kind::kOpen) {
+    diagnostics->Error("workload.pace", "these clients wait for each answer",
+                       "use a closed pace: \"closed 50ms\"");
+  }
+}
+
 }  // namespace
 
 const Table& BlackBoxSystem::table() const { return BlackBoxTable(); }
@@ -40,7 +54,7 @@ void BlackBoxSystem::SetDefaults(const DocValue&, Scenario* scenario) const {
 }
 
 std::vector<CrossCheck> BlackBoxSystem::Checks() const {
-  return {{RefuseCommands, {"faults"}}};
+  return {{RefuseCommands, {"faults"}}, {CheckWorkload, {"workload"}}};
 }
 
 const Recorders& BlackBoxSystem::recorders() const {
@@ -48,19 +62,17 @@ const Recorders& BlackBoxSystem::recorders() const {
   return kOfTheWorld;
 }
 
+NemesisFacts BlackBoxSystem::NemesisFactsOf(const Scenario& scenario) const {
+  // The nemesis' own times suit a load of this length.
+  constexpr Nanos kUsualLength = 4 * kSecond;
+  return {.time_scale_percent =
+              std::max<Nanos>(1, scenario.run.length / (kUsualLength / 100)),
+          .long_fault = 2 * scenario.run.settle + 2 * kSecond};
+}
+
 Scenario BlackBoxSystem::DrawSwarm(const Scenario& base, std::uint64_t seed,
                                    const SwarmChoice& choice) const {
-  Scenario set = base;
-  if (!choice.adjust) return DrawWorldSwarm(set, seed, choice.beyond);
-  // The draws must fit the user's counts and times. A setting in a drawn table
-  // replaces only its own value.
-  choice.adjust(&set);
-  set.network = base.network;
-  set.clocks = base.clocks;
-  set.faults = base.faults;
-  Scenario drawn = DrawWorldSwarm(set, seed, choice.beyond);
-  choice.adjust(&drawn);
-  return drawn;
+  return DrawWorldSwarm(base, seed, choice);
 }
 
 }  // namespace wringer::sim

@@ -19,8 +19,9 @@ class BlackBoxSystem : public System {
   std::vector<CrossCheck> Checks() const override;
   SystemTraits TraitsOf(const Scenario&) const override { return {}; }
   const Recorders& recorders() const override;
+  NemesisFacts NemesisFactsOf(const Scenario& scenario) const override;
   Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                     const SwarmChoice& choice) const override;
+                     const SwarmChoice& choice) const final;
 };
 
 }  // namespace wringer::sim

@@ -2,18 +2,20 @@
 // campaigns and reports reach a system through it. Our database is one system
 // (sim/kv), and a user's own C++ code is another (sim/library).
 //
-// A system is stateless: all that belongs to one run lives inside Run.
+// A system is stateless: all that belongs to one run is in its Deployment.
 #ifndef WR_SIM_HARNESS_SYSTEM_SYSTEM_H_
 #define WR_SIM_HARNESS_SYSTEM_SYSTEM_H_
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "engine/settings/diagnostics_by_path.h"
 #include "engine/settings/schema.h"
+#include "sim/harness/system/nemesis_facts.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::reports {
@@ -23,6 +25,8 @@ struct Finding;
 
 namespace wringer::sim {
 
+class Deployment;  // sim/harness/deployment.h
+struct Testbed;
 struct RunOptions;  // sim/harness/run.h
 struct RunResult;
 class Recorders;  // sim/harness/record/recorders.h
@@ -113,10 +117,11 @@ class System {
   virtual void RemoveSecrets(Scenario*) const {}
 
   // ---- its runs ----
-  // Makes one run from an empty world. Equal arguments must give equal digests.
-  // Fails if the run cannot start; a failure of the system is in the result.
-  virtual absl::StatusOr<RunResult> Run(const Scenario& scenario,
-                                        const RunOptions& options) const = 0;
+  // Creates the nodes and clients of one run, all still down. Equal scenarios
+  // and seeds must give equal digests. Fails if this build or machine cannot
+  // run the scenario. `testbed` outlives the result.
+  virtual absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
+      Testbed* testbed) const = 0;
 
   // ---- its guarantees ----
   virtual SystemTraits TraitsOf(const Scenario& scenario) const = 0;
@@ -162,6 +167,7 @@ class System {
   }
 
   // ---- its campaigns ----
+  virtual NemesisFacts NemesisFactsOf(const Scenario& scenario) const = 0;
   // The scenario of `seed`, drawn from `base`. A pure function.
   virtual Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
                              const SwarmChoice& choice) const = 0;

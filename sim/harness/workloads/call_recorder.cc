@@ -48,7 +48,7 @@ std::string CallRecorder::ValueOf(OpIndex op) const {
 void CallRecorder::Written(OpIndex op, NodeId server) {
   history_->op(op).cas_succeeded = history_->op(op).kind == OpKind::kCas;
   End(op, server, Outcome::kOk);
-  on_write_acked_(NodeId(kClientNodeBase + history_->op(op).client));
+  on_write_acked_(server);
 }
 
 void CallRecorder::Read(OpIndex index, NodeId server, Slice value) {
@@ -100,9 +100,7 @@ void CallRecorder::EndTxn(std::size_t index, NodeId server, Outcome outcome,
   if (server != kNoNode)
     txn(index).node = history_->InternName(NodeName(server));
   history_->CompleteTxn(index, outcome, Now());
-  if (outcome == Outcome::kOk && txn(index).Writes()) {
-    on_write_acked_(NodeId(kClientNodeBase + txn(index).client));
-  }
+  if (outcome == Outcome::kOk && txn(index).Writes()) on_write_acked_(server);
 }
 
 WorkloadCounts CallRecorder::Counts() const {

@@ -52,10 +52,14 @@ class CallRecorder {
   // The id of the write that stored `value`.
   static reports::Tag TagOf(Slice value);
 
-  void set_on_write_acked(std::function<void(NodeId client)> tell) {
+  // `tell` gets the server that acknowledged a write; kNoNode if unknown.
+  void set_on_write_acked(std::function<void(NodeId server)> tell) {
     on_write_acked_ = std::move(tell);
   }
+  // For a workload that records its calls elsewhere.
+  void NoteWriteAcked(NodeId server) { on_write_acked_(server); }
   WorkloadCounts Counts() const;
+  const reports::History& history() const { return *history_; }
 
  private:
   void End(reports::OpIndex op, NodeId server, reports::Outcome outcome);

@@ -13,13 +13,14 @@ constexpr char kListsOnlyGrow[] = "lists only grow at their end";
 
 }  // namespace
 
-ListTransaction::ListTransaction(BlackBox* run, Store* store, ListOrder* order,
-                                 NodeId client)
-    : run_(*run),
+ListTransaction::ListTransaction(CallRecorder* calls, Assertions* assertions,
+                                 Store* store, ListOrder* order, NodeId client)
+    : calls_(*calls),
+      assertions_(*assertions),
       store_(*store),
       order_(*order),
       client_(client),
-      number_(run->calls().BeginTxn(client)),
+      number_(calls->BeginTxn(client)),
       status_(store->Begin()) {}
 
 ListTransaction::Tail ListTransaction::Parse(Slice key, Slice list) {
@@ -42,7 +43,8 @@ ListTransaction::Tail ListTransaction::Parse(Slice key, Slice list) {
                          reports::VersionText(tail.before_last),
                          ", but it followed ", reports::VersionText(known));
   }
-  run_.Check(Rule::kAlways, kListsOnlyGrow, wrong.empty(), client_, wrong);
+  assertions_.Check({Rule::kAlways, wrong.empty(), kListsOnlyGrow, wrong},
+                    client_);
   return tail;
 }
 
@@ -70,22 +72,22 @@ void ListTransaction::Append(Slice key, std::int64_t number) {
   const Tail tail = Parse(key, *list);
   AccessOf(key).replaced = tail.before_last;
   if (tail.last == tag) return;
-  run_.Check(Rule::kAlways, kListsOnlyGrow, false, client_,
-             absl::StrCat(key, " ends with ", reports::VersionText(tail.last),
-                          " after v", tag, " was appended"));
+  assertions_.Check(
+      {Rule::kAlways, false, kListsOnlyGrow,
+       absl::StrCat(key, " ends with ", reports::VersionText(tail.last),
+                    " after v", tag, " was appended")},
+      client_);
 }
 
 absl::Status ListTransaction::Commit() {
   using reports::Outcome;
   const bool asked = status_.ok();
   if (asked) status_ = store_.Commit();
-  const Outcome outcome = status_.ok() ? Outcome::kOk
-                          : asked && !guest::HadNoEffect(status_)
-                              ? Outcome::kUnknown
-                              : Outcome::kFail;
-  run_.calls().EndTxn(
-      number_, store_.server(), outcome,
-      status_.message() == kConflictError ? "" : status_.message());
+  const Outcome outcome = status_.ok()                     ? Outcome::kOk
+                          : asked && !HadNoEffect(status_) ? Outcome::kUnknown
+                                                           : Outcome::kFail;
+  calls_.EndTxn(number_, store_.server(), outcome,
+                status_.message() == kConflictError ? "" : status_.message());
   return status_;
 }
 

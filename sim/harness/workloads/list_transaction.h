@@ -11,9 +11,11 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "sim/harness/black_box/black_box.h"
+#include "sim/harness/assertions.h"
+#include "sim/harness/workloads/call_recorder.h"
 #include "sim/harness/workloads/store.h"
 
 namespace wringer::sim {
@@ -28,7 +30,8 @@ class ListTransaction {
  public:
   // Records the call, and begins the transaction. The pointers must outlive
   // this object.
-  ListTransaction(BlackBox* run, Store* store, ListOrder* order, NodeId client);
+  ListTransaction(CallRecorder* calls, Assertions* assertions, Store* store,
+                  ListOrder* order, NodeId client);
 
   // Returns the number of the last element, or `initial` if there is none.
   // REQUIRES: this is the first use of the key.
@@ -37,6 +40,10 @@ class ListTransaction {
   void Append(Slice key, std::int64_t number);
   // The numbers that were read must have this sum.
   void ExpectSum(std::int64_t sum) { record().expected_sum = sum; }
+  // The versions that it has read, by key.
+  const std::vector<reports::TxnAccess>& accesses() {
+    return record().accesses;
+  }
   // Call it once.
   absl::Status Commit();
 
@@ -48,14 +55,15 @@ class ListTransaction {
   };
 
   // Both results are valid until the next yield.
-  reports::Transaction& record() { return run_.calls().txn(number_); }
+  reports::Transaction& record() { return calls_.txn(number_); }
   reports::TxnAccess& AccessOf(Slice key) {
-    return run_.calls().AccessOf(number_, key);
+    return calls_.AccessOf(number_, key);
   }
   // Also checks that the list has the order of all that were seen before.
   Tail Parse(Slice key, Slice list);
 
-  BlackBox& run_;
+  CallRecorder& calls_;
+  Assertions& assertions_;
   Store& store_;
   ListOrder& order_;
   const NodeId client_;

@@ -2,7 +2,7 @@
 // have strings as values, and "" means that a key has none.
 //
 // Every function may yield, and must run on a fiber of the client's machine.
-// Errors are as in sim/programs/wire/outcome.h.
+// Errors are as in outcome.h.
 #ifndef WR_SIM_HARNESS_WORKLOADS_STORE_H_
 #define WR_SIM_HARNESS_WORKLOADS_STORE_H_
 
@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
-#include "sim/programs/wire/outcome.h"
+#include "sim/harness/workloads/outcome.h"
 
 namespace wringer::sim {
 
@@ -29,8 +29,10 @@ class Store {
   virtual absl::Status Put(Slice key, Slice value) = 0;
   // Returns false if the key does not have the value `expected`, which is not
   // empty.
-  virtual absl::StatusOr<bool> CompareAndSet(Slice key, Slice expected,
-                                             Slice value) = 0;
+  virtual absl::StatusOr<bool> CompareAndSet(Slice /*key*/, Slice /*expected*/,
+                                             Slice /*value*/) {
+    return NoEffect("this client has no compare-and-set");
+  }
 
   // Between Begin and Commit come only Get and Append. An error of any of the
   // four ends the transaction, and only one of Commit may leave it committed.
@@ -42,11 +44,11 @@ class Store {
   virtual absl::Status Commit() { return NoTransactions(); }
 
   // The node that the last call has asked; kNoNode if that is not known.
-  virtual NodeId server() const = 0;
+  virtual NodeId server() const { return kNoNode; }
 
  private:
   static absl::Status NoTransactions() {
-    return guest::NoEffect("this protocol has no transactions");
+    return NoEffect("this protocol has no transactions");
   }
 };
 

@@ -12,8 +12,11 @@ namespace {
 using reports::OpKind;
 
 constexpr Nanos kRetryPause = 100 * kMillisecond;
-constexpr int kFailuresMost = 20;
+// With long timeouts, a request gets fewer attempts.
+constexpr Nanos kMaxRetryTime = 60 * kSecond;
+constexpr std::uint64_t kWriteOnceEvery = 4;
 constexpr std::int64_t kFirstBalance = 100;
+constexpr char kPingKey[] = "ready";
 
 std::string Account(std::uint64_t number) {
   return absl::StrCat("account", number);
@@ -23,28 +26,30 @@ std::string Account(std::uint64_t number) {
 
 WorkloadClient::WorkloadClient(const Parts& parts)
     : parts_(parts),
-      workload_(parts.scenario->workload),
-      calls_(parts.run->calls()),
+      workload_(parts.testbed->scenario.workload),
+      calls_(*parts.calls),
       store_(*parts.store),
-      random_(parts.runtime->world()->seed(), Purpose("programs.client"),
+      state_(*parts.state),
+      random_(parts.testbed->world.seed(), Purpose("programs.client"),
               parts.recorded_as.value()) {}
 
 absl::Status WorkloadClient::Prepare() {
   parts_.runtime->Sleep(kRetryPause);
   WR_RETURN_IF_ERROR(store_.Prepare());
-  if (workload_.mix.put == 0) return store_.Get("ready", false).status();
-  return store_.Put("ready", "1");
+  if (workload_.mix.put == 0) return store_.Get(kPingKey, false).status();
+  return store_.Put(kPingKey, "1");
 }
 
-bool WorkloadClient::Succeeded(reports::OpIndex op,
-                               const absl::Status& status) {
-  if (status.ok()) return true;
-  if (guest::HadNoEffect(status)) {
+// ---- registers ----
+
+absl::Status WorkloadClient::Note(reports::OpIndex op,
+                                  const absl::Status& status) {
+  if (HadNoEffect(status)) {
     calls_.Failed(op, store_.server(), status.message());
-  } else {
+  } else if (!status.ok()) {
     calls_.Abandoned(op, status.message());
   }
-  return false;
+  return status;
 }
 
 absl::StatusOr<std::string> WorkloadClient::Get(const std::string& key,
@@ -52,30 +57,50 @@ absl::StatusOr<std::string> WorkloadClient::Get(const std::string& key,
   const auto op = calls_.Begin(parts_.recorded_as, OpKind::kGet, key);
   if (local) calls_.NoteLocalRead(op);
   absl::StatusOr<std::string> value = store_.Get(key, local);
-  if (Succeeded(op, value.status())) calls_.Read(op, store_.server(), *value);
+  if (Note(op, value.status()).ok()) calls_.Read(op, store_.server(), *value);
   return value;
 }
 
-void WorkloadClient::Put(const std::string& key) {
+absl::Status WorkloadClient::Put(const std::string& key) {
   const auto op = calls_.Begin(parts_.recorded_as, OpKind::kPut, key);
-  if (Succeeded(op, store_.Put(key, calls_.ValueOf(op)))) {
-    calls_.Written(op, store_.server());
-  }
+  WR_RETURN_IF_ERROR(Note(op, store_.Put(key, calls_.ValueOf(op))));
+  calls_.Written(op, store_.server());
+  return absl::OkStatus();
 }
 
-void WorkloadClient::CompareAndSet(const std::string& key) {
+// Does nothing if the key has no value yet.
+absl::Status WorkloadClient::CompareAndSet(const std::string& key) {
   const absl::StatusOr<std::string> old = Get(key, /*local=*/false);
-  if (!old.ok() || old->empty()) return;
+  if (!old.ok() || old->empty()) return old.status();
   const auto op = calls_.Begin(parts_.recorded_as, OpKind::kCas, key, *old);
   const absl::StatusOr<bool> set =
       store_.CompareAndSet(key, *old, calls_.ValueOf(op));
-  if (!Succeeded(op, set.status())) return;
-  *set ? calls_.Written(op, store_.server())
-       : calls_.Failed(op, store_.server(), kConflictError);
+  WR_RETURN_IF_ERROR(
+      Note(op, set.ok() && !*set ? NoEffect(kConflictError) : set.status()));
+  calls_.Written(op, store_.server());
+  return absl::OkStatus();
 }
 
+// Only a blind write destroys evidence. So after the load, half of the other
+// calls still use the old keys.
+std::string WorkloadClient::NextRegister(bool blind_write) {
+  const std::uint64_t number = random_.Below(workload_.keys.count);
+  const Testbed& testbed = *parts_.testbed;
+  if (testbed.world.scenario_now() >= testbed.scenario.run.length) {
+    const bool fresh = blind_write || random_.Below(2) == 0;
+    return absl::StrCat(fresh ? "f" : "k", number);
+  }
+  if (blind_write && ++state_.puts % kWriteOnceEvery == 0) {
+    return absl::StrCat("w", state_.puts / kWriteOnceEvery);
+  }
+  return absl::StrCat("k", number);
+}
+
+// ---- transactions ----
+
 ListTransaction WorkloadClient::NewTransaction() {
-  return {parts_.run, &store_, &parts_.state->order, parts_.recorded_as};
+  return {&calls_, &parts_.testbed->assertions, &store_, &state_.order,
+          parts_.recorded_as};
 }
 
 // All transactions use their keys in ascending order, so none can deadlock.
@@ -87,7 +112,7 @@ void WorkloadClient::UseLists() {
   ListTransaction txn = NewTransaction();
   for (const std::uint64_t number : numbers) {
     const std::string key = absl::StrCat("list", number);
-    parts_.state->lists.insert(key);
+    state_.lists.insert(key);
     const std::uint64_t use = random_.Below(5);  // read, both, or append
     if (use <= 2) txn.Read(key, 0);
     if (use >= 2) txn.Append(key, 0);
@@ -96,7 +121,7 @@ void WorkloadClient::UseLists() {
 }
 
 void WorkloadClient::Transfer() {
-  if (random_.Below(4) == 0) return ReadAccounts().IgnoreError();
+  if (random_.Below(4) == 0) return ReadAccounts().Commit().IgnoreError();
   const std::uint64_t high = 1 + random_.Below(workload_.accounts - 1);
   const std::uint64_t low = random_.Below(high);
   const std::int64_t wanted = random_.Between(0, 20) - 10;
@@ -109,13 +134,13 @@ void WorkloadClient::Transfer() {
   txn.Commit().IgnoreError();
 }
 
-absl::Status WorkloadClient::ReadAccounts() {
+ListTransaction WorkloadClient::ReadAccounts() {
   ListTransaction txn = NewTransaction();
   for (std::uint32_t i = 0; i < workload_.accounts; ++i) {
     txn.Read(Account(i), kFirstBalance);
   }
   txn.ExpectSum(kFirstBalance * workload_.accounts);
-  return txn.Commit();
+  return txn;
 }
 
 void WorkloadClient::CallNext() {
@@ -127,42 +152,120 @@ void WorkloadClient::CallNext() {
   if (kind >= of_registers) {
     return kind < of_registers + mix.multi ? UseLists() : Transfer();
   }
-  const std::string key =
-      absl::StrCat("k", random_.Below(workload_.keys.count));
-  parts_.state->registers.insert(key);
+  const bool put = kind >= mix.get && kind < mix.get + mix.put;
+  const std::string key = NextRegister(put);
+  state_.registers.insert(key);
   if (kind < mix.get) {
     Get(key, workload_.levels.read.kind == ReadLevelSpec::Kind::kLocal)
         .IgnoreError();
-  } else if (kind < mix.get + mix.put) {
-    Put(key);
   } else {
-    CompareAndSet(key);
+    (put ? Put(key) : CompareAndSet(key)).IgnoreError();
   }
 }
 
-absl::Status WorkloadClient::ReadAll() {
-  const auto persist = [this](absl::FunctionRef<absl::Status()> read) {
-    absl::Status status = read();
-    for (int failures = 1; !status.ok() && failures < kFailuresMost;
-         ++failures) {
-      parts_.runtime->Sleep(kRetryPause);
-      status = read();
+// ---- before and after the load ----
+
+auto WorkloadClient::Retry(Request request, Slice key, int attempts,
+                           absl::FunctionRef<absl::Status()> send)
+    -> std::optional<Failure> {
+  const World& world = parts_.testbed->world;
+  const Nanos began = world.now();
+  for (int attempt = 1;; ++attempt) {
+    const absl::Status status = send();
+    ++progress_;
+    if (status.ok()) return std::nullopt;
+    const Nanos waited = world.now() - began;
+    if (attempt == attempts || waited >= kMaxRetryTime) {
+      return Failure{{.stream = {.request = request},
+                      .waited = waited,
+                      .error = std::string(status.message()),
+                      .key = std::string(key)},
+                     HadNoEffect(status)};
     }
-    if (status.ok() || !status.message().empty()) return status;
-    return absl::UnknownError("no answer");
-  };
-  for (const std::string& key : parts_.state->registers) {
-    WR_RETURN_IF_ERROR(persist([&] { return Get(key, false).status(); }));
+    parts_.runtime->Sleep(kRetryPause);
   }
-  for (const std::string& key : parts_.state->lists) {
-    WR_RETURN_IF_ERROR(persist([&] {
+}
+
+auto WorkloadClient::Ping(Request request, int attempts)
+    -> std::optional<Failure> {
+  return Retry(request, "", attempts, [&] {
+    return request == Request::kGet ? store_.Get(kPingKey, false).status()
+                                    : store_.Put(kPingKey, "1");
+  });
+}
+
+auto WorkloadClient::WriteOnce(const std::string& key, int attempts)
+    -> std::optional<Failure> {
+  state_.registers.insert(key);
+  return Retry(Request::kPut, key, attempts, [&] { return Put(key); });
+}
+
+// The final versions show which acknowledged transactions were lost.
+absl::Status WorkloadClient::CommitFinalRead(ListTransaction txn) {
+  WR_RETURN_IF_ERROR(txn.Commit());
+  for (const reports::TxnAccess& access : txn.accesses()) {
+    parts_.testbed->result.txn_versions[access.key] = access.seen;
+  }
+  return absl::OkStatus();
+}
+
+auto WorkloadClient::ReadAll(StringMap<std::string>* values)
+    -> std::optional<Failure> {
+  for (const std::string& key : state_.registers) {
+    auto failure = Retry(Request::kGet, key, kMaxAttempts, [&] {
+      const absl::StatusOr<std::string> value = Get(key, /*local=*/false);
+      if (value.ok()) (*values)[key] = *value;
+      return value.status();
+    });
+    if (failure) return failure;
+  }
+  for (const std::string& key : state_.lists) {
+    auto failure = Retry(Request::kTransaction, key, kMaxAttempts, [&] {
       ListTransaction txn = NewTransaction();
       txn.Read(key, 0);
-      return txn.Commit();
-    }));
+      return CommitFinalRead(std::move(txn));
+    });
+    if (failure) return failure;
   }
-  if (workload_.mix.transfer == 0) return absl::OkStatus();
-  return persist([this] { return ReadAccounts(); });
+  if (workload_.mix.transfer == 0) return std::nullopt;
+  return Retry(Request::kTransaction, "", kMaxAttempts,
+               [this] { return CommitFinalRead(ReadAccounts()); });
+}
+
+// Nobody else writes now, so even a compare-and-set must succeed. The last read
+// lets the checkers see whether the writes took effect.
+auto WorkloadClient::RewriteRegister(const std::string& key)
+    -> std::optional<Failure> {
+  auto failure =
+      Retry(Request::kPut, key, kMaxAttempts, [&] { return Put(key); });
+  if (!failure && workload_.mix.cas > 0) {
+    failure = Retry(Request::kCas, key, kMaxAttempts,
+                    [&] { return CompareAndSet(key); });
+  }
+  if (failure) return failure;
+  return Retry(Request::kGet, key, kMaxAttempts,
+               [&] { return Get(key, /*local=*/false).status(); });
+}
+
+auto WorkloadClient::RewriteAll() -> std::optional<Failure> {
+  for (const std::string& key : state_.registers) {
+    if (workload_.mix.put == 0 || key[0] != 'k') continue;
+    if (auto failure = RewriteRegister(key)) return failure;
+  }
+  // These appends are not recorded, because the final versions are fixed.
+  StringSet lists = state_.lists;
+  for (std::uint32_t i = 0; i < workload_.accounts; ++i) {
+    if (workload_.mix.transfer > 0) lists.insert(Account(i));
+  }
+  for (const std::string& key : lists) {
+    auto failure = Retry(Request::kTransaction, key, kMaxAttempts, [&] {
+      WR_RETURN_IF_ERROR(store_.Begin());
+      WR_RETURN_IF_ERROR(store_.Append(key, " v0:0").status());
+      return store_.Commit();
+    });
+    if (failure) return failure;
+  }
+  return std::nullopt;
 }
 
 }  // namespace wringer::sim

@@ -1,12 +1,23 @@
-// A client that draws the operations of [workload], asks a Store for them, and
-// records what it sees. Registers ("k3"), lists ("list3") and accounts
-// ("account3") are separate keys.
+// One client of a StoreWorkload: it generates the operations of [workload],
+// sends them through a Store, and records what it sees.
+//
+// Registers, lists ("list3") and accounts ("account3") are separate keys. A
+// lost write must stay visible until the final reads, so there are three kinds
+// of registers:
+//
+//   k3    the keys of the load, which clients contend for
+//   w17   written once: every fourth put of the load goes to a new such key
+//   f3    a fresh copy of the key space, which takes all puts after the load
 #ifndef WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
 #define WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
 
+#include <map>
+#include <optional>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "engine/base/random.h"
+#include "sim/harness/deployment.h"
 #include "sim/harness/workloads/list_transaction.h"
 
 namespace wringer::sim {
@@ -16,6 +27,7 @@ struct WorkloadState {
   StringSet registers;  // the keys that were used
   StringSet lists;
   ListOrder order;
+  std::uint64_t puts = 0;
 };
 
 // Every function may yield, and must run on a fiber of `runtime`.
@@ -23,39 +35,63 @@ class WorkloadClient {
  public:
   // All must outlive the client.
   struct Parts {
-    const Scenario* scenario = nullptr;
-    BlackBox* run = nullptr;
+    Testbed* testbed = nullptr;
+    CallRecorder* calls = nullptr;
     NodeRuntime* runtime = nullptr;
     Store* store = nullptr;
     WorkloadState* state = nullptr;
     NodeId recorded_as{};
   };
+  // A request that failed in every attempt.
+  struct Failure {
+    Unanswered request;
+    bool refused = false;  // the last attempt certainly had no effect
+  };
+  static constexpr int kMaxAttempts = 20;
+
   explicit WorkloadClient(const Parts& parts);
 
-  // After a pause, prepares the store and tries a write. Records nothing.
+  // Prepares the store and tries a first request. Records nothing.
   absl::Status Prepare();
   // Waits as workload.pace says, and makes one operation of workload.mix.
   void CallNext();
-  // Reads every key that was used. After several failures in a row, it gives up
-  // and returns the last.
-  absl::Status ReadAll();
+
+  // ---- these retry each request, and return the first that never succeeds
+  // ---- Reads or writes a key that the workload does not use. Records nothing.
+  std::optional<Failure> Ping(Request request, int attempts);
+  // Writes a register that nobody else writes.
+  std::optional<Failure> WriteOnce(const std::string& key, int attempts);
+  // Reads every key that was used. Adds the values of registers to `values`.
+  std::optional<Failure> ReadAll(StringMap<std::string>* values);
+  // Changes every key of the load, with each kind of request in workload.mix.
+  std::optional<Failure> RewriteAll();
+
+  // How many requests have returned, recorded or not.
+  std::uint64_t progress() const { return progress_; }
 
  private:
+  std::optional<Failure> Retry(Request request, Slice key, int attempts,
+                               absl::FunctionRef<absl::Status()> send);
+  std::string NextRegister(bool blind_write);
   absl::StatusOr<std::string> Get(const std::string& key, bool local);
-  void Put(const std::string& key);
-  void CompareAndSet(const std::string& key);
-  // Returns false after it has recorded the error.
-  bool Succeeded(reports::OpIndex op, const absl::Status& status);
+  absl::Status Put(const std::string& key);
+  absl::Status CompareAndSet(const std::string& key);
+  // Records a failure of the operation, and returns `status`.
+  absl::Status Note(reports::OpIndex op, const absl::Status& status);
   ListTransaction NewTransaction();
   void UseLists();
   void Transfer();
-  absl::Status ReadAccounts();
+  ListTransaction ReadAccounts();
+  absl::Status CommitFinalRead(ListTransaction txn);
+  std::optional<Failure> RewriteRegister(const std::string& key);
 
   const Parts parts_;
   const WorkloadSpec& workload_;
   CallRecorder& calls_;
   Store& store_;
+  WorkloadState& state_;
   RandomStream random_;
+  std::uint64_t progress_ = 0;
 };
 
 }  // namespace wringer::sim

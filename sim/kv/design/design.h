@@ -160,7 +160,10 @@ class Design {
   // model's timers (for elections, failovers, hints, anti-entropy).
   virtual Nanos RepairTime(const Scenario& s) const = 0;
   // The part of RepairTime for which the cluster may also answer no request.
-  virtual Nanos FailoverTime(const Scenario& s) const { return RepairTime(s); }
+  // `stalls`: the leader may be alive but unable to work, as with a hung disk.
+  virtual Nanos FailoverTime(const Scenario& s, bool /*stalls*/) const {
+    return RepairTime(s);
+  }
   // True if the cluster still serves when all nodes with state.IsLost() fail
   // permanently.
   virtual bool CanSpareLost(const Scenario& s,

@@ -535,9 +535,13 @@ class PrimaryBackup final : public Design {
   // ---- when the cluster must recover ----
 
   Nanos RepairTime(const Scenario& s) const override {
+    return FailoverTime(s, /*stalls=*/true);
+  }
+
+  Nanos FailoverTime(const Scenario& s, bool stalls) const override {
     const PrimaryBackupOptions& pb = OptionsOf(s);
     // A primary whose disk hangs gives up its leadership after ten timeouts.
-    return 10 * pb.failover_timeout +
+    return (stalls ? 10 * pb.failover_timeout : 0) +
            2 * (FailoverTimeoutOf(s).wait + pb.lease + pb.degrade_after);
   }
 

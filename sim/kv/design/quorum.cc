@@ -371,7 +371,7 @@ class Quorum final : public Design {
   }
 
   // Nodes serve as soon as they notice that the others answer again.
-  Nanos FailoverTime(const Scenario& s) const override {
+  Nanos FailoverTime(const Scenario& s, bool) const override {
     return 4 * kSecond + 2 * Kv(s).replication.quorum.request_timeout;
   }
 

@@ -267,6 +267,11 @@ class Raft final : public Design {
     return 14 * Kv(s).replication.raft.election.high;
   }
 
+  Nanos FailoverTime(const Scenario& s, bool stalls) const override {
+    // One timeout to notice a dead leader, and split votes.
+    return stalls ? RepairTime(s) : 5 * Kv(s).replication.raft.election.high;
+  }
+
   // The nodes that are left must be a majority of every set of voters that some
   // replica has in its log.
   bool CanSpareLost(const Scenario& s,

@@ -14,48 +14,25 @@
 namespace wringer::sim {
 namespace {
 
-// How often the state of the nodes is read while the faults stay the same.
-constexpr Nanos kReadEvery = 100 * kMillisecond;
-
 std::optional<Waiver> WaiverIn(const std::optional<Waived>& waived) {
   return waived ? std::optional(waived->waiver) : std::nullopt;
 }
 
 }  // namespace
 
-void RequiredService::Look() {
-  const Nanos now = cluster_->world().scenario_now();
-  if (!periods_.empty()) periods_.back().time.to_ns = now;
-  const bool changed =
-      std::exchange(changes_, driver_->changes()) != driver_->changes();
-  if (changed) ReadLedger(now);
-  if (!changed && now < next_look_) return;
+ServiceRequirement DesignRequirement::At(const FaultState& faults) {
+  if (faults.changed) ReadLedger();
   const bool moved = NoteMove();
-  if (changed || moved) catch_up_.SetGoals();
-  next_look_ = now + kReadEvery;
+  if (faults.changed || moved) catch_up_.SetGoals();
   catch_up_.Look();
-  Period period = PeriodAt(now);
-  if (changed || moved || periods_.empty() ||
-      period.waivers != periods_.back().waivers) {
-    periods_.push_back(std::move(period));
-    return;
-  }
-  periods_.back().catching_up = period.catching_up;
-  Nanos& recovery_time = periods_.back().recovery_time;
-  recovery_time = std::max(recovery_time, period.recovery_time);
-}
-
-void RequiredService::NoteRestart() {
-  const Nanos now = cluster_->world().scenario_now();
-  calm_since_ = std::max(calm_since_, now);
-  catch_up_.SetGoals();
-  periods_.back().time.to_ns = now;
-  periods_.push_back(PeriodAt(now));
+  ServiceRequirement required = Requirement(faults);
+  required.restarts_clock = moved;
+  return required;
 }
 
 // The moves that faults have ordered wait for each other in the directory. So
 // such a fault ends only when its shard has the new owner.
-bool RequiredService::NoteMove() {
+bool DesignRequirement::NoteMove() {
   const ShardEpoch epoch = cluster_->table().epoch();
   if (std::exchange(epoch_, epoch) == epoch || moves_ended_ == moves_ordered_) {
     return false;
@@ -64,32 +41,30 @@ bool RequiredService::NoteMove() {
   return true;
 }
 
-void RequiredService::ReadLedger(Nanos now) {
+void DesignRequirement::ReadLedger() {
   const Ledger& ledger = driver_->Audit();
   core_->NoteFaults(ledger);
-  calm_since_ = std::max(calm_since_, now);
   moves_ordered_ = 0;
   for (const LedgerEntry& entry : ledger.entries()) {
     moves_ordered_ +=
         entry.fired && (entry.fault.kind == FaultKind::kMoveShard ||
                         entry.fault.kind == FaultKind::kMergeShard);
     silent_loss_ |= entry.effect.silent_losses > 0;
-    if (entry.ended_at < 0) continue;
-    calm_since_ =
-        std::max(calm_since_, entry.ended_at + entry.effect.lasted_longer);
   }
 }
 
-std::optional<Waiver> RequiredService::CommonWaiver(Nanos now) const {
+std::optional<Waiver> DesignRequirement::CommonWaiver(
+    const FaultState& faults) const {
+  const Nanos now = faults.now;
   if (core_->OnlyCopyIsDamaged()) return Waiver::kDamagedDisk;
   if (silent_loss_) return Waiver::kSilentLoss;
-  if (now < calm_since_) return Waiver::kGrayFailure;
+  if (now < faults.calm_since) return Waiver::kGrayFailure;
   // After the load, a burst is a part of what the control run must carry, too.
   if (now < scenario_.run.length && load_.InBurst(now)) return Waiver::kBurst;
   return std::nullopt;
 }
 
-Trouble RequiredService::TroubleOf(const client::GroupNodes& group) const {
+Trouble DesignRequirement::TroubleOf(const client::GroupNodes& group) const {
   std::vector<NodeId> servers;
   std::set<NodeId> down;
   NodeId leader;
@@ -118,8 +93,9 @@ Trouble RequiredService::TroubleOf(const client::GroupNodes& group) const {
   return FindTrouble(servers, down, leader, driver_->InForce());
 }
 
-auto RequiredService::WaiversOf(const client::GroupNodes& group,
-                                const Trouble& trouble) const -> GroupWaivers {
+auto DesignRequirement::WaiversOf(const client::GroupNodes& group,
+                                  const Trouble& trouble) const
+    -> GroupWaivers {
   const auto both = [](Waiver waiver) { return GroupWaivers{waiver, waiver}; };
   if (trouble.clients) return both(Waiver::kClientsCutOff);
   const ClusterWithout state(cluster_, &group, &trouble.nodes);
@@ -142,7 +118,7 @@ auto RequiredService::WaiversOf(const client::GroupNodes& group,
           WaiverIn(WhyGroupCannotAnswer(scenario_, state, /*reads=*/true))};
 }
 
-bool RequiredService::WaitsForUpgrade() const {
+bool DesignRequirement::WaitsForUpgrade() const {
   if (!Kv(scenario_.cluster).upgrade || !scenario_.workload.newest)
     return false;
   const auto waived_upgrade = [](const BackgroundWork& work) {
@@ -153,13 +129,16 @@ bool RequiredService::WaitsForUpgrade() const {
          !driver_->InForce().empty();
 }
 
-Period RequiredService::PeriodAt(Nanos now) const {
+ServiceRequirement DesignRequirement::Requirement(
+    const FaultState& faults) const {
   std::map<GroupId, GroupWaivers> groups;
   std::set<NodeId> silent;
   bool catching_up = false;
-  const std::optional<Waiver> common = CommonWaiver(now);
+  bool stalls = false;
+  const std::optional<Waiver> common = CommonWaiver(faults);
   for (const client::GroupNodes& group : cluster_->all_groups()) {
     Trouble trouble = TroubleOf(group);
+    stalls |= !trouble.gray.empty();
     silent.insert(trouble.nodes.begin(), trouble.nodes.end());
     GroupWaivers own = WaiversOf(group, trouble);
     if (auto behind = catch_up_.NodesOf(group.group);
@@ -173,6 +152,9 @@ Period RequiredService::PeriodAt(Nanos now) const {
   }
   std::optional<Waiver> any;
   for (const auto& [id, group] : groups) any = any ? any : group.reads;
+  for (const ResolvedFault* fault : driver_->InForce()) {
+    stalls |= InfoOf(fault->pinned.kind).causes == NodeState::kMayHang;
+  }
   // A shard is frozen while it moves, and clients need the directory.
   const bool moves =
       cluster_->MovesShards() && (any || !driver_->InForce().empty());
@@ -183,11 +165,11 @@ Period RequiredService::PeriodAt(Nanos now) const {
   const bool in_order = any && scenario_.workload.through == ClientPath::kResp;
   if (moves || lost_way || in_order) other = Waiver::kNeedsOtherGroup;
   std::optional<Waiver> spanning = any ? any : other;
-  Period period{{now, now}, RecoveryTimeOf(scenario_, silent.size())};
-  period.catching_up = catching_up;
+  ServiceRequirement required{RecoveryTimeOf(scenario_, silent.size(), stalls)};
+  required.catching_up = catching_up;
   const auto waive = [&](std::uint32_t group, Request request,
                          std::optional<Waiver> waiver) {
-    if (waiver) period.waivers.emplace(Stream{group, request}, *waiver);
+    if (waiver) required.waivers.emplace(Stream{group, request}, *waiver);
   };
   waive(0, Request::kScan, spanning);
   if (!spanning && WaitsForUpgrade()) spanning = Waiver::kOldNodes;
@@ -202,7 +184,7 @@ Period RequiredService::PeriodAt(Nanos now) const {
     waive(number, Request::kGet, own.reads ? own.reads : other);
     waive(number, Request::kTransaction, spanning);
   }
-  return period;
+  return required;
 }
 
 }  // namespace wringer::sim

@@ -95,10 +95,11 @@ Nanos RepairTimeOf(const Scenario& scenario) {
                   DesignOf(scenario).RepairTime(scenario));
 }
 
-Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent) {
+Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent,
+                     bool stalls) {
   constexpr Nanos kLeast = 2 * kSecond;  // to reconnect and open sessions
   const WorkloadSpec& workload = scenario.workload;
-  return std::max(kLeast, DesignOf(scenario).FailoverTime(scenario)) +
+  return std::max(kLeast, DesignOf(scenario).FailoverTime(scenario, stalls)) +
          static_cast<Nanos>(silent + 1) *
              (workload.timeout + workload.backoff.high);
 }
@@ -124,6 +125,7 @@ Backlog BacklogOf(const Recoverability& core, const Cluster& cluster) {
                   .at = cluster.now()};
   backlog.finishing = backlog.open == 0 && !cluster.ClientsIdle();
   for (const SimNode* node : core.Core()) {
+    backlog.cpu_time += node->runtime().busy_until() - backlog.at;
     backlog.disk_time += node->disk().device().queue_time().Until(backlog.at);
   }
   for (const NodeId node : cluster.Replicas()) {
@@ -156,6 +158,7 @@ bool IsBusy(const Backlog& before, const Backlog& now) {
          now.executed > before.executed + kManyEntries ||
          now.logged > before.logged + kManyEntries ||
          now.received > before.received || now.returned > before.returned ||
+         now.cpu_time + kSecond < before.cpu_time ||
          (before.waiting > kLongQueue && now.waiting < before.waiting);
 }
 

@@ -33,8 +33,10 @@ inline constexpr int kMostSettlesOfBusyDisks = 30;
 
 // How long operations may fail although the design has the nodes that it needs:
 // its failover time, and the client's timeout for one attempt at each of the
-// `silent` nodes and one more.
-Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent);
+// `silent` nodes and one more. `stalls`: a fault may keep a leader alive
+// without letting it work, which takes longer to notice.
+Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent,
+                     bool stalls = false);
 
 // How long a healed cluster may need until all values with a time to live are
 // deleted. `elapsed`: as above.
@@ -48,6 +50,7 @@ struct Backlog {
   std::uint64_t repaired = 0;  // newer versions that owners of keys received
   std::uint64_t returned = 0;  // operations that ended, even by a timeout
   std::uint64_t waiting = 0;   // messages that wait for a busy node
+  Nanos cpu_time = 0;          // work that the CPUs of all nodes have yet to do
   std::uint64_t open = 0;      // operations without an answer
   // All operations have ended, but a client is still finishing a transaction or
   // creating an index. The client may pause for seconds between its attempts.

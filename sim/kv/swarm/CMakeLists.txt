@@ -5,7 +5,6 @@ wringer_library(
   SOURCES
     draw_design.cc
     draw_faults.cc
-    draw_moments.cc
     draw_shards.cc
     draw_situations.cc
     draw_world.cc
@@ -17,5 +16,5 @@ wringer_library(
     stage_races.cc
     swarm.cc
   HEADERS draws.h
-  DEPS engine_base sim_design sim_scenario
+  DEPS engine_base sim_design sim_nemesis sim_scenario
   PRIVATE_DEPS absl::strings)

@@ -1,10 +1,6 @@
-// Draws the faults of a swarm run: which families are active, how often and
-// how long.
-//
-// For most families this file sets only weights and ranges; the nemesis draws
-// the faults themselves from the seed of the run. Disk damage and membership
-// changes consist of several faults on one node, so this file writes them into
-// the timeline.
+// Draws the faults of a swarm run: those of the shared nemesis
+// (sim/harness/nemesis), and those that need knowledge of our database, which
+// are disk damage and membership changes.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -14,100 +10,9 @@
 #include "sim/kv/design/design.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
-#include "sim/scenario/random_kinds.h"
 
 namespace wringer::sim::swarm {
 namespace {
-
-// A family is a set of related fault kinds, such as all clock faults. This
-// class draws whether the family is active, then the values of each kind.
-class Family {
- public:
-  Family(std::uint64_t seed, SwarmGroup group, std::uint32_t percent)
-      : draw_(seed, group), on_(draw_.Percent(percent)) {}
-
-  bool on() const { return on_; }
-  Draw& draw() { return draw_; }
-  // Draws weight and duration of one kind. A quarter of the kinds stay off.
-  void Kind(Nanos shortest, Nanos longest, RandomFault* kind) {
-    const bool wanted = draw_.Percent(75);
-    const std::uint32_t weight = draw_.Count(1, 5);
-    const Nanos low = draw_.Between(shortest, longest);
-    const Nanos high = draw_.Between(low, longest);
-    kind->weight = on_ && wanted ? weight : 0;
-    kind->duration = {low, high};
-  }
-
- private:
-  Draw draw_;
-  bool on_;
-};
-
-void DrawPace(std::uint64_t seed, const SwarmOptions& options,
-              RandomFaultsSpec* random) {
-  Draw draw(seed, SwarmGroup::kRun, 1);
-  random->from = kQuiet;
-  const Nanos low = draw.Between(1, 30) * 10 * kMillisecond;
-  random->gap = {low, low * draw.Between(2, 6)};
-  random->at_most.partitions = options.beyond ? 2 : 1;
-  random->at_most.wiped = options.beyond ? 2 : 1;
-  // Let random faults overlap the faults of the timeline. ReconcileFaults
-  // removes the combinations that a design need not survive.
-  random->at_most.with_timeline = false;
-  random->config = draw.Count(0, 40) * 10'000;
-}
-
-void DrawProcess(std::uint64_t seed, RandomFaultsSpec* random) {
-  Family family(seed, SwarmGroup::kProcessFaults, 75);
-  family.Kind(5 * kMillisecond, 1500 * kMillisecond, &random->crash);
-  family.Kind(5 * kMillisecond, 1500 * kMillisecond, &random->power_loss);
-  family.Kind(5 * kMillisecond, 1000 * kMillisecond, &random->pause);
-  constexpr Ppm kKept[] = {0, 200'000, 500'000, 900'000};
-  random->power_loss.keep = family.draw().Of(kKept);
-}
-
-void DrawOsCrashes(std::uint64_t seed, RandomFaultsSpec* random) {
-  Draw draw(seed, SwarmGroup::kProcessFaults, 1);
-  const bool on = draw.Percent(25);
-  random->os_crash.duration = {5 * kMillisecond,
-                               draw.Between(1, 15) * 100 * kMillisecond};
-  random->os_crash.keep = draw.Count(0, 9) * 100'000;
-  random->os_crash.weight = on ? draw.Count(1, 5) : 0;
-}
-
-void DrawNetworkFaults(std::uint64_t seed, RandomFaultsSpec* random) {
-  Family family(seed, SwarmGroup::kNetworkFaults, 70);
-  family.Kind(20 * kMillisecond, 2 * kSecond, &random->partition);
-  family.Kind(20 * kMillisecond, 1500 * kMillisecond, &random->link);
-  Draw& draw = family.draw();
-  random->link.delay = {0, draw.Between(1, 200) * kMillisecond, 0};
-  random->link.loss = draw.Count(0, 30) * 10'000;
-  random->link.duplicate = draw.Count(0, 30) * 10'000;
-  random->link.hold = draw.Count(0, 8) * 100'000;
-}
-
-void DrawClockFaults(std::uint64_t seed, bool beyond,
-                     RandomFaultsSpec* random) {
-  Family family(seed, SwarmGroup::kClockFaults, 45);
-  family.Kind(100 * kMillisecond, 2 * kSecond, &random->clock_step);
-  family.Kind(100 * kMillisecond, 2 * kSecond, &random->clock_drift);
-  family.Kind(50 * kMillisecond, 1 * kSecond, &random->clock_freeze);
-  const Nanos by = family.draw().Between(1, 100) * 20 * kMillisecond;
-  random->clock_step.by = {-by, by};
-  // A step has no duration.
-  random->clock_step.duration = RandomFault{}.duration;
-  const std::int64_t rate = family.draw().Between(50, 1000);
-  random->clock_drift.rate = {-rate, rate};
-  if (beyond) random->clock_drift.rate = {-100 * rate, 100 * rate};
-}
-
-void DrawHangs(std::uint64_t seed, RandomFaultsSpec* random) {
-  Draw draw(seed, SwarmGroup::kDiskFaults, 1);
-  const bool on = draw.Percent(15);
-  random->io_hang.duration = {100 * kMillisecond,
-                              draw.Between(2, 30) * 100 * kMillisecond};
-  random->io_hang.weight = on ? draw.Count(1, 3) : 0;
-}
 
 // Called only with SwarmOptions::beyond, which allows damage to several disks.
 void DrawRandomDamage(std::uint64_t seed, RandomFaultsSpec* random) {
@@ -120,27 +25,6 @@ void DrawRandomDamage(std::uint64_t seed, RandomFaultsSpec* random) {
   const bool restores = others.Percent(10);
   random->ignored_sync.weight = ignores ? others.Count(1, 3) : 0;
   random->old_disk.weight = restores ? 1 : 0;
-}
-
-// In some runs, I/O errors hit only changes of file names and directory syncs.
-// In some others, they hit only the write-back of the page cache.
-void DrawCallsThatFail(std::uint64_t seed, RandomIoError* error) {
-  Draw draw(seed, SwarmGroup::kDiskFaults, 2);
-  if (draw.Percent(20)) {
-    error->on = IoCalls{.names = true};
-  } else if (draw.Percent(25)) {
-    error->on = IoCalls{.write_back = true};
-  }
-}
-
-void DrawDiskFaults(std::uint64_t seed, RandomFaultsSpec* random) {
-  Family family(seed, SwarmGroup::kDiskFaults, 40);
-  family.Kind(50 * kMillisecond, 1 * kSecond, &random->slow_disk);
-  family.Kind(20 * kMillisecond, 500 * kMillisecond, &random->io_error);
-  family.Kind(50 * kMillisecond, 500 * kMillisecond, &random->disk_full);
-  random->slow_disk.factor = {2, family.draw().Count(2, 200)};
-  DrawHangs(seed, random);
-  DrawCallsThatFail(seed, &random->io_error);
 }
 
 FaultSpec At(std::string id, FaultKind kind, NodeId node, Nanos at) {
@@ -270,7 +154,7 @@ void AskNewLeader(Draw* draw, FaultSpec* change) {
 // often hits the leader, which carries out the change.
 void DrawFollower(Draw* draw, const FaultSpec& change, Scenario* s) {
   const bool on = draw->Percent(50);
-  FaultSpec fault = FailureBehind(draw, change.id, *s);
+  FaultSpec fault = FailureBehind(draw, change.id, FactsOf(*s), *s);
   if (on) s->faults.timeline.push_back(std::move(fault));
 }
 
@@ -409,23 +293,27 @@ void DrawDamageAlone(std::uint64_t seed, const FaultOrigins& origins,
 
 }  // namespace
 
-void SilenceNemesis(Scenario* s) {
-  for (const auto& [kind, fault] : RandomKindsOf(&*s->faults.random)) {
-    fault->weight = 0;
-  }
+NemesisFacts FactsOf(const Scenario& s) {
+  const Design& design = DesignOf(s);
+  // The failover time, and an attempt of a client at each silent node.
+  const Nanos attempt = s.workload.timeout + s.workload.backoff.high;
+  const Nanos failover =
+      std::max(design.FailoverTime(s, /*stalls=*/true), 2 * kSecond);
+  return {.has_leader = design.facts().has_leader,
+          .leader_changes = design.facts().leader_changes,
+          .several_groups = Kv(s.cluster).groups > 1,
+          .has_marks = true,
+          .counts_from_random_time = false,
+          .tolerates_bad_hardware = true,
+          .tolerates_one_way_links = design.WithstandsOneWayLinks(s),
+          .long_fault = (failover + 3 * attempt) * 3 / 2 + 2 * kSecond};
 }
 
 FaultOrigins DrawFaults(std::uint64_t seed, const SwarmOptions& options,
                         const Feature& feature, Scenario* scenario) {
-  RandomFaultsSpec random;
-  DrawPace(seed, options, &random);
-  DrawProcess(seed, &random);
-  DrawOsCrashes(seed, &random);
-  DrawNetworkFaults(seed, &random);
-  DrawClockFaults(seed, options.beyond, &random);
-  DrawDiskFaults(seed, &random);
-  if (options.beyond) DrawRandomDamage(seed, &random);
-  scenario->faults.random = random;
+  const NemesisFacts facts = FactsOf(*scenario);
+  scenario->faults.random = DrawFamilies(seed, facts, options.beyond);
+  if (options.beyond) DrawRandomDamage(seed, &*scenario->faults.random);
   FaultOrigins origins;
   // The user may have chosen a model or a cluster that lacks the feature.
   if (feature.stage_faults != nullptr && scenario->cluster.nodes >= 3 &&
@@ -442,7 +330,8 @@ FaultOrigins DrawFaults(std::uint64_t seed, const SwarmOptions& options,
   DrawMembership(seed, scenario);
   DrawJointChanges(seed, scenario);
   DrawGrants(seed, scenario);
-  DrawMoments(seed, scenario, &origins);
+  DrawMoments(seed, facts, scenario);
+  DrawSituations(seed, scenario, &origins);
   DrawShards(seed, scenario, &origins);
   DrawDamageAlone(seed, origins, scenario);
   return origins;

@@ -49,26 +49,6 @@
 
 namespace wringer::sim::swarm {
 
-FaultSpec Instant(const std::string& name, FaultKind kind) {
-  FaultSpec fault;
-  fault.id = absl::StrCat(kMomentPrefix, name);
-  fault.kind = kind;
-  return fault;
-}
-
-FaultSpec Fault(const std::string& name, FaultKind kind, Nanos length) {
-  FaultSpec fault = Instant(name, kind);
-  fault.duration = NanosRange{length, length};
-  return fault;
-}
-
-void Follows(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
-             FaultSpec* fault) {
-  fault->trigger.kind = kind;
-  fault->trigger.fault = first.id;
-  fault->trigger.after = after;
-}
-
 namespace {
 
 void AddLateAnswers(Draw draw, Scenario* s) {
@@ -493,7 +473,7 @@ void DrawRollbackJournal(Draw draw, Scenario* s) {
 
 struct Situation {
   void (*draw)(Draw, Scenario*);
-  // The number of its random stream. draw_moments.cc uses the lower numbers.
+  // The number of its random stream. The nemesis uses the lower numbers.
   std::uint64_t stream;
   Origin origin = Origin::kOther;
 };

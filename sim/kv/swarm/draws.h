@@ -13,16 +13,12 @@
 #include <vector>
 
 #include "engine/base/random.h"
-#include "sim/harness/nemesis/chooser.h"
+#include "sim/harness/nemesis/faults.h"
 #include "sim/kv/swarm/features.h"
 #include "sim/kv/swarm/swarm.h"
 #include "sim/scenario/scenario.h"
 
 namespace wringer::sim::swarm {
-
-inline constexpr Nanos kQuiet = 300 * kMillisecond;  // before the first fault
-// Begins the ids of many faults. Ids are only for readers: see FaultOrigins.
-inline constexpr char kMomentPrefix[] = "swarm-moment-";
 
 // The draws whose faults Reconcile must tell apart from others.
 enum class Origin : std::uint8_t {
@@ -66,19 +62,6 @@ inline bool HasLargeState(const WorkloadSpec& workload) {
   return workload.preload && workload.keys.count >= 200;
 }
 
-// Draws the values of one SwarmGroup. `part` selects one of its random streams.
-// A new option should get its own part, so that the other draws do not change.
-class Draw : public Chooser {
- public:
-  Draw(std::uint64_t seed, SwarmGroup group, std::uint64_t part = 0)
-      : Chooser(
-            RandomStream(seed, Purpose("swarm"), std::uint64_t(group), part)) {}
-
-  // A random time for a fault between kQuiet and `last`. Returns `last` if it
-  // is below kQuiet.
-  Nanos Moment(Nanos last) { return Between(std::min(kQuiet, last), last); }
-};
-
 void DrawRun(std::uint64_t seed, RunSpec* run);
 CoreRule DrawCore(std::uint64_t seed);
 void DrawCluster(std::uint64_t seed, ClusterSpec* cluster);
@@ -120,24 +103,12 @@ FaultOrigins DrawFaults(std::uint64_t seed, const SwarmOptions& options,
                         const Feature& feature, Scenario* scenario);
 // The part of DrawFaults that concerns shards. REQUIRES: FitGroups was called.
 void DrawShards(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins);
-// The part of DrawFaults that draws faults which wait for an event.
-void DrawMoments(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins);
+// What the shared nemesis must know of the drawn design.
+NemesisFacts FactsOf(const Scenario& scenario);
 // The part of DrawFaults that draws combinations of faults, such as nodes that
 // fail one after another.
 void DrawSituations(std::uint64_t seed, Scenario* scenario,
                     FaultOrigins* origins);
-// Draws a failure of the leader or another node that follows right after the
-// fault `id`.
-FaultSpec FailureBehind(Draw* draw, const std::string& id, const Scenario& s);
-// A fault that lasts for `length`, and one that has no duration.
-FaultSpec Fault(const std::string& name, FaultKind kind, Nanos length);
-FaultSpec Instant(const std::string& name, FaultKind kind);
-// Triggers `fault` when `first` fires (kFault) or ends (kEnd), plus `after`.
-void Follows(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
-             FaultSpec* fault);
-// Turns off all random faults.
-void SilenceNemesis(Scenario* scenario);
-
 // The situations of Feature::stage_faults. tests/sim/cli/features_test.py names
 // the planted bugs that each of them exposes.
 inline Draw StageDraw(std::uint64_t seed) {
@@ -182,9 +153,6 @@ void Reconcile(const SwarmOptions& options, const FaultOrigins& origins,
 // The part of Reconcile that deals with faults.
 void ReconcileFaults(const SwarmOptions& options, const FaultOrigins& origins,
                      Scenario* scenario);
-// Removes faults that wait for a removed fault, or heal only removed faults.
-void DropDependents(std::vector<FaultSpec>* timeline);
-
 }  // namespace wringer::sim::swarm
 
 #endif  // WR_SIM_KV_SWARM_DRAWS_H_

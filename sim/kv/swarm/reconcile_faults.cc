@@ -365,18 +365,6 @@ void OneAbsence(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
 
 }  // namespace
 
-void DropDependents(std::vector<FaultSpec>* timeline) {
-  std::set<std::string> ids;
-  for (const FaultSpec& fault : *timeline) ids.insert(fault.id);
-  const auto removed = [&](const std::string& id) { return !ids.contains(id); };
-  const auto dropped = std::erase_if(*timeline, [&](const FaultSpec& fault) {
-    return (WaitsForFault(fault.trigger) && removed(fault.trigger.fault)) ||
-           (!fault.faults.empty() && absl::c_all_of(fault.faults, removed));
-  });
-  for (FaultSpec& heal : *timeline) std::erase_if(heal.faults, removed);
-  if (dropped > 0) DropDependents(timeline);
-}
-
 void ReconcileFaults(const SwarmOptions& options, const FaultOrigins& origins,
                      Scenario* s) {
   FitLinks(s);

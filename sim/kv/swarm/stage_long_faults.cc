@@ -1,8 +1,4 @@
 // Stages long runs with one fault that the design must survive.
-//
-// Short faults cannot show that a cluster stays available: the next fault comes
-// before the design's recovery time is over, and a cluster that is stuck gets
-// free when the fault ends. Here the fault outlasts the recovery time by far.
 #include <algorithm>
 #include <utility>
 
@@ -14,40 +10,6 @@ namespace wringer::sim::swarm {
 namespace {
 
 using Trigger = FaultTrigger::Kind;
-
-// Well beyond the time after which operations must succeed again: the failover
-// time, and an attempt of a client at each node that does not answer.
-Nanos LongTime(const Scenario& s) {
-  const Nanos attempt = s.workload.timeout + s.workload.backoff.high;
-  const Nanos failover = std::max(DesignOf(s).FailoverTime(s), 2 * kSecond);
-  return (failover + 3 * attempt) * 3 / 2 + 2 * kSecond;
-}
-
-// A fault that makes `victim` useless to the other nodes for a long time.
-FaultSpec LongFault(Draw* draw, const Target& victim, const Scenario& s) {
-  constexpr FaultKind kKinds[] = {FaultKind::kCrash,     FaultKind::kCrash,
-                                  FaultKind::kPowerLoss, FaultKind::kPause,
-                                  FaultKind::kIoHang,    FaultKind::kPartition,
-                                  FaultKind::kPartition, FaultKind::kPartition};
-  FaultSpec fault = Fault("long", draw->Of(kKinds), LongTime(s));
-  if (fault.kind != FaultKind::kPartition) {
-    fault.nodes = {victim};
-    if (fault.kind == FaultKind::kIoHang) fault.on = RandomIoHang{}.on;
-    return fault;
-  }
-  PartitionParams& cut = fault.partition;
-  if (draw->Percent(40) && DesignOf(s).WithstandsOneWayLinks(s)) {
-    cut.shape = PartitionShape::kOneWay;
-    cut.from = {victim};
-    cut.to = {Target::Of(Role::kOthers)};
-    if (draw->Percent(50)) std::swap(cut.from, cut.to);
-    return fault;
-  }
-  cut.shape = PartitionShape::kIsolate;
-  cut.isolate = {victim};
-  if (draw->Percent(50)) cut.except = {Target::Of(Role::kClients)};
-  return fault;
-}
 
 // An operator's command that makes `node` the leader.
 FaultSpec Handover(const Target& node, const Scenario& s) {
@@ -63,31 +25,18 @@ FaultSpec Handover(const Target& node, const Scenario& s) {
 
 void StageLongFault(std::uint64_t seed, Scenario* s) {
   Draw draw = StageDraw(seed);
-  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
-  const bool leader = draw.Percent(50) && DesignOf(*s).facts().has_leader;
-  const bool minority = draw.Percent(20);
-  const Target victim = minority ? Target::Of(Role::kMinority)
-                        : leader ? Target::Of(Role::kLeader)
-                                 : node;
-  FaultSpec fault = LongFault(&draw, victim, *s);
-  fault.trigger.at = draw.Between(1000, 3000) * kMillisecond;
-  // In some runs, short faults come first, so that the long one meets a cluster
-  // that has not recovered yet.
-  if (draw.Percent(40)) {
-    s->faults.random->until = fault.trigger.at;
-  } else {
-    SilenceNemesis(s);
-  }
+  const Nanos length = DrawLongFault(&draw, FactsOf(*s), s);
   // An index must also be built while a node is missing.
-  if (s->workload.index_at > 0) s->workload.index_at += fault.trigger.at;
-  Lengthen(fault.trigger.at + fault.duration->high + kSecond, s);
-  s->faults.timeline = {fault};
+  if (s->workload.index_at > 0) {
+    s->workload.index_at += s->faults.timeline[0].trigger.at;
+  }
+  Lengthen(length, s);
 }
 
 void StageLostSuccessor(std::uint64_t seed, Scenario* s) {
   Draw draw = StageDraw(seed);
   const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
-  FaultSpec fault = LongFault(&draw, node, *s);
+  FaultSpec fault = LongFault(&draw, node, FactsOf(*s));
   FaultSpec handover = Handover(node, *s);
   const Nanos at = draw.Between(1500, 3000) * kMillisecond;
   if (draw.Percent(50)) {
@@ -126,7 +75,7 @@ void StageSlowUpgrade(std::uint64_t seed, Scenario* s) {
   FaultSpec handover = Handover(node(0), *s);
   handover.trigger.at = at + kSecond;
   s->faults.timeline.push_back(std::move(handover));
-  at += draw.Between(2 * kSecond, LongTime(*s));
+  at += draw.Between(2 * kSecond, FactsOf(*s).long_fault);
   if (draw.Percent(75)) restart(nodes - 1);
   Lengthen(at + kSecond, s);
 }

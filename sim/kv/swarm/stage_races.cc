@@ -154,7 +154,7 @@ void StageAbandonedIndex(std::uint64_t seed, Scenario* s) {
                         Target::Of(Role::kClients), length);
   deaf.trigger.at = at;
   // The leader takes the build over after a second, and may fail during it.
-  FaultSpec fails = FailureBehind(&draw, deaf.id, *s);
+  FaultSpec fails = FailureBehind(&draw, deaf.id, FactsOf(*s), *s);
   fails.trigger.after = draw.Between(500, 1500) * kMillisecond;
   SilenceNemesis(s);
   s->faults.timeline = {deaf};

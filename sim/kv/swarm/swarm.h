@@ -21,33 +21,10 @@
 #include <functional>
 #include <optional>
 
+#include "sim/harness/nemesis/draw.h"
 #include "sim/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
-
-enum class SwarmGroup : std::uint8_t {
-  kRun,          // duration of the load and of the recovery time
-  kCluster,      // nodes, config service
-  kModel,        // which replication model
-  kReplication,  // options of all models, detector
-  kStorage,
-  kWal,
-  kWorkload,  // all workload options except the levels
-  kLevels,
-  kNetwork,
-  kDisk,
-  kClocks,
-  // Families of faults.
-  kProcessFaults,  // crash, power-loss, os-crash, pause
-  kNetworkFaults,  // partition, link
-  kClockFaults,    // clock-step, clock-drift, clock-freeze
-  kDiskFaults,     // slow-disk, io-error, io-hang, disk-full
-  kDamage,         // wipe, damaged bytes, lost writes, old disks
-  kMembership,     // nodes leave and come back; operators grant epochs
-  kCore,           // nodes that fail permanently after the load
-  kMoments,        // faults triggered by events; power loss of all nodes
-  kFeature,        // the feature of the run, its options and its faults
-};
 
 struct Feature;
 

@@ -17,11 +17,11 @@ namespace {
 
 class TcpStore : public Store {
  protected:
-  TcpStore(const Scenario& scenario, guest::NetworkStack* stack)
+  TcpStore(const Scenario& scenario, const std::vector<NodeId>& servers)
       : spec_(*Programs(scenario).client),
         timeout_(scenario.workload.timeout),
         nodes_(scenario.cluster.nodes) {
-    for (const NodeId node : ServersFor(scenario, stack->runtime()->id())) {
+    for (const NodeId node : servers) {
       servers_.push_back(
           {guest::AddressOf(node), static_cast<std::uint16_t>(spec_.port)});
     }
@@ -40,8 +40,9 @@ class TcpStore : public Store {
 
 class RedisStore final : public TcpStore {
  public:
-  RedisStore(const Scenario& scenario, guest::NetworkStack* stack)
-      : TcpStore(scenario, stack),
+  RedisStore(const Scenario& scenario, const std::vector<NodeId>& servers,
+             guest::NetworkStack* stack)
+      : TcpStore(scenario, servers),
         redis_(stack, {servers_, spec_.sentinel, spec_.password, timeout_}) {}
 
   absl::StatusOr<std::string> Get(Slice key, bool) override {
@@ -60,13 +61,13 @@ class RedisStore final : public TcpStore {
                                      Slice value) override {
     const absl::StatusOr<bool> queued =
         QueueIfEqual(std::string(key), expected, std::string(value));
-    if (!queued.ok()) return guest::NoEffect(queued.status().message());
+    if (!queued.ok()) return NoEffect(queued.status().message());
     if (!*queued) return false;
     WR_ASSIGN_OR_RETURN(const guest::RedisReply done,
                         redis_.Continue({"EXEC"}));
     if (done.items.empty()) return false;
     if (done.items[0].type == guest::RedisReply::Type::kError) {
-      return guest::UnknownEffect(done.items[0].text);
+      return UnknownEffect(done.items[0].text);
     }
     WR_RETURN_IF_ERROR(AwaitReplicas());
     return true;
@@ -98,7 +99,7 @@ class RedisStore final : public TcpStore {
         copies >= wanted) {
       return absl::OkStatus();
     }
-    return guest::UnknownEffect("too few replicas have it");
+    return UnknownEffect("too few replicas have it");
   }
 
   guest::RedisClient redis_;
@@ -106,8 +107,9 @@ class RedisStore final : public TcpStore {
 
 class EtcdStore final : public TcpStore {
  public:
-  EtcdStore(const Scenario& scenario, guest::NetworkStack* stack)
-      : TcpStore(scenario, stack), etcd_(stack, {servers_, timeout_}) {}
+  EtcdStore(const Scenario& scenario, const std::vector<NodeId>& servers,
+            guest::NetworkStack* stack)
+      : TcpStore(scenario, servers), etcd_(stack, {servers_, timeout_}) {}
 
   absl::StatusOr<std::string> Get(Slice key, bool local) override {
     WR_ASSIGN_OR_RETURN(const auto value, etcd_.Get(key, local));
@@ -128,8 +130,9 @@ class EtcdStore final : public TcpStore {
 
 class PostgresStore final : public TcpStore {
  public:
-  PostgresStore(const Scenario& scenario, guest::NetworkStack* stack)
-      : TcpStore(scenario, stack),
+  PostgresStore(const Scenario& scenario, const std::vector<NodeId>& servers,
+                guest::NetworkStack* stack)
+      : TcpStore(scenario, servers),
         isolation_(scenario.workload.levels.isolation),
         postgres_(stack, {servers_, spec_.user, spec_.database, spec_.password,
                           timeout_}) {}
@@ -196,9 +199,9 @@ class PostgresStore final : public TcpStore {
         in_transaction_ ? postgres_.Continue(sql) : postgres_.Query(sql);
     if (rows.ok()) return rows->empty() ? "" : rows->front();
     in_transaction_ = false;
-    const bool conflict = guest::HadNoEffect(rows.status()) &&
+    const bool conflict = HadNoEffect(rows.status()) &&
                           absl::StartsWith(rows.status().message(), "40");
-    return conflict ? guest::NoEffect(kConflictError) : rows.status();
+    return conflict ? NoEffect(kConflictError) : rows.status();
   }
 
   const txn::Isolation isolation_;
@@ -209,11 +212,14 @@ class PostgresStore final : public TcpStore {
 }  // namespace
 
 std::unique_ptr<Store> NewBuiltInStore(const Scenario& scenario,
+                                       const std::vector<NodeId>& servers,
                                        guest::NetworkStack* stack) {
   const std::string& protocol = Programs(scenario).client->protocol;
-  if (protocol == "redis") return std::make_unique<RedisStore>(scenario, stack);
-  if (protocol == "etcd") return std::make_unique<EtcdStore>(scenario, stack);
-  return std::make_unique<PostgresStore>(scenario, stack);
+  if (protocol == "redis")
+    return std::make_unique<RedisStore>(scenario, servers, stack);
+  if (protocol == "etcd")
+    return std::make_unique<EtcdStore>(scenario, servers, stack);
+  return std::make_unique<PostgresStore>(scenario, servers, stack);
 }
 
 }  // namespace wringer::sim

@@ -3,6 +3,7 @@
 #define WR_SIM_PROGRAMS_CLIENTS_BUILT_IN_STORES_H_
 
 #include <memory>
+#include <vector>
 
 #include "sim/guest/net/network_stack.h"
 #include "sim/harness/workloads/store.h"
@@ -13,6 +14,7 @@ namespace wringer::sim {
 // Both arguments must outlive the result. REQUIRES: client.protocol of the
 // scenario is one of the three.
 std::unique_ptr<Store> NewBuiltInStore(const Scenario& scenario,
+                                       const std::vector<NodeId>& servers,
                                        guest::NetworkStack* stack);
 
 }  // namespace wringer::sim

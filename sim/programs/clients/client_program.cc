@@ -23,9 +23,28 @@ std::string TextIn(const reports::Json& object, Slice name) {
 
 }  // namespace
 
+ClientProgram::ClientProgram(const Scenario* scenario, std::string command,
+                             NodeRuntime* runtime, guest::Guests* guests,
+                             Later* later, absl::Status* mistake)
+    : scenario_(*scenario),
+      command_(std::move(command)),
+      runtime_(*runtime),
+      guests_(*guests),
+      later_(*later),
+      mistake_(*mistake) {
+  Launch();
+}
+
+void ClientProgram::Launch() {
+  mistake_.Update(guests_.Start(runtime_.id()));
+  if (!guests_.Up(runtime_.id())) return;
+  const auto started = guests_.Run(runtime_.id(), command_);
+  mistake_.Update(started.status());
+  running_ = started.value_or(guest::CommandId{});
+}
+
 bool ClientProgram::IsCurrent(const guest::Command& command) const {
-  return guests_.Up(command.node) &&
-         guests_.MainCommand(command.node) == command.id;
+  return guests_.Up(command.node) && running_ == command.id;
 }
 
 bool ClientProgram::TakeAnswer(const guest::OutputLine& line) {
@@ -51,31 +70,31 @@ absl::Status ClientProgram::Mistake(Slice what) {
       "the client ", NodeName(runtime_.id()), " ", what,
       "\n  Each request needs one line such as {\"type\": \"ok\", \"value\": "
       "\"v7\"}; \"type\" is \"ok\", \"fail\" or \"unknown\"")));
-  return guest::UnknownEffect("a wrong answer");
+  return UnknownEffect("a wrong answer");
 }
 
 // Processes cannot be started on a fiber.
 void ClientProgram::Restart() {
-  later_.Call(0,
-              [guests = &guests_, mistake = &mistake_, node = runtime_.id()] {
-                if (!guests->Up(node)) return;
-                guests->Kill(node);
-                mistake->Update(guests->Start(node));
-              });
+  later_.Call(0, [this, runtime = &runtime_, life = runtime_.incarnation()] {
+    // If the node was powered off meanwhile, this object may be gone.
+    if (!runtime->alive() || runtime->incarnation() != life) return;
+    if (guests_.Up(runtime->id())) guests_.Kill(runtime->id());
+    Launch();
+  });
   broken_.clear();
   runtime_.Sleep(kRestartPause);
 }
 
 absl::StatusOr<std::string> ClientProgram::Exchange(
     const std::string& request) {
-  if (!broken_.empty() && in_transaction_) return guest::NoEffect(broken_);
+  if (!broken_.empty() && in_transaction_) return NoEffect(broken_);
   if (!broken_.empty()) Restart();
-  if (!guests_.Up(runtime_.id())) return guest::NoEffect("the client is down");
+  if (!guests_.Up(runtime_.id())) return NoEffect("the client is down");
   const Nanos deadline = runtime_.Monotonic() + scenario_.workload.timeout;
   waiter_ = runtime_.self();
   guest::Alarm alarm(&runtime_, [this] { runtime_.Unpark(*waiter_); });
   alarm.Set(deadline);
-  guests_.WriteLine(guests_.MainCommand(runtime_.id()), request);
+  guests_.WriteLine(running_, request);
   while (!answer_ && broken_.empty() && runtime_.Monotonic() < deadline) {
     runtime_.Park();
   }
@@ -85,7 +104,7 @@ absl::StatusOr<std::string> ClientProgram::Exchange(
     broken_ =
         "the client printed no answer in time (does it flush its output?)";
   }
-  return guest::UnknownEffect(broken_);
+  return UnknownEffect(broken_);
 }
 
 absl::StatusOr<reports::Json> ClientProgram::Ask(Fields request) {
@@ -107,8 +126,8 @@ absl::StatusOr<reports::Json> ClientProgram::Ask(Fields request) {
   if (IsReplica(node) && node.value() <= scenario_.cluster.nodes)
     server_ = node;
   const std::string error = TextIn(*answer, "error");
-  if (type == "fail") return guest::NoEffect(error.empty() ? "failed" : error);
-  if (type == "unknown") return guest::UnknownEffect(error);
+  if (type == "fail") return NoEffect(error.empty() ? "failed" : error);
+  if (type == "unknown") return UnknownEffect(error);
   in_transaction_ = was_in_transaction;
   return answer;
 }

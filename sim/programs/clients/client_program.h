@@ -22,16 +22,13 @@ namespace wringer::sim {
 
 class ClientProgram final : public Store {
  public:
-  // `runtime` is that of a node of `guests`, whose command has just started.
-  // `mistake` gets an error if the program breaks the format. All arguments
-  // must outlive this object.
-  ClientProgram(const Scenario* scenario, NodeRuntime* runtime,
-                guest::Guests* guests, Later* later, absl::Status* mistake)
-      : scenario_(*scenario),
-        runtime_(*runtime),
-        guests_(*guests),
-        later_(*later),
-        mistake_(*mistake) {}
+  // Powers on the node of `runtime`, which is a node of `guests`, and starts
+  // the shell `command` there. `mistake` gets an error if the program cannot
+  // start or breaks the format. All pointers must outlive this object. Power
+  // the node off before destroying it.
+  ClientProgram(const Scenario* scenario, std::string command,
+                NodeRuntime* runtime, guest::Guests* guests, Later* later,
+                absl::Status* mistake);
 
   // Returns false for a line of the program's log.
   bool TakeAnswer(const guest::OutputLine& line);
@@ -54,15 +51,18 @@ class ClientProgram final : public Store {
   absl::StatusOr<reports::Json> Ask(Fields request);
   absl::StatusOr<std::string> AskForValue(Fields request);
   absl::StatusOr<std::string> Exchange(const std::string& request);
+  void Launch();
   void Restart();
   absl::Status Mistake(Slice what);
   bool IsCurrent(const guest::Command& command) const;
 
   const Scenario& scenario_;
+  const std::string command_;
   NodeRuntime& runtime_;
   guest::Guests& guests_;
   Later& later_;
   absl::Status& mistake_;
+  guest::CommandId running_{};
   std::optional<env::FiberId> waiter_;
   std::optional<std::string> answer_;
   std::string broken_;  // why the program must be started anew

@@ -18,12 +18,6 @@ bool IsServer(const Scenario& scenario, Slice name) {
   return IsReplica(node) && node.value() <= scenario.cluster.nodes;
 }
 
-bool KnowsLeader(const Scenario& scenario) {
-  return absl::c_any_of(Programs(scenario).guests, [](const GuestSpec& guest) {
-    return !guest.leader_says.empty();
-  });
-}
-
 void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   const std::vector<GuestSpec>& guests = Programs(scenario).guests;
   if (absl::c_all_of(guests, [](const auto& one) { return one.run.empty(); })) {
@@ -144,14 +138,6 @@ void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
       client->protocol != "postgres") {
     diagnostics->Error("workload.mix", "this client has no transactions",
                        "use get, put and cas");
-  }
-  if (workload.mix.total() == 0) {
-    diagnostics->Error("workload.mix", "no operation has a weight",
-                       "give put a weight");
-  }
-  if (workload.pace.kind == PaceSpec::Kind::kOpen) {
-    diagnostics->Error("workload.pace", "these clients wait for each answer",
-                       "use a closed pace: \"closed 50ms\"");
   }
   const ReadLevelSpec::Kind read = workload.levels.read.kind;
   const bool has_local = command || client->protocol == "etcd";

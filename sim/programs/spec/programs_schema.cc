@@ -10,10 +10,6 @@
 namespace wringer::sim {
 namespace {
 
-struct StringListCodec : ConditionListCodec {
-  static constexpr Slice kType = "list of strings";
-};
-
 struct CommandTimeCodec {
   using Type = CommandTime;
   using Phase = CommandTime::Phase;
@@ -130,70 +126,6 @@ const Table& ClientTable() {
   return kTable;
 }
 
-const Table& HostTable() {
-  using S = HostSpec;
-  static const Table kTable = Section<S>(
-      "What the run of a capsule has used. Written by the tool; `replay` says "
-      "what has changed.",
-      {Value<TextCodec, &S::machine>("machine", "kernel and CPU"),
-       Value<StringListCodec, &S::files>("files", "hash and path of each")});
-  return kTable;
-}
-
-const Table& GuestKeysTable() {
-  static const Table kTable =
-      Only(FindField(CommonTable(), "workload.keys")->table(), {"count"});
-  return kTable;
-}
-
-const Table& GuestMixTable() {
-  using S = MixSpec;
-  constexpr std::int64_t kMost = 1'000'000;
-  static const Table kTable = InlineTable<S>(
-      "Relative weights of the operations.",
-      {Value<Count32, &S::get>("get", "reads").Between(0, kMost),
-       Value<Count32, &S::put>("put", "writes").Between(0, kMost),
-       Value<Count32, &S::cas>("cas", "a read, and then a compare-and-set")
-           .Between(0, kMost),
-       Value<Count32, &S::multi>(
-           "append", "transactions that read lists and append to them")
-           .Between(0, kMost),
-       Value<Count32, &S::transfer>(
-           "transfer", "transactions that move money, or add up all accounts")
-           .Between(0, kMost)});
-  return kTable;
-}
-
-const Table& GuestLevelsTable() {
-  using S = LevelsSpec;
-  static const Table kTable = InlineTable<S>(
-      "What the clients ask for.",
-      {Value<ReadLevelCodec, &S::read>(
-           "read", "strong, or local: the server's own copy, which may be old"),
-       Value<ChoiceCodec<txn::Isolation>, &S::isolation>("isolation",
-                                                         "of transactions")});
-  return kTable;
-}
-
-const Table& GuestWorkloadTable() {
-  static const Table kTable = [] {
-    Table table = Only(WorkloadTable(), {"clients", "keys", "mix", "accounts",
-                                         "pace", "levels", "timeout"});
-    for (Field& field : table.fields) {
-      if (field.key == "clients") field.bounds.low = 0;
-      if (field.key == "keys") field.table = GuestKeysTable;
-      if (field.key == "mix") field.table = GuestMixTable;
-      if (field.key == "levels") field.table = GuestLevelsTable;
-      if (field.key == "pace") {
-        field.about = "the think time before each operation";
-        field.example = "\"closed 10ms..50ms\"";
-      }
-    }
-    return table;
-  }();
-  return kTable;
-}
-
 const Table& GuestLimitsTable() {
   static const Table kTable = [] {
     Table table = RunTable().Find("limits")->table();
@@ -232,7 +164,7 @@ const Table& ProgramsTable() {
     };
     fields.erase(place("cluster"));
     place("run")->table = GuestRunTable;
-    place("workload")->table = GuestWorkloadTable;
+    place("workload")->table = StoreWorkloadTable;
     fields.insert(place("run"),
                   Value<TextCodec, kOwn, kAs<S>, &S::variant>(
                       "variant", "replaces {variant} in commands and folders",
@@ -246,7 +178,7 @@ const Table& ProgramsTable() {
          SubTable<kOwn, kAs<S>, &S::client>("client", ClientTable)});
     fields.insert(place("capsule"),
                   {*CommonTable().Find("matrix"),
-                   SubTable<kOwn, kAs<S>, &S::host>("host", HostTable)});
+                   SubTable<&Scenario::host>("host", HostTable)});
     return table;
   }();
   return kTable;

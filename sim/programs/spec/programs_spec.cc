@@ -26,6 +26,12 @@ std::uint32_t NumberOf(NodeId party) {
 
 }  // namespace
 
+bool KnowsLeader(const Scenario& scenario) {
+  return absl::c_any_of(Programs(scenario).guests, [](const GuestSpec& guest) {
+    return !guest.leader_says.empty();
+  });
+}
+
 const GuestSpec& GuestOf(const Scenario& scenario, NodeId node) {
   return *absl::c_find_if(
       Programs(scenario).guests, [node](const GuestSpec& spec) {
@@ -48,16 +54,18 @@ std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party) {
   return servers;
 }
 
-std::string Filled(const Scenario& scenario, NodeId party, Slice text) {
-  std::vector<std::string> servers;
-  for (const NodeId server : ServersFor(scenario, party)) {
-    servers.push_back(NodeName(server));
+std::string Filled(const Scenario& scenario, NodeId party, Slice text,
+                   const std::vector<NodeId>& servers) {
+  std::vector<std::string> names;
+  for (const NodeId server :
+       servers.empty() ? ServersFor(scenario, party) : servers) {
+    names.push_back(NodeName(server));
   }
   const std::pair<std::string, std::string> values[] = {
       {"{node}", NodeName(party)},
       {"{number}", absl::StrCat(NumberOf(party))},
       {"{ip}", guest::AddressText(guest::AddressOf(party))},
-      {"{servers}", absl::StrJoin(servers, " ")},
+      {"{servers}", absl::StrJoin(names, " ")},
       {"{variant}", Programs(scenario).variant},
       {"{here}", CurrentFolder()}};
   std::vector<std::pair<std::string, std::string>> replacements;

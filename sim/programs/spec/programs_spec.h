@@ -66,26 +66,21 @@ struct GuestClientSpec {
   bool operator==(const GuestClientSpec&) const = default;
 };
 
-// What the run of a capsule has used of its machine.
-struct HostSpec {
-  std::string machine;
-  std::vector<std::string> files;  // "HASH PATH"
-  bool operator==(const HostSpec&) const = default;
-};
-
 struct ProgramsSpec {
   std::string variant;
   std::vector<FileSpec> files;
   std::vector<GuestSpec> guests;
   std::vector<CommandSpec> commands;
   std::optional<GuestClientSpec> client;
-  std::optional<HostSpec> host;
   bool operator==(const ProgramsSpec&) const = default;
 };
 
 inline const ProgramsSpec& Programs(const Scenario& scenario) {
   return scenario.own.As<ProgramsSpec>();
 }
+
+// True if some group has `leader_says`.
+bool KnowsLeader(const Scenario& scenario);
 
 // The functions below REQUIRE a scenario that has passed its checks.
 
@@ -96,8 +91,10 @@ const GuestSpec& GuestOf(const Scenario& scenario, NodeId node);
 std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party);
 
 // Replaces {node}, {number}, {ip}, {servers}, {variant} and {here}, except
-// after a dollar sign, where the shell means a variable.
-std::string Filled(const Scenario& scenario, NodeId party, Slice text);
+// after a dollar sign, where the shell means a variable. Empty `servers`: those
+// of ServersFor.
+std::string Filled(const Scenario& scenario, NodeId party, Slice text,
+                   const std::vector<NodeId>& servers = {});
 
 }  // namespace wringer::sim
 

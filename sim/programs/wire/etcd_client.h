@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "reports/history/json_reader.h"
 #include "sim/guest/net/tcp_stream.h"
-#include "sim/programs/wire/outcome.h"
+#include "sim/harness/workloads/outcome.h"
 
 namespace wringer::sim::guest {
 

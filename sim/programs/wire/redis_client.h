@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "sim/guest/net/tcp_stream.h"
-#include "sim/programs/wire/outcome.h"
+#include "sim/harness/workloads/outcome.h"
 
 namespace wringer::sim::guest {
 

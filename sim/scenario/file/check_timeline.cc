@@ -244,7 +244,7 @@ void CheckServed(const Scenario& s, const std::vector<Outage>& outages,
   constexpr Nanos kNoticed = 1 * kSecond;
   const AvailabilitySpec& expected = s.expect.availability;
   const auto outage = absl::c_find_if(outages, [](const Outage& one) {
-    return !IsClient(one.node) && one.end - one.begin >= kNoticed;
+    return IsReplica(one.node) && one.end - one.begin >= kNoticed;
   });
   if (!expected.min || expected.outside_faults || outage == outages.end()) {
     return;

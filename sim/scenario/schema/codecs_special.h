@@ -37,6 +37,10 @@ struct ConditionListCodec : TextListCodec {
   static constexpr Slice kType = "list of conditions";
   static void Read(const DocValue&, const Field&, Type*, DiagnosticLog*);
 };
+
+struct StringListCodec : ConditionListCodec {
+  static constexpr Slice kType = "list of strings";
+};
 WR_CODEC(MarkListCodec, std::vector<Mark>, "list of marks", false);
 WR_CODEC(MutantListCodec, std::vector<Mutant>, "list of mutants", false);
 WR_CODEC(ViolationCodec, std::string, "\"class/name\"", true);

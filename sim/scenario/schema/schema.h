@@ -15,6 +15,11 @@ namespace wringer::sim {
 const Table& CommonTable();
 // The part of it that applies to a system into which we cannot look.
 const Table& BlackBoxTable();
+const Table& BlackBoxExpectTable();
+// [workload] of a system whose clients implement Store (sim/harness/workloads).
+const Table& StoreWorkloadTable();
+// [host], for the capsules of systems that run programs of this machine.
+const Table& HostTable();
 // A table with only these of its keys.
 Table Only(Table table, std::initializer_list<Slice> keys);
 

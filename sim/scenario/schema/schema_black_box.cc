@@ -1,6 +1,10 @@
 // The keys that every system has: those of the world, the faults and the
 // expectations about clients.
+#include <algorithm>
+
 #include "absl/algorithm/container.h"
+#include "sim/scenario/names.h"
+#include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
 
 namespace wringer::sim {
@@ -16,11 +20,38 @@ const Table& PlainWorkloadTable() {
   return kTable;
 }
 
-const Table& PlainExpectTable() {
+const Table& StoreKeysTable() {
   static const Table kTable =
-      Only(ExpectTable(),
-           {"consistency", "lost_acks", "sessions", "isolation", "staleness",
-            "violation", "also", "availability", "latency", "throughput"});
+      Only(FindField(CommonTable(), "workload.keys")->table(), {"count"});
+  return kTable;
+}
+
+const Table& StoreMixTable() {
+  using S = MixSpec;
+  constexpr std::int64_t kMaxWeight = 1'000'000;
+  static const Table kTable = InlineTable<S>(
+      "Relative weights of the operations.",
+      {Value<Count32, &S::get>("get", "reads").Between(0, kMaxWeight),
+       Value<Count32, &S::put>("put", "writes").Between(0, kMaxWeight),
+       Value<Count32, &S::cas>("cas", "a read, and then a compare-and-set")
+           .Between(0, kMaxWeight),
+       Value<Count32, &S::multi>(
+           "append", "transactions that read lists and append to them")
+           .Between(0, kMaxWeight),
+       Value<Count32, &S::transfer>(
+           "transfer", "transactions that move money, or add up all accounts")
+           .Between(0, kMaxWeight)});
+  return kTable;
+}
+
+const Table& StoreLevelsTable() {
+  using S = LevelsSpec;
+  static const Table kTable = InlineTable<S>(
+      "What the clients ask for.",
+      {Value<ReadLevelCodec, &S::read>(
+           "read", "strong, or local: the server's own copy, which may be old"),
+       Value<ChoiceCodec<txn::Isolation>, &S::isolation>("isolation",
+                                                         "of transactions")});
   return kTable;
 }
 
@@ -33,6 +64,59 @@ Table Only(Table table, std::initializer_list<Slice> keys) {
   return table;
 }
 
+const Table& HostTable() {
+  using S = HostSpec;
+  static const Table kTable = Section<S>(
+      "What the run of a capsule has used. Written by the tool; `replay` says "
+      "what has changed.",
+      {Value<TextCodec, &S::machine>("machine", "kernel and CPU"),
+       Value<StringListCodec, &S::files>("files", "hash and path of each")});
+  return kTable;
+}
+
+const Table& StoreWorkloadTable() {
+  static const Table kTable = [] {
+    Table table = Only(WorkloadTable(), {"clients", "keys", "mix", "accounts",
+                                         "pace", "levels", "timeout"});
+    for (Field& field : table.fields) {
+      if (field.key == "clients") field.bounds.low = 0;
+      if (field.key == "keys") field.table = StoreKeysTable;
+      if (field.key == "mix") field.table = StoreMixTable;
+      if (field.key == "levels") field.table = StoreLevelsTable;
+      if (field.key == "pace") {
+        field.about = "the think time before each operation";
+        field.example = "\"closed 10ms..50ms\"";
+      }
+    }
+    return table;
+  }();
+  return kTable;
+}
+
+const Table& BlackBoxExpectTable() {
+  using S = ExpectSpec;
+  static const Table kTable = [] {
+    Table table =
+        Only(ExpectTable(),
+             {"consistency", "lost_acks", "sessions", "isolation", "staleness",
+              "violation", "also", "availability", "latency", "throughput"});
+    table.fields.insert(
+        std::ranges::find(table.fields, Slice("availability"), &Field::key),
+        {Value<ChoiceCodec<MustServe>, &S::serves>(
+             "serves", "when operations must succeed, after the recovery time"),
+         Value<FlagCodec, &S::nodes_recover>(
+             "nodes_recover",
+             "after the faults every node is ready again, and as many serve "
+             "clients as before"),
+         Value<StringListCodec, &S::crashes>(
+             "crashes",
+             "programs that may die of a signal such as SIGSEGV; \"*\": any",
+             "[\"worker\"]")});
+    return table;
+  }();
+  return kTable;
+}
+
 const Table& BlackBoxTable() {
   static const Table kTable = [] {
     Table table =
@@ -43,7 +127,7 @@ const Table& BlackBoxTable() {
     for (Field& field : table.fields) {
       if (field.key == "run") field.table = PlainRunTable;
       if (field.key == "workload") field.table = PlainWorkloadTable;
-      if (field.key == "expect") field.table = PlainExpectTable;
+      if (field.key == "expect") field.table = BlackBoxExpectTable;
     }
     return table;
   }();

@@ -83,6 +83,10 @@ const Table& TriggerTable() {
        Whole<OnEndCodec>("ended", "the fault with this id ends", "\"cut\""),
        Value<Maybe<TargetCodec>, &S::node>(
            "node", "only on this node; unset: on any node", "\"old-leader\""),
+       Value<Maybe<DurationCodec>, &S::from>(
+           "from",
+           "count only from this time of the load; unset: from the boot",
+           "\"2s\""),
        Value<Count64, &S::count>("count", "the n-th time").AtLeast(1),
        Value<DurationCodec, &S::after>("after",
                                        "how much later the fault fires")},

@@ -62,6 +62,7 @@ void FaultDriver::Add(FaultSpec spec) {
 }
 
 void FaultDriver::Start() {
+  started_ = true;
   // An event may have fired a fault during the boot or the preload. The clock
   // of the scenario starts again now, so such a fault gets the time 0.
   for (LedgerEntry& entry : ledger_.entries()) {
@@ -70,7 +71,10 @@ void FaultDriver::Start() {
   }
   for (std::size_t i = 0; i < faults_.size(); ++i) {
     const FaultTrigger& trigger = faults_[i].spec.trigger;
-    if (trigger.kind != FaultTrigger::Kind::kAt) continue;
+    if (trigger.kind != FaultTrigger::Kind::kAt ||
+        faults_[i].state != State::kArmed) {
+      continue;
+    }
     ScheduleFire(i, world_->now() + trigger.at + trigger.after);
   }
 }
@@ -115,6 +119,21 @@ bool FaultDriver::HealAllButPermanent(Nanos load) {
     faults_[i].state = State::kOver;
   }
   return true;
+}
+
+void FaultDriver::Withdraw(const std::vector<std::string>& ids) {
+  const std::set<std::string> named(ids.begin(), ids.end());
+  // Cancel first, so that the end of one fault triggers none of the others.
+  for (Fault& fault : faults_) {
+    if (!named.contains(fault.spec.id) || fault.state == State::kInForce) {
+      continue;
+    }
+    world_->Cancel(fault.event);
+    fault.state = State::kOver;
+  }
+  for (std::size_t i = 0; i < faults_.size(); ++i) {
+    if (named.contains(faults_[i].spec.id)) End(i);
+  }
 }
 
 std::vector<const ResolvedFault*> FaultDriver::InForce() const {
@@ -196,6 +215,9 @@ void FaultDriver::Occurred(std::size_t index, NodeId node) {
   Fault& fault = faults_[index];
   if (healed_ || fault.state != State::kArmed) return;
   const FaultTrigger& trigger = fault.spec.trigger;
+  if (trigger.from && (!started_ || world_->scenario_now() < *trigger.from)) {
+    return;
+  }
   if (!Matches(trigger, node)) return;
   // The target "leader" means the leader of the first group. So elections in
   // other groups do not trigger a fault with this target.

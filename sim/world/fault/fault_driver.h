@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "engine/base/types.h"
@@ -58,6 +59,9 @@ class FaultDriver {
   // HealAll, but the permanent faults stay, and repairs that they have already
   // triggered still happen.
   bool HealAllButPermanent(Nanos load);
+  // Ends the faults with these ids if they are active, and cancels them if they
+  // have not fired. The other faults keep their plan.
+  void Withdraw(const std::vector<std::string>& ids);
   // Fires a fault that is not in the plan, at once; its trigger is ignored.
   void Strike(FaultSpec fault);
   // True if a crash or pause that HealAllBut left in force keeps the node from
@@ -127,6 +131,7 @@ class FaultDriver {
   std::vector<std::size_t> by_mark_[kMaxMarks];
   bool waits_for_mark_ = false;
   bool waits_for_fault_ = false;  // some fault waits for another one
+  bool started_ = false;
   bool healed_ = false;
   std::uint64_t changes_ = 0;
   // The last node that a fault targeted while it was the leader.

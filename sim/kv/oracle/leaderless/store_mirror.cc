@@ -58,7 +58,16 @@ void StoreMirror::OnStoreChanged(const replica::StoreChanged& change) {
 }
 
 void StoreMirror::OnWriteAnswered(const replica::WriteAnswered& answer) {
-  Key(answer.key).answered.push_back(answer.version);
+  KeyState& state = Key(answer.key);
+  state.answered.push_back(answer.version);
+  Version newest;
+  for (const Copy& copy : state.copies) {
+    if (copy.version == answer.version) return;
+    newest = std::max(newest, copy.version);
+  }
+  if (answer.version < newest) {
+    superseded_.emplace_back(answer.version.op, newest.op);
+  }
 }
 
 std::vector<OpId> StoreMirror::LostWrites(
@@ -87,7 +96,11 @@ void StoreMirror::Compare(Slice key, NodeId node, const Version& version) {
   KeyState& state = Key(key);
   Version newest;
   for (std::size_t i = 0; i < state.owners.size(); ++i) {
-    if (state.owners[i] == node) state.copies[i].version = version;
+    if (state.owners[i] == node) {
+      const Version old = std::exchange(state.copies[i].version, version);
+      if (old != Version{} && old < version)
+        superseded_.emplace_back(old.op, version.op);
+    }
     newest = std::max(newest, state.copies[i].version);
   }
   bool apart = false;

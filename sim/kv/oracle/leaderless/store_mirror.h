@@ -62,6 +62,13 @@ class StoreMirror final : public Oracle {
   // held. The `restored` nodes also hold what they had at their NoteCopied.
   std::vector<OpId> LostWrites(const std::set<NodeId>& nodes,
                                const std::set<NodeId>& restored = {}) const;
+  // Pairs of writes of one key: the first gave way to the version of the
+  // second. It is lost if the second had returned before it was called, as
+  // happens with a clock that is ahead. Unlike LostWrites, no later write hides
+  // that.
+  const std::vector<std::pair<OpId, OpId>>& superseded() const {
+    return superseded_;
+  }
   // Call it when the node's disk is copied, to be restored later.
   void NoteCopied(NodeId node) { stores_[node].copied = stores_[node].items; }
   const std::vector<NodeId>& Owners(Slice key) { return Key(key).owners; }
@@ -96,6 +103,7 @@ class StoreMirror final : public Oracle {
   const OwnersOf owners_of_;
   ByNode<Store> stores_;
   StringMap<KeyState> keys_;
+  std::vector<std::pair<OpId, OpId>> superseded_;
   std::uint64_t newer_versions_ = 0;
   std::size_t apart_ = 0;  // keys whose owners hold different versions
   ByNode<std::size_t> behind_;

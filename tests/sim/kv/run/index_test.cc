@@ -1,6 +1,6 @@
 // An index whose client leaves before it is complete.
 #include "engine/query/parser.h"
-#include "sim/kv/run/run_cluster.h"
+#include "sim/kv/run/kv_deployment.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 

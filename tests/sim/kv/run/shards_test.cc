@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/marks.h"
 #include "engine/query/parser.h"
-#include "sim/kv/run/run_cluster.h"
+#include "sim/kv/run/kv_deployment.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 

@@ -1,0 +1,22 @@
+#include "sim/harness/deployment.h"
+
+#include "absl/algorithm/container.h"
+
+namespace wringer::sim {
+
+bool Testbed::WantsDiskEvents() const {
+  return absl::c_any_of(plan, [](const FaultSpec& fault) {
+    return fault.trigger.kind == FaultTrigger::Kind::kEvent &&
+           (fault.trigger.event == FaultEvent::kDiskWrite ||
+            fault.trigger.event == FaultEvent::kDiskSync ||
+            fault.trigger.event == FaultEvent::kDiskChange);
+  });
+}
+
+std::optional<Waiver> ServiceRequirement::WaiverOf(const Stream& stream) const {
+  if (waiver) return waiver;
+  const auto found = waivers.find(WithWritesMerged(stream));
+  return found == waivers.end() ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,173 @@
+// What a system under test supplies for one run: its nodes (Deployment) and its
+// clients (Workload). The test method belongs to the runner (runner.h), and is
+// the same for every system.
+//
+// Functions that "run the world" advance simulated time through Testbed::loop,
+// and return early once loop.over(). All others only read or change state.
+#ifndef WR_SIM_HARNESS_DEPLOYMENT_H_
+#define WR_SIM_HARNESS_DEPLOYMENT_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sim/harness/assertions.h"
+#include "sim/harness/run.h"
+#include "sim/harness/run_loop.h"
+#include "sim/harness/stream_calls.h"
+#include "sim/world/fault/fault_driver.h"
+
+namespace wringer::sim {
+
+// The parts of a run that the runner owns. They outlive the deployment.
+struct Testbed {
+  const Scenario& scenario;
+  const RunOptions& options;
+  const std::vector<FaultSpec>& plan;
+  World& world;
+  TraceHub& trace;
+  RunLoop& loop;
+  Assertions& assertions;
+  RunResult& result;
+  // Set from Deployment::Boot to Deployment::Report; null before and after.
+  FaultDriver* driver = nullptr;
+
+  // True if a fault of the plan waits for a file operation.
+  bool WantsDiskEvents() const;
+};
+
+// A single client that retries without any other load. If it is served while
+// the workload is not, the system is overloaded rather than dead.
+class PatientClient {
+ public:
+  // Runs the world until the system has worked off its queues.
+  virtual void AwaitIdle() = 0;
+  // Runs the world. Returns the request that got no response, without a waiver.
+  virtual std::optional<Unanswered> Ask(const Stream& stream) = 0;
+
+ protected:
+  ~PatientClient() = default;
+};
+
+class Workload {
+ public:
+  virtual ~Workload() = default;
+
+  // Starts the clients. May run the world until the system accepts requests.
+  virtual void Start() = 0;
+  // Clients make no further calls. Calls in flight may still return.
+  virtual void Stop() = 0;
+  // True if no client will make another call, or is waiting for one.
+  virtual bool Finished() const = 0;
+  virtual WorkloadCounts Counts() const = 0;
+  virtual CallsView Calls() const = 0;
+  // Null unless this workload can overload the system, as an open loop or
+  // retrying clients can.
+  virtual PatientClient* patient_client() { return nullptr; }
+
+  // Runs the world: reads all data with fresh clients, and fills in
+  // LivenessFacts::final_reads.
+  virtual void ReadEverything() = 0;
+  // Runs the world: checks that each kind of request still succeeds, and adds
+  // those that do not to LivenessFacts::unanswered. It comes after the final
+  // reads, so it may overwrite data.
+  virtual void ProbeRequests() {}
+};
+
+// What the faults look like at one moment. Times count from the start of the
+// load.
+struct FaultState {
+  Nanos now = 0;
+  bool changed = false;  // a fault began or ended since the previous query
+  // Since when no fault has begun, ended or still delayed anything. It may lie
+  // in the future.
+  Nanos calm_since = 0;
+};
+
+// Which requests must succeed under the current faults.
+struct ServiceRequirement {
+  // How long requests may still fail after the faults have changed.
+  Nanos recovery_time = 0;
+  std::optional<Waiver> waiver{};      // for all streams
+  std::map<Stream, Waiver> waivers{};  // for single streams
+  // A waiver will end by itself, once a replica has caught up.
+  bool catching_up = false;
+  // The recovery time starts again now, although no fault has changed.
+  bool restarts_clock = false;
+
+  // Unset if the stream must be served.
+  std::optional<Waiver> WaiverOf(const Stream& stream) const;
+};
+
+// How long the clients keep running after the faults have been healed.
+struct RecoveryPolicy {
+  Nanos recovery_time = 0;  // when all nodes are up
+  // The scenario key that sets it; empty if it follows from the design.
+  std::string setting{};
+  // The clients run for a whole recovery time after the last fault, even if the
+  // service is back earlier, provided that this takes at most `max_watch`.
+  Nanos max_watch = 0;
+  // How long a degraded service is measured beyond the recovery time.
+  Nanos grace = 0;
+  // The same while the service is down or has too few calls to measure. This
+  // tells a slow recovery from none.
+  Nanos max_grace = 0;
+  // Whether a drop in throughput counts as degraded service. Turn it off if the
+  // throughput legitimately depends on which node leads.
+  bool compares_throughput = false;
+};
+
+class Deployment {
+ public:
+  virtual ~Deployment() = default;
+
+  // Starts, kills and pauses nodes.
+  virtual FaultTarget& nodes() = 0;
+  virtual Workload& workload() = 0;
+
+  // Runs the world: starts the nodes, and waits until the load can begin. An
+  // error says why the system did not start. If a fault was active, Boot is
+  // then called once more, and must leave running nodes alone.
+  virtual absl::Status Boot() = 0;
+  // Called when the scenario's clock has been set to 0.
+  virtual void OnLoadBegins() {}
+  // Called every 10 ms of simulated time. Must not change the run.
+  virtual void Observe() {}
+
+  virtual RecoveryPolicy recovery_policy() const = 0;
+  // Called whenever the faults change, and every 100 ms while clients run. Must
+  // not change the run.
+  virtual ServiceRequirement RequiredService(const FaultState& faults) = 0;
+
+  // Ends the faults after the load. Returns the world's time until which a
+  // healed fault may still stop a node, as a late disk error does.
+  virtual Nanos HealFaults() = 0;
+  // Starts the healed nodes that are down. Returns true if there were any.
+  virtual bool RestartNodes() = 0;
+  // "" if the node is ready for clients; otherwise a phrase such as "does not
+  // listen on port 80". Unset if the system has no such test.
+  virtual std::optional<std::string> WhyNotReady(NodeId) const {
+    return std::nullopt;
+  }
+  // Runs the world after the clients have stopped, until the system is idle.
+  virtual void AwaitConvergence() = 0;
+  // Runs the world for the system's own checks, after all of the workload's.
+  virtual void RunFinalChecks() {}
+
+  // Adapts the fault-free control run, so that it carries the same load as this
+  // run did at `time`.
+  virtual void AdaptControlRun(Nanos /*time*/, Scenario*, RunOptions*) const {}
+
+  // Adds the system's own facts to Testbed::result. An error means that the run
+  // has no verdict.
+  virtual absl::Status Report() = 0;
+  // Ends all processes. Called last.
+  virtual void ShutDown() = 0;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_DEPLOYMENT_H_

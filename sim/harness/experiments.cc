@@ -1,0 +1,240 @@
+#include "sim/harness/experiments.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "engine/base/status_macros.h"
+#include "sim/scenario/load_curve.h"
+
+namespace wringer::sim {
+namespace {
+
+// Without faults, an outage of this length shows that the load is too high.
+constexpr Nanos kControlOutage = 2 * kSecond;
+constexpr std::size_t kMaxInterventions = 4;
+
+// The other waivers describe lasting damage, which no rerun undoes.
+bool DependsOnActiveFaults(Waiver waiver) {
+  constexpr Waiver kWaivers[] = {Waiver::kFaultActive, Waiver::kNoMajority,
+                                 Waiver::kNeedsNodes,  Waiver::kNeedsOtherGroup,
+                                 Waiver::kGrayFailure, Waiver::kClientsCutOff,
+                                 Waiver::kFaultsGoOn};
+  return absl::c_linear_search(kWaivers, waiver);
+}
+
+// True if the fault stops a node or cuts a link, rather than degrading one.
+bool IsHard(const FaultSpec& fault) {
+  return InfoOf(fault.kind).causes != NodeState::kRunning ||
+         fault.kind == FaultKind::kPartition;
+}
+
+// A heal, or an operator's reaction to another fault.
+bool IsRepair(const FaultSpec& fault) {
+  const FaultClass breaks = InfoOf(fault.kind).breaks;
+  return breaks == FaultClass::kNone ||
+         (breaks == FaultClass::kConfig && WaitsForFault(fault.trigger));
+}
+
+// The options of a rerun: nobody watches it, and it needs no oracles.
+RunOptions QuietOptions(const RunOptions& options) {
+  RunOptions quiet;
+  quiet.seed = options.seed;
+  quiet.out_of_time = options.out_of_time;
+  quiet.oracles = false;
+  quiet.inert = options.inert;
+  quiet.replay_line = options.replay_line;
+  quiet.stacks = options.stacks;
+  return quiet;
+}
+
+bool IsUnwaived(const Outage& outage) { return !outage.waiver; }
+
+class Experiments {
+ public:
+  Experiments(const Scenario& scenario, const RunOptions& options)
+      : scenario_(scenario),
+        options_(options),
+        plan_(PlanFaults(scenario, options.seed)) {}
+
+  absl::StatusOr<RunResult> Run() && {
+    WR_RETURN_IF_ERROR(RunOriginal());
+    if (!facts().start_failure.empty()) {
+      WR_RETURN_IF_ERROR(
+          Runner(&scenario_, &control_options_, &plan_).RunControl(0));
+    }
+    if (!control_) return std::move(result_);
+    if (absl::c_none_of(facts().outages, IsUnwaived)) TestWaiver();
+    RunControl();
+    return std::move(result_);
+  }
+
+ private:
+  LivenessFacts& facts() { return result_.liveness; }
+
+  // Sets `control_` if experiments can still change the verdict. The runner is
+  // destroyed before any rerun, because a process can host only one set of
+  // guests at a time.
+  absl::Status RunOriginal() {
+    Runner runner(&scenario_, &options_, &plan_);
+    WR_RETURN_IF_ERROR(runner.Run());
+    result_ = std::move(runner.result());
+    suspects_ = runner.suspects();
+    can_overload_ = runner.deployment().workload().patient_client() != nullptr;
+    control_options_ = QuietOptions(options_);
+    const bool whole =
+        result_.end == RunEnd::kCompleted || result_.end == RunEnd::kStuck;
+    const auto failed = [](const Unanswered& one) { return !one.waived; };
+    if (!whole || absl::c_any_of(facts().unanswered, failed) ||
+        (facts().outages.empty() && suspects_.empty())) {
+      return absl::OkStatus();
+    }
+    const auto outage = absl::c_find_if(facts().outages, IsUnwaived);
+    control_ = scenario_;
+    std::erase_if(control_->workload.changes, [&](const LoadChange& change) {
+      return EndOfBursts(change) <= scenario_.run.length;
+    });
+    runner.deployment().AdaptControlRun(outage != facts().outages.end()
+                                            ? outage->time.to_ns
+                                            : facts().clients_stopped,
+                                        &*control_, &control_options_);
+    return absl::OkStatus();
+  }
+
+  void NoteWallLimit(const RunResult& rerun) {
+    if (rerun.end == RunEnd::kWallLimit) result_.end = RunEnd::kWallLimit;
+  }
+
+  void TestWaiver() {
+    Outage* const outage = OutageToTest(&facts().outages);
+    if (outage == nullptr) return;
+    const RunOptions quiet = QuietOptions(options_);
+    for (const Intervention& change :
+         InterventionsFor(*outage, result_.ledger)) {
+      Runner rerun(&scenario_, &quiet, &plan_);
+      if (!rerun.RunWithIntervention(change, *outage).ok()) continue;
+      NoteWallLimit(rerun.result());
+      const auto remains = [&](const Outage& other) {
+        return IsUnwaived(other) && other.stream == outage->stream &&
+               other.time.to_ns > change.at;
+      };
+      if (absl::c_none_of(rerun.result().liveness.outages, remains)) continue;
+      outage->waiver.reset();
+      outage->follows_fault = false;
+      for (const std::string& id : change.withdrawn) {
+        const LedgerEntry& entry = *result_.ledger.Find(id);
+        if (!entry.fired || entry.fired_at >= outage->time.to_ns) continue;
+        outage->remains_without.push_back(id);
+      }
+      return;
+    }
+  }
+
+  void RunControl() {
+    std::vector<Outage>& outages = facts().outages;
+    const bool tests_load =
+        can_overload_ && absl::c_any_of(outages, IsUnwaived);
+    const bool disturbed =
+        control_->workload.changes != scenario_.workload.changes ||
+        absl::c_any_of(result_.ledger.entries(),
+                       [](const LedgerEntry& entry) { return entry.fired; });
+    if (tests_load) facts().served_without_faults = false;
+    if (!disturbed || (!tests_load && suspects_.empty())) return;
+    // Without a fault, the queues need more time to fill.
+    Nanos until = tests_load ? facts().clients_stopped + 2 * kControlOutage : 0;
+    for (const Outage& suspect : suspects_) {
+      until = std::max(until, suspect.time.to_ns);
+    }
+    Runner control(&*control_, &control_options_, &plan_);
+    const bool ran = control.RunControl(until).ok();
+    if (ran) NoteWallLimit(control.result());
+    if (!ran || control.result().load_ended < until) {
+      facts().rate_measured &= suspects_.empty();
+      return;
+    }
+    const CallsView calls = control.deployment().workload().Calls();
+    if (tests_load) {
+      facts().served_without_faults = CarriesLoad(calls.Since(0), until);
+    }
+    const CallsByStream by_kind = calls.ByKindSince(0);
+    for (Outage& suspect : suspects_) {
+      if (IsWorseThanControl(by_kind, &suspect)) outages.push_back(suspect);
+    }
+  }
+
+  // True if the control run has no outage, and few failures, in the streams
+  // that were down in the original run.
+  bool CarriesLoad(const CallsByStream& control, Nanos end) {
+    return absl::c_none_of(control, [&](const auto& one) {
+      const auto& [stream, calls] = one;
+      const Request request = stream.request;
+      const bool matters =
+          absl::c_any_of(facts().outages, [&](const Outage& outage) {
+            return IsUnwaived(outage) && outage.stream.request == request;
+          });
+      return matters && (!calls.Outages({0, end}, kControlOutage).empty() ||
+                         calls.ManyFail({end / 2, end}));
+    });
+  }
+
+  const Scenario& scenario_;
+  const RunOptions& options_;
+  const std::vector<FaultSpec> plan_;
+  RunResult result_;
+  std::vector<Outage> suspects_;
+  bool can_overload_ = false;
+  std::optional<Scenario> control_;
+  RunOptions control_options_;
+};
+
+}  // namespace
+
+Outage* OutageToTest(std::vector<Outage>* outages) {
+  Outage* longest = nullptr;
+  for (Outage& outage : *outages) {
+    if (!outage.waiver || !DependsOnActiveFaults(*outage.waiver)) continue;
+    if (longest == nullptr || outage.time.length() > longest->time.length()) {
+      longest = &outage;
+    }
+  }
+  return longest;
+}
+
+std::vector<Intervention> InterventionsFor(const Outage& outage,
+                                           const Ledger& ledger) {
+  // The faults that cause an outage may follow each other closely, so wait a
+  // moment before the intervention.
+  const Nanos at = outage.time.from_ns + outage.recovery_time / 8;
+  Intervention mild{at};
+  std::vector<std::string> hard;
+  bool changes_something = false;
+  for (const LedgerEntry& entry : ledger.entries()) {
+    if (IsRepair(entry.fault)) continue;
+    const bool later = !entry.fired || entry.fired_at > at;
+    const bool active = !later && (entry.ended_at < 0 || entry.ended_at > at);
+    if (active && IsHard(entry.fault)) {
+      hard.push_back(entry.fault.id);
+    } else if (active || later) {
+      mild.withdrawn.push_back(entry.fault.id);
+      changes_something |= entry.fired && entry.fired_at < outage.time.to_ns;
+    }
+  }
+  std::vector<Intervention> all;
+  if (changes_something) all.push_back(mild);
+  // A single hard fault is the obvious cause, unless the waiver does not say
+  // that the system needed what the fault took away.
+  if (hard.size() == 1 && outage.waiver != Waiver::kFaultActive) return all;
+  for (const std::string& id : hard) {
+    if (all.size() == kMaxInterventions) break;
+    all.emplace_back(mild).withdrawn.push_back(id);
+  }
+  return all;
+}
+
+absl::StatusOr<RunResult> Run(const Scenario& scenario,
+                              const RunOptions& options) {
+  return Experiments(scenario, options).Run();
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,35 @@
+// Reruns that test what a run seems to show. Runs are deterministic, so a rerun
+// differs from the original only in the faults that it leaves out.
+//
+//   waiver     Faults seem to waive a long outage. The rerun ends them, or
+//              leaves them out, as soon as the outage has begun. If the outage
+//              remains and nothing else waives it, it is a violation.
+//   control    The service is down or degraded although it must serve. A run
+//              without any fault shows whether the load is simply too high, or
+//              the failure has outlived its cause ("metastable failure":
+//              Bronson et al., HotOS 2021; Huang et al., OSDI 2022).
+//   start      The system did not start after a fault. A run without faults
+//              shows whether it can start at all.
+//
+// sim::Run (run.h) makes them; this header has the part that needs no run.
+#ifndef WR_SIM_HARNESS_EXPERIMENTS_H_
+#define WR_SIM_HARNESS_EXPERIMENTS_H_
+
+#include <vector>
+
+#include "sim/harness/runner.h"
+
+namespace wringer::sim {
+
+// The longest outage whose waiver depends on the active faults; null if there
+// is none.
+Outage* OutageToTest(std::vector<Outage>* outages);
+
+// The interventions to try for `outage`, the most promising first. Empty if
+// every fault of that time may be its cause.
+std::vector<Intervention> InterventionsFor(const Outage& outage,
+                                           const Ledger& ledger);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_EXPERIMENTS_H_

@@ -1,0 +1,328 @@
+#include "sim/harness/liveness.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::Interval;
+
+// A stream is served once most of the calls made in such a time have succeeded.
+// A single response shows nothing: an overloaded node also gives some.
+constexpr Nanos kSample = 250 * kMillisecond;
+constexpr Nanos kStageLookEvery = 50 * kMillisecond;
+// A stage whose waivers keep changing ends after this many recovery times.
+constexpr Nanos kMaxRecoveries = 4;
+
+// The waiver that covers most of an outage which no single period contains.
+Waiver MainWaiver(const std::vector<Period>& periods, const Stream& stream,
+                  const Interval& time) {
+  std::map<Waiver, Nanos> lengths;
+  for (const Period& period : periods) {
+    const Nanos both = std::min(period.time.to_ns, time.to_ns) -
+                       std::max(period.time.from_ns, time.from_ns);
+    lengths[period.required.WaiverOf(stream).value_or(Waiver::kFaultsGoOn)] +=
+        std::max<Nanos>(both, 0);
+  }
+  return std::ranges::max_element(lengths, {},
+                                  [](const auto& one) { return one.second; })
+      ->first;
+}
+
+}  // namespace
+
+Liveness::Liveness(Testbed* testbed, Deployment* deployment)
+    : testbed_(*testbed),
+      deployment_(*deployment),
+      workload_(deployment->workload()),
+      facts_(testbed->result.liveness),
+      policy_(deployment->recovery_policy()),
+      periods_(testbed, deployment) {
+  facts_.recovery_time = policy_.recovery_time;
+  facts_.recovery_setting = policy_.setting;
+}
+
+void Liveness::Look() {
+  if (!stopped_) periods_.Look();
+}
+
+// ---- the stages in which the clients keep running ----
+
+void Liveness::BeginStage() {
+  Look();
+  stage_began_ = next_stage_look_ = now();
+  served_ = false;
+  // If nothing has happened lately, the last calls of the load count, too.
+  facts_.served_since =
+      stopped_ ? now()
+               : std::clamp(periods_.calm_since(), now() - kSample, now());
+}
+
+void Liveness::RestartNodes() {
+  if (deployment_.RestartNodes()) periods_.NoteRestart();
+}
+
+std::set<Stream> Liveness::InDoubt() const {
+  const Nanos since = facts_.served_since;
+  std::set<Stream> streams;
+  for (const auto& [stream, calls] : workload_.Calls().Since(since)) {
+    bool served = calls.AllAnswered();
+    for (Nanos at = since; !served && at + kSample <= now(); at += kSample) {
+      served = calls.Served({at, at + kSample});
+    }
+    if (!served) streams.insert(stream);
+  }
+  return streams;
+}
+
+CallsByStream Liveness::RequiredCalls(const Period& period) const {
+  CallsByStream calls = workload_.Calls().ByKindSince(period.time.from_ns);
+  std::erase_if(calls, [&](const auto& one) {
+    return period.required.WaiverOf(one.first).has_value();
+  });
+  return calls;
+}
+
+bool Liveness::CheckReadiness() {
+  bool all = true;
+  for (const NodeId node : deployment_.nodes().Replicas()) {
+    std::string why = deployment_.WhyNotReady(node).value_or("");
+    if (why.empty()) continue;
+    unready_[node] = {node, std::move(why), now() - facts_.healed};
+    all = false;
+  }
+  return all;
+}
+
+Nanos Liveness::StageDeadline() const {
+  const Period& period = periods_.current();
+  const Nanos time = period.required.recovery_time;
+  const Nanos latest =
+      std::max(stage_began_, periods_.calm_since()) + kMaxRecoveries * time;
+  if (period.required.catching_up) return latest;
+  return std::min(latest, std::max(stage_began_, period.time.from_ns) + time);
+}
+
+// Only a fault-free time can be compared with a fault-free run.
+bool Liveness::MeasuresRate() const {
+  return rate_.has_value() && periods_.current().fault_free;
+}
+
+bool Liveness::HasRecovered() {
+  if (!rate_) return true;
+  const Period& period = periods_.current();
+  const CallsByStream calls = RequiredCalls(period);
+  if (calls.empty() && !period.required.waivers.empty()) return true;
+  const Nanos watched = period.time.from_ns + period.required.recovery_time;
+  if (now() < watched && watched - stage_began_ <= policy_.max_watch) {
+    return false;
+  }
+  if (!MeasuresRate() || period.required.waiver) return true;
+  facts_.rate_measured =
+      rate_->LooksRecovered(calls, {period.time.from_ns, now()});
+  return facts_.rate_measured;
+}
+
+Nanos Liveness::Grace(bool ready) const {
+  const Period& period = periods_.current();
+  if (!healed_ || !period.fault_free) return 0;
+  if (!ready) return policy_.max_grace;
+  const CallsByStream calls = RequiredCalls(period);
+  if (calls.empty()) return 0;
+  const Interval latest{now() - policy_.grace, now()};
+  const bool down = absl::c_any_of(calls, [&](const auto& one) {
+    const reports::Tally pending = one.second.Pending(latest);
+    return pending.all > 0 && pending.ok == 0;
+  });
+  const Interval judged{period.time.from_ns + period.required.recovery_time,
+                        now()};
+  return down || !HasEnoughCalls(calls, judged) ? policy_.max_grace
+                                                : policy_.grace;
+}
+
+bool Liveness::StageIsOver() {
+  if (stopped_) return true;
+  const bool ready =
+      !healed_ || CheckReadiness() ||
+      (!testbed_.scenario.expect.nodes_recover && now() >= StageDeadline());
+  if (workload_.Finished()) {
+    return ready || now() >= StageDeadline() + policy_.max_grace;
+  }
+  if (now() < next_stage_look_) return false;
+  const Nanos since = facts_.served_since;
+  served_ = served_ || (now() >= since + kSample && InDoubt().empty() &&
+                        !workload_.Calls().SucceededSince(since).empty());
+  // Long waits need no fine resolution, and each look reads the history.
+  const bool late = now() >= StageDeadline();
+  next_stage_look_ = now() + (served_ || late ? kSample : kStageLookEvery);
+  if (served_ && ready && HasRecovered()) return true;
+  if (!late || now() < StageDeadline() + Grace(ready)) return false;
+  gave_up_.push_back(now());
+  facts_.gave_up |= !served_;
+  return true;
+}
+
+void Liveness::RunUnderPermanentFaults() {
+  if (!testbed_.driver->HealAllButPermanent(testbed_.scenario.run.length)) {
+    return;
+  }
+  BeginStage();
+  if (periods_.current().required.waiver) return;
+  testbed_.loop.RunUntil(kNever, [this] { return StageIsOver(); });
+  PatientClient* const patient = workload_.patient_client();
+  if (testbed_.loop.over() || patient == nullptr) return;
+  std::set<Stream> doubtful = InDoubt();
+  std::erase_if(doubtful, [this](const Stream& stream) {
+    return periods_.current().required.WaiverOf(stream).has_value();
+  });
+  if (doubtful.empty()) return;
+  StopClients();
+  patient->AwaitIdle();
+  for (const Stream& stream : doubtful) {
+    std::optional<Unanswered> unanswered = patient->Ask(stream);
+    if (!unanswered) continue;
+    periods_.Look();  // more nodes may have failed meanwhile
+    if (const auto waiver = periods_.current().required.WaiverOf(stream)) {
+      unanswered->waived = Waived{*waiver};
+    }
+    unanswered->under_faults = true;
+    facts_.unanswered.push_back(*std::move(unanswered));
+    return;
+  }
+}
+
+void Liveness::RunHealed() {
+  const Nanos last_failures = deployment_.HealFaults();
+  facts_.healed = now();
+  healed_ = true;
+  RestartNodes();
+  BeginStage();
+  const auto first_fault =
+      absl::c_find_if(periods_.all(), [](auto& p) { return p.after_fault; });
+  if (first_fault != periods_.all().end() && !stopped_) {
+    rate_.emplace(workload_.Calls().ByKindSince(0), first_fault->time.from_ns,
+                  testbed_.result.load_ended, policy_.compares_throughput);
+  }
+  RunLoop& loop = testbed_.loop;
+  const auto over = [this] { return StageIsOver(); };
+  if (!loop.RunUntil(last_failures, over) && !loop.over()) {
+    RestartNodes();
+    loop.RunUntil(kNever, over);
+  }
+  if (!loop.over()) {
+    NoteUnreadyNodes();
+    if (workload_.patient_client() == nullptr) NoteUnservedStreams();
+  }
+  StopClients();
+}
+
+void Liveness::NoteUnreadyNodes() {
+  CheckReadiness();
+  for (const NodeId node : deployment_.nodes().Replicas()) {
+    const std::optional<std::string> why = deployment_.WhyNotReady(node);
+    facts_.nodes_checked += why.has_value();
+    const auto seen = unready_.find(node);
+    if (!why || seen == unready_.end()) continue;
+    seen->second.late = why->empty();
+    if (!seen->second.late || seen->second.waited > policy_.recovery_time) {
+      facts_.unready.push_back(seen->second);
+    }
+  }
+}
+
+// Without a patient client, the workload's own calls decide.
+void Liveness::NoteUnservedStreams() {
+  const CallsView view = workload_.Calls();
+  const Nanos since = facts_.served_since;
+  std::vector<Unanswered> unserved;
+  const CallsByStream streams = view.Since(since);
+  for (const auto& [stream, calls] : streams) {
+    if (served_ || calls.Pending({since, now() + 1}).ok > 0) continue;
+    unserved.push_back({stream, now() - since, view.LastError(stream)});
+  }
+  // Clients that have given up show nothing about the servers.
+  if (!unserved.empty() && workload_.Finished()) return;
+  facts_.probed = !streams.empty();
+  facts_.unanswered = std::move(unserved);
+}
+
+void Liveness::StopClients() {
+  if (std::exchange(stopped_, true)) return;
+  facts_.clients_stopped = now();
+  workload_.Stop();
+  FindOutages();
+  if (rate_) FindSuspects();
+}
+
+// ---- outages ----
+
+// A few responses at its end make an outage seem to end a little earlier.
+bool Liveness::LastedToTheEnd(const Interval& time) const {
+  return absl::c_any_of(gave_up_, [&](Nanos at) {
+    return at > time.from_ns && at <= time.to_ns + facts_.recovery_time / 4;
+  });
+}
+
+void Liveness::FindOutages() {
+  const std::vector<Period>& periods = periods_.all();
+  const Interval all{0, now()};
+  if (all.length() < facts_.recovery_time) return;
+  for (const auto& [stream, calls] : workload_.Calls().Since(0)) {
+    const std::size_t known = facts_.outages.size();
+    for (const Period& period : periods) {
+      const Nanos allowed = period.required.recovery_time;
+      const std::optional<Waiver> waiver = period.required.WaiverOf(stream);
+      if (!waiver && calls.Pending(period.time).all > 0) {
+        facts_.longest_required =
+            std::max(facts_.longest_required,
+                     period.time.length() - allowed + facts_.recovery_time);
+      }
+      for (const Interval& time : calls.Outages(period.time, allowed)) {
+        facts_.outages.push_back(
+            {.stream = stream,
+             .time = time,
+             .calls = calls.Pending(time),
+             .recovery_time = allowed,
+             .waiver = waiver,
+             .open = LastedToTheEnd(time),
+             .follows_fault =
+                 period.after_fault && period.fault_free &&
+                 time.from_ns - period.time.from_ns < allowed / 4});
+      }
+    }
+    if (facts_.outages.size() > known) continue;
+    for (const Interval& time : calls.Outages(all, facts_.recovery_time)) {
+      facts_.outages.push_back(
+          {stream, time, calls.Pending(time), facts_.recovery_time,
+           MainWaiver(periods, stream, time), LastedToTheEnd(time)});
+    }
+  }
+}
+
+void Liveness::FindSuspects() {
+  for (const Period& period : periods_.all()) {
+    const Nanos allowed = period.required.recovery_time;
+    const Interval judged{period.time.from_ns + allowed, period.time.to_ns};
+    if (!period.fault_free || !period.after_fault || judged.length() <= 0) {
+      continue;
+    }
+    const CallsByStream calls = RequiredCalls(period);
+    const bool last = &period == &periods_.current();
+    facts_.rate_measured |= last && HasEnoughCalls(calls, judged);
+    const auto overlaps = [&](const Outage& outage) {
+      return outage.time.from_ns < judged.to_ns &&
+             outage.time.to_ns > judged.from_ns;
+    };
+    if (absl::c_any_of(facts_.outages, overlaps)) continue;
+    for (Outage& suspect : rate_->Suspects(calls, judged)) {
+      suspect.recovery_time = allowed;
+      suspect.open = LastedToTheEnd(judged);
+      suspects_.push_back(std::move(suspect));
+    }
+  }
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,87 @@
+// The liveness phase: does the system serve whenever it must, and does it
+// recover from its faults?
+//
+// The clients keep running after the load: first under the faults that are
+// permanent, then after healing. The method follows the "liveness mode" of
+// TigerBeetle's simulator. The healed system has recovered once every node is
+// ready and each kind of request succeeds at its usual rate (success_rate.h).
+//
+// This class only observes. experiments.h tests what it has found with reruns,
+// and sim/verdict judges the result.
+#ifndef WR_SIM_HARNESS_LIVENESS_H_
+#define WR_SIM_HARNESS_LIVENESS_H_
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/harness/deployment.h"
+#include "sim/harness/service_periods.h"
+#include "sim/harness/success_rate.h"
+
+namespace wringer::sim {
+
+class Liveness {
+ public:
+  // Fills in RunResult::liveness. Both arguments must outlive this object.
+  Liveness(Testbed* testbed, Deployment* deployment);
+
+  // Call it at every look from the start of the load on.
+  void Look();
+
+  // The stage with the permanent faults; does nothing if there are none.
+  void RunUnderPermanentFaults();
+  // Heals the faults, restarts nodes, and waits for the recovery.
+  void RunHealed();
+  // Stops the clients, and finds the outages. Later calls do nothing.
+  void StopClients();
+
+  // Times of degraded service that a control run has yet to confirm.
+  const std::vector<Outage>& suspects() const { return suspects_; }
+
+ private:
+  Nanos now() const { return testbed_.world.scenario_now(); }
+  void BeginStage();
+  void RestartNodes();
+  // The streams that clients ask for, and that were not served in this stage.
+  std::set<Stream> InDoubt() const;
+  // The calls of the streams that must be served in `period`, by kind.
+  CallsByStream RequiredCalls(const Period& period) const;
+  // Returns true if every node is ready, and notes those that are not.
+  bool CheckReadiness();
+  // When the system has had its recovery time.
+  Nanos StageDeadline() const;
+  bool MeasuresRate() const;
+  bool HasRecovered();
+  // How long to wait beyond StageDeadline.
+  Nanos Grace(bool ready) const;
+  bool StageIsOver();
+  void NoteUnreadyNodes();
+  void NoteUnservedStreams();
+  bool LastedToTheEnd(const reports::Interval& time) const;
+  void FindOutages();
+  void FindSuspects();
+
+  Testbed& testbed_;
+  Deployment& deployment_;
+  Workload& workload_;
+  LivenessFacts& facts_;
+  const RecoveryPolicy policy_;
+  ServicePeriods periods_;
+  std::optional<SuccessRate> rate_;  // once healed, if there was a fault
+  bool healed_ = false;
+  bool stopped_ = false;
+  // Each stream has been served for a moment in this stage.
+  bool served_ = false;
+  Nanos stage_began_ = 0;
+  Nanos next_stage_look_ = 0;
+  std::vector<Nanos> gave_up_;  // when stages ended at their time limit
+  std::map<NodeId, UnreadyNode> unready_;  // as last seen unready
+  std::vector<Outage> suspects_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_LIVENESS_H_

@@ -1,0 +1,58 @@
+// The random streams of the swarm. Each group of options has its own, keyed by
+// (seed, group), so a change to one draw does not change the values of others.
+#ifndef WR_SIM_HARNESS_NEMESIS_DRAW_H_
+#define WR_SIM_HARNESS_NEMESIS_DRAW_H_
+
+#include <algorithm>
+#include <cstdint>
+
+#include "engine/base/types.h"
+#include "sim/harness/nemesis/chooser.h"
+
+namespace wringer::sim {
+
+enum class SwarmGroup : std::uint8_t {
+  kRun,          // duration of the load and of the recovery time
+  kCluster,      // nodes, config service
+  kModel,        // which replication model
+  kReplication,  // options of all models, detector
+  kStorage,
+  kWal,
+  kWorkload,  // all workload options except the levels
+  kLevels,
+  kNetwork,
+  kDisk,
+  kClocks,
+  // Families of faults.
+  kProcessFaults,  // crash, power-loss, os-crash, pause
+  kNetworkFaults,  // partition, link
+  kClockFaults,    // clock-step, clock-drift, clock-freeze
+  kDiskFaults,     // slow-disk, io-error, io-hang, disk-full
+  kDamage,         // wipe, damaged bytes, lost writes, old disks
+  kMembership,     // nodes leave and come back; operators grant epochs
+  kCore,           // nodes that fail permanently after the load
+  kMoments,        // faults triggered by events; power loss of all nodes
+  kFeature,        // the feature of the run, its options and its faults
+};
+
+namespace swarm {
+
+inline constexpr Nanos kQuiet = 300 * kMillisecond;  // before the first fault
+
+// Draws the values of one SwarmGroup. `part` selects one of its random streams.
+// A new option should get its own part, so that the other draws do not change.
+class Draw : public Chooser {
+ public:
+  Draw(std::uint64_t seed, SwarmGroup group, std::uint64_t part = 0)
+      : Chooser(
+            RandomStream(seed, Purpose("swarm"), std::uint64_t(group), part)) {}
+
+  // A random time for a fault between kQuiet and `last`. Returns `last` if it
+  // is below kQuiet.
+  Nanos Moment(Nanos last) { return Between(std::min(kQuiet, last), last); }
+};
+
+}  // namespace swarm
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_NEMESIS_DRAW_H_

@@ -1,0 +1,42 @@
+#include "sim/harness/nemesis/faults.h"
+
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim::swarm {
+
+FaultSpec Instant(const std::string& name, FaultKind kind) {
+  FaultSpec fault;
+  fault.id = absl::StrCat(kMomentPrefix, name);
+  fault.kind = kind;
+  return fault;
+}
+
+FaultSpec Fault(const std::string& name, FaultKind kind, Nanos length) {
+  FaultSpec fault = Instant(name, kind);
+  fault.duration = NanosRange{length, length};
+  return fault;
+}
+
+void Follows(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
+             FaultSpec* fault) {
+  fault->trigger.kind = kind;
+  fault->trigger.fault = first.id;
+  fault->trigger.after = after;
+}
+
+void DropDependents(std::vector<FaultSpec>* timeline) {
+  std::set<std::string> ids;
+  for (const FaultSpec& fault : *timeline) ids.insert(fault.id);
+  const auto removed = [&](const std::string& id) { return !ids.contains(id); };
+  const auto dropped = std::erase_if(*timeline, [&](const FaultSpec& fault) {
+    return (WaitsForFault(fault.trigger) && removed(fault.trigger.fault)) ||
+           (!fault.faults.empty() && absl::c_all_of(fault.faults, removed));
+  });
+  for (FaultSpec& heal : *timeline) std::erase_if(heal.faults, removed);
+  if (dropped > 0) DropDependents(timeline);
+}
+
+}  // namespace wringer::sim::swarm

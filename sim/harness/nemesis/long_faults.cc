@@ -1,0 +1,59 @@
+// Short faults cannot show that a cluster stays available: the next fault comes
+// before the recovery time is over, and a cluster that is stuck gets free when
+// the fault ends. These faults outlast the recovery time by far.
+#include <utility>
+
+#include "sim/harness/nemesis/faults.h"
+
+namespace wringer::sim::swarm {
+
+FaultSpec LongFault(Draw* draw, const Target& victim,
+                    const NemesisFacts& facts) {
+  constexpr FaultKind kKinds[] = {FaultKind::kCrash,     FaultKind::kCrash,
+                                  FaultKind::kPowerLoss, FaultKind::kPause,
+                                  FaultKind::kIoHang,    FaultKind::kPartition,
+                                  FaultKind::kPartition, FaultKind::kPartition};
+  FaultSpec fault = Fault("long", draw->Of(kKinds), facts.long_fault);
+  if (fault.kind == FaultKind::kIoHang && !facts.tolerates_bad_hardware) {
+    fault.kind = FaultKind::kPause;
+  }
+  if (fault.kind != FaultKind::kPartition) {
+    fault.nodes = {victim};
+    if (fault.kind == FaultKind::kIoHang) fault.on = RandomIoHang{}.on;
+    return fault;
+  }
+  PartitionParams& cut = fault.partition;
+  if (draw->Percent(40) && facts.tolerates_one_way_links) {
+    cut.shape = PartitionShape::kOneWay;
+    cut.from = {victim};
+    cut.to = {Target::Of(Role::kOthers)};
+    if (draw->Percent(50)) std::swap(cut.from, cut.to);
+    return fault;
+  }
+  cut.shape = PartitionShape::kIsolate;
+  cut.isolate = {victim};
+  if (draw->Percent(50)) cut.except = {Target::Of(Role::kClients)};
+  return fault;
+}
+
+Nanos DrawLongFault(Draw* draw, const NemesisFacts& facts, Scenario* s) {
+  const auto node = Target::Node(NodeId(draw->Count(1, s->cluster.nodes)));
+  const bool leader = draw->Percent(50) && facts.has_leader;
+  const bool minority = draw->Percent(20);
+  const Target victim = minority ? Target::Of(Role::kMinority)
+                        : leader ? Target::Of(Role::kLeader)
+                                 : node;
+  FaultSpec fault = LongFault(draw, victim, facts);
+  fault.trigger.at = draw->Between(1000, 3000) * kMillisecond;
+  // In some runs, short faults come first, so that the long one meets a cluster
+  // that has not recovered yet.
+  if (draw->Percent(40)) {
+    s->faults.random->until = fault.trigger.at;
+  } else {
+    SilenceNemesis(s);
+  }
+  s->faults.timeline = {fault};
+  return fault.trigger.at + fault.duration->high + kSecond;
+}
+
+}  // namespace wringer::sim::swarm

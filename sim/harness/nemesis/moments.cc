@@ -1,0 +1,302 @@
+// Draws "moments": faults of a swarm run that are triggered by an event, such
+// as an election, a sync, an acknowledged write, a mark or another fault.
+//
+// Protocols are weakest right after these events. For example, a new leader has
+// not committed yet, or only one replica has the end of the log. Faults at
+// random times seldom hit these moments. A triggered fault fires at the event
+// or a little later, and most often hits the leader.
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/marks.h"
+#include "sim/harness/nemesis/faults.h"
+
+namespace wringer::sim::swarm {
+namespace {
+
+std::string NameOfMoment(std::uint32_t i) {
+  return absl::StrCat(kMomentPrefix, i);
+}
+
+// Returns a partition that isolates `victim`, or splits the nodes at random.
+PartitionParams CutOff(Draw* draw, const Target& victim, std::uint32_t nodes) {
+  PartitionParams cut;
+  const bool alone = draw->Percent(60);
+  cut.sides.resize(2);
+  for (std::uint32_t i = 1; i <= nodes; ++i) {
+    cut.sides[draw->Percent(50) ? 0 : 1].push_back(Target::Node(NodeId(i)));
+  }
+  if (!alone && !cut.sides[0].empty() && !cut.sides[1].empty()) return cut;
+  cut.shape = PartitionShape::kIsolate;
+  cut.sides.clear();
+  cut.isolate = {victim};
+  return cut;
+}
+
+FaultEvent WriteEvent(const NemesisFacts& facts) {
+  return facts.reports_disk_writes ? FaultEvent::kDiskWrite
+                                   : FaultEvent::kDiskChange;
+}
+
+// See NemesisFacts::counts_from_random_time.
+void ArmAtRandomTime(Draw* draw, const NemesisFacts& facts, const Scenario& s,
+                     FaultTrigger* trigger) {
+  if (!facts.counts_from_random_time) return;
+  const bool rare = trigger->event == FaultEvent::kLeaderChanged;
+  trigger->from = draw->Between(0, s.run.length * (rare ? 1 : 3) / 4);
+  trigger->count = draw->Count(1, rare ? 2 : 4);
+}
+
+Nanos Scaled(Nanos time, const NemesisFacts& facts) {
+  return time * facts.time_scale_percent / 100;
+}
+
+// One triggered fault, drawn from its own stream.
+class Moment {
+ public:
+  Moment(std::uint64_t seed, std::uint32_t number, const NemesisFacts& facts,
+         const Scenario& s)
+      : draw_(seed, SwarmGroup::kMoments, number),
+        written_(
+            Draw(seed, SwarmGroup::kMoments, kWrites + number).Percent(60)),
+        number_(number),
+        facts_(facts),
+        s_(s) {
+    fault_.id = NameOfMoment(number);
+    node_ = NodeId(draw_.Count(1, s.cluster.nodes));
+  }
+
+  FaultSpec Fault() && {
+    DrawTrigger();
+    DrawKind();
+    return std::move(fault_);
+  }
+
+ private:
+  void DrawTrigger() {
+    FaultTrigger& trigger = fault_.trigger;
+    const std::uint32_t at = draw_.Count(0, 99);
+    const auto mark = Mark(draw_.Count(0, kMarkCount - 1));
+    const std::uint32_t few = draw_.Count(1, 6);
+    const std::uint32_t many = draw_.Count(1, 400);
+    const Nanos soon[] = {0, draw_.Between(0, 2) * kMillisecond,
+                          draw_.Between(0, 40) * kMillisecond,
+                          draw_.Between(0, 400) * kMillisecond};
+    trigger.after = draw_.Of(soon);
+    if (at < 25 && number_ > 1) {
+      trigger.kind = FaultTrigger::Kind::kFault;
+      trigger.fault = NameOfMoment(number_ - 1);
+    } else if (at < 65 && facts_.leader_changes) {
+      trigger.kind = FaultTrigger::Kind::kEvent;
+      trigger.event = FaultEvent::kLeaderChanged;
+      // Count only elections of the first group, because the initial elections
+      // of the other groups would otherwise use up the count.
+      if (facts_.several_groups) trigger.node = Target::Of(Role::kLeader);
+      trigger.count = few;
+    } else if (at < 75 && facts_.has_marks) {
+      trigger.kind = FaultTrigger::Kind::kMark;
+      trigger.mark = mark;
+      trigger.count = few;
+    } else if (at < 85) {
+      trigger.kind = FaultTrigger::Kind::kEvent;
+      trigger.event = FaultEvent::kWriteAcked;
+      trigger.count = many;
+    } else {
+      trigger.kind = FaultTrigger::Kind::kEvent;
+      trigger.event = written_ ? WriteEvent(facts_) : FaultEvent::kDiskSync;
+      trigger.node = Target::Node(node_);
+      trigger.count = many;
+    }
+    if (trigger.kind == FaultTrigger::Kind::kEvent) {
+      ArmAtRandomTime(&draw_, facts_, s_, &trigger);
+    }
+  }
+
+  // Returns the leader, the old leader or the drawn node. It is always the
+  // drawn node if the design cannot change its leader or if the trigger waits
+  // for that node.
+  Target Victim() {
+    const std::uint32_t whom = draw_.Count(0, 99);
+    const bool own = fault_.trigger.node == Target::Node(node_);
+    if (!facts_.leader_changes || own || whom >= 60) return Target::Node(node_);
+    return Target::Of(whom < 50 ? Role::kLeader : Role::kOldLeader);
+  }
+
+  void DrawKind() {
+    constexpr FaultKind kKinds[] = {
+        FaultKind::kCrash,     FaultKind::kPowerLoss, FaultKind::kPowerLoss,
+        FaultKind::kPartition, FaultKind::kPartition, FaultKind::kPartition,
+        FaultKind::kPause,     FaultKind::kLink,      FaultKind::kClockStep,
+        FaultKind::kIoError,   FaultKind::kSlowDisk};
+    fault_.kind = draw_.Of(kKinds);
+    if (fault_.kind == FaultKind::kIoError && !facts_.tolerates_bad_hardware) {
+      fault_.kind = FaultKind::kPowerLoss;
+    }
+    const Nanos length = Scaled(
+        static_cast<Nanos>(draw_.Doubling(4, 1024)) * kMillisecond, facts_);
+    fault_.duration = NanosRange{length, length};
+    const Target victim = Victim();
+    const bool out = draw_.Percent(50);
+    switch (fault_.kind) {
+      case FaultKind::kPartition:
+        fault_.partition = CutOff(&draw_, victim, s_.cluster.nodes);
+        return;
+      case FaultKind::kLink:
+        fault_.link.from = {out ? victim : Target::Of(Role::kOthers)};
+        fault_.link.to = {out ? Target::Of(Role::kOthers) : victim};
+        fault_.link.hold = true;
+        return;
+      default:
+        break;
+    }
+    fault_.nodes = {victim};
+    DrawParameters();
+  }
+
+  void DrawParameters() {
+    constexpr Ppm kKept[] = {0, 300'000, 500'000, 800'000};
+    const Nanos by = draw_.Between(-2'000, 500) * kMillisecond;
+    const std::uint32_t factor = draw_.Count(2, 100);
+    const std::uint32_t errors = draw_.Count(1, 3);
+    const Ppm keep = draw_.Of(kKept);
+    switch (fault_.kind) {
+      case FaultKind::kPowerLoss:
+        fault_.keep = keep;
+        return;
+      case FaultKind::kClockStep:
+        fault_.by = by;
+        fault_.duration.reset();
+        return;
+      case FaultKind::kIoError:
+        fault_.on.sync = true;
+        fault_.errors = errors;
+        return;
+      case FaultKind::kSlowDisk:
+        fault_.factor = factor;
+        return;
+      default:
+        return;
+    }
+  }
+
+  static constexpr std::uint64_t kWrites = 1000;
+
+  Draw draw_;
+  // If true, a disk trigger waits for a write instead of a sync. Written bytes
+  // can still be torn, but synced bytes cannot.
+  const bool written_;
+  const std::uint32_t number_;
+  const NemesisFacts& facts_;
+  const Scenario& s_;
+  NodeId node_;
+  FaultSpec fault_;
+};
+
+// All nodes lose power at the same time.
+void DrawBlackout(std::uint64_t seed, const NemesisFacts& facts, Scenario* s) {
+  constexpr std::uint32_t kStream = 100;
+  Draw draw(seed, SwarmGroup::kMoments, kStream);
+  const bool on = draw.Percent(15);
+  FaultSpec fault;
+  fault.id = "swarm-blackout";
+  fault.kind = FaultKind::kPowerLoss;
+  fault.nodes = {Target::Of(Role::kAll)};
+  fault.trigger.at = draw.Moment(s->run.length - 1);
+  const Nanos dark = Scaled(draw.Between(5, 800) * kMillisecond, facts);
+  fault.duration = NanosRange{dark, dark};
+  fault.keep = draw.Percent(50) ? 0 : 500'000;
+  if (on) s->faults.timeline.push_back(std::move(fault));
+}
+
+// A node loses power right after a disk write, before a sync can follow, so
+// only a part of the write may survive. Random times seldom hit this moment.
+void DrawTornWrites(std::uint64_t seed, const NemesisFacts& facts,
+                    Scenario* s) {
+  constexpr std::uint32_t kStream = 101;
+  Draw draw(seed, SwarmGroup::kMoments, kStream);
+  const bool on = draw.Percent(30);
+  const std::uint32_t count = draw.Count(1, 3);
+  for (std::uint32_t i = 1; on && i <= count; ++i) {
+    FaultSpec fault;
+    fault.id = absl::StrCat(kMomentPrefix, "torn-", i);
+    fault.kind = FaultKind::kPowerLoss;
+    const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+    fault.nodes = {node};
+    fault.trigger.kind = FaultTrigger::Kind::kEvent;
+    fault.trigger.event = WriteEvent(facts);
+    fault.trigger.node = node;
+    fault.trigger.count =
+        draw.Count(1, static_cast<std::uint32_t>(draw.Doubling(16, 2048)));
+    const Nanos down = draw.Between(5, 400) * kMillisecond;
+    fault.duration = NanosRange{down, down};
+    fault.keep = draw.Count(2, 9) * Ppm{100'000};
+    ArmAtRandomTime(&draw, facts, *s, &fault.trigger);
+    s->faults.timeline.push_back(std::move(fault));
+  }
+}
+
+// All nodes lose power the moment that a write is acknowledged. This finds a
+// response that is sent before its sync, if no oracle sees inside the nodes.
+void DrawLossAtAck(std::uint64_t seed, const NemesisFacts& facts, Scenario* s) {
+  constexpr std::uint32_t kStream = 102;
+  Draw draw(seed, SwarmGroup::kMoments, kStream);
+  const bool on = draw.Percent(25) && facts.counts_from_random_time;
+  const std::uint32_t count = draw.Count(1, 3);
+  for (std::uint32_t i = 1; on && i <= count; ++i) {
+    FaultSpec fault = Fault(absl::StrCat("acked-", i), FaultKind::kPowerLoss,
+                            draw.Between(5, 400) * kMillisecond);
+    fault.nodes = {Target::Of(Role::kAll)};
+    fault.trigger.kind = FaultTrigger::Kind::kEvent;
+    fault.trigger.event = FaultEvent::kWriteAcked;
+    fault.keep = 0;
+    ArmAtRandomTime(&draw, facts, *s, &fault.trigger);
+    s->faults.timeline.push_back(std::move(fault));
+  }
+}
+
+}  // namespace
+
+FaultSpec FailureBehind(Draw* draw, const std::string& id,
+                        const NemesisFacts& facts, const Scenario& s) {
+  constexpr FaultKind kKinds[] = {FaultKind::kPartition, FaultKind::kPartition,
+                                  FaultKind::kPartition, FaultKind::kCrash,
+                                  FaultKind::kPowerLoss, FaultKind::kPause};
+  FaultSpec fault;
+  fault.id = absl::StrCat(kMomentPrefix, "behind-", id);
+  fault.trigger.kind = FaultTrigger::Kind::kFault;
+  fault.trigger.fault = id;
+  const Nanos soon[] = {0, draw->Between(0, 2) * kMillisecond,
+                        draw->Between(0, 30) * kMillisecond};
+  fault.trigger.after = draw->Of(soon);
+  fault.kind = draw->Of(kKinds);
+  const Nanos length = draw->Between(20, 1000) * kMillisecond;
+  fault.duration = NanosRange{length, length};
+  const NodeId node(draw->Count(1, s.cluster.nodes));
+  const bool leader = draw->Percent(60);
+  const Target victim = leader && facts.leader_changes
+                            ? Target::Of(Role::kLeader)
+                            : Target::Node(node);
+  if (fault.kind == FaultKind::kPartition) {
+    fault.partition = CutOff(draw, victim, s.cluster.nodes);
+  } else {
+    fault.nodes = {victim};
+  }
+  return fault;
+}
+
+void DrawMoments(std::uint64_t seed, const NemesisFacts& facts,
+                 Scenario* scenario) {
+  Draw draw(seed, SwarmGroup::kMoments);
+  const bool on = draw.Percent(60);
+  const std::uint32_t count = draw.Count(1, 8);
+  for (std::uint32_t i = 1; on && i <= count; ++i) {
+    scenario->faults.timeline.push_back(
+        Moment(seed, i, facts, *scenario).Fault());
+  }
+  DrawBlackout(seed, facts, scenario);
+  DrawTornWrites(seed, facts, scenario);
+  DrawLossAtAck(seed, facts, scenario);
+}
+
+}  // namespace wringer::sim::swarm

@@ -1,0 +1,276 @@
+#include "sim/harness/runner.h"
+
+#include <utility>
+
+#include "engine/base/marks.h"
+#include "engine/base/planted.h"
+#include "engine/base/status_macros.h"
+#include "sim/harness/system/system.h"
+#include "sim/scenario/names.h"
+#include "sim/world/fault/fault_plan.h"
+#include "sim/world/fault/node_disk.h"
+#include "sim/world/machine/world_setup.h"
+
+namespace wringer::sim {
+namespace {
+
+WorldOptions WorldOptionsOf(const Scenario& scenario, const RunOptions& options,
+                            fiber::StackReserve* stacks) {
+  WorldOptions result;
+  result.stacks = options.stacks != nullptr ? options.stacks : stacks;
+  result.seed = options.seed;
+  result.max_events = scenario.run.limits.events;
+  return result;
+}
+
+void CollectFaults(const Ledger& ledger, RunResult* result) {
+  result->ledger = ledger;
+  for (const LedgerEntry& entry : result->ledger.entries()) {
+    if (!entry.fired) continue;
+    reports::FaultWindow window;
+    window.id = entry.fault.id;
+    window.kind = std::string(NameOf(entry.fault.kind));
+    window.target = entry.target;
+    window.effect = entry.effect.text;
+    window.start_ns = entry.fired_at;
+    // Delayed messages block their links after the fault has ended.
+    const Nanos longer =
+        entry.fault.kind == FaultKind::kLink ? entry.effect.lasted_longer : 0;
+    if (entry.ended_at >= 0) window.stop_ns = entry.ended_at + longer;
+    window.effective = entry.verdict() == FaultVerdict::kEffective;
+    result->history.AddFault(std::move(window));
+  }
+}
+
+void CollectWorld(const World& world, RunResult* result) {
+  result->digest = world.digest();
+  result->digest_marks = world.digest_marks();
+  result->events = world.events_run();
+  result->ended = world.now();
+  for (std::size_t i = 0; i < kMarkCount; ++i) {
+    if (world.mark_counts[i] > 0) {
+      result->marks.push_back({Mark(i), world.mark_counts[i]});
+    }
+  }
+  for (std::size_t i = 0; i < kAllMutants; ++i) {
+    if (world.mutant_on[i]) {
+      result->mutants.push_back({Mutant(i), world.mutant_counts[i]});
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<FaultSpec> PlanFaults(const Scenario& scenario,
+                                  std::uint64_t seed) {
+  return BuildFaultPlan(scenario.faults,
+                        {.seed = seed,
+                         .replicas = ReplicasOf(scenario),
+                         .has_leader = TraitsOf(scenario).has_leader,
+                         .run_length = scenario.run.length,
+                         .config_nodes = scenario.cluster.config_service ==
+                                                 ConfigServiceKind::kRaft
+                                             ? ConfigNodesOf(scenario)
+                                             : std::vector<NodeId>{}});
+}
+
+Runner::Runner(const Scenario* scenario, const RunOptions* options,
+               const std::vector<FaultSpec>* plan)
+    : scenario_(*scenario),
+      options_(*options),
+      world_(WorldOptionsOf(*scenario, *options, &stacks_)),
+      trace_(&world_),
+      loop_(&world_, options),
+      assertions_(&world_, &trace_),
+      testbed_{*scenario, *options, *plan,       world_,
+               trace_,    loop_,    assertions_, result_} {}
+
+Runner::~Runner() = default;
+
+absl::Status Runner::Run() {
+  WR_RETURN_IF_ERROR(Deploy());
+  WR_RETURN_IF_ERROR(Boot());
+  if (!result_.liveness.start_failure.empty()) return Collect();
+  Workload& workload = deployment_->workload();
+  if (!loop_.over()) RunLoad(scenario_.run.length);
+  if (!loop_.over()) RunLivenessPhase();
+  if (!loop_.over()) deployment_->AwaitConvergence();
+  if (!loop_.over()) workload.ReadEverything();
+  if (!loop_.over()) workload.ProbeRequests();
+  if (!loop_.over()) deployment_->RunFinalChecks();
+  return Collect();
+}
+
+absl::Status Runner::RunControl(Nanos until) {
+  WR_RETURN_IF_ERROR(Deploy());
+  std::vector<std::string> all;
+  for (const FaultSpec& fault : testbed_.plan) all.push_back(fault.id);
+  driver_->Withdraw(all);
+  WR_RETURN_IF_ERROR(Boot());
+  if (!loop_.over() && until > 0) RunLoad(until);
+  return Collect();
+}
+
+absl::Status Runner::RunWithIntervention(const Intervention& intervention,
+                                         const Outage& outage) {
+  constexpr Nanos kSample = 500 * kMillisecond;
+  WR_RETURN_IF_ERROR(Deploy());
+  WR_RETURN_IF_ERROR(Boot());
+  Nanos next = intervention.at;
+  on_look_ = [&, intervened = false]() mutable {
+    const Nanos now = world_.scenario_now();
+    if (now < next) return;
+    next = now + kSample;
+    if (!std::exchange(intervened, true)) {
+      return driver_->Withdraw(intervention.withdrawn);
+    }
+    CallsByStream calls = deployment_->workload().Calls().Since(now - kSample);
+    if (calls[outage.stream].Served({now - kSample, now}) ||
+        now > outage.time.to_ns + outage.recovery_time) {
+      loop_.Stop();
+    }
+  };
+  if (!loop_.over()) RunLoad(scenario_.run.length);
+  if (!loop_.over()) RunLivenessPhase();
+  on_look_ = nullptr;
+  if (liveness_) liveness_->StopClients();
+  return Collect();
+}
+
+std::vector<Outage> Runner::suspects() const {
+  return liveness_ ? liveness_->suspects() : std::vector<Outage>();
+}
+
+absl::Status Runner::Deploy() {
+  result_.seed = options_.seed;
+  world_.set_replay_line(options_.replay_line);
+  world_.set_on_check_failed(options_.on_check_failed,
+                             options_.on_check_failed_object);
+  for (WorldObserver* observer : options_.observers) {
+    world_.AddObserver(observer);
+  }
+  for (const Mutant mutant : scenario_.mutants) {
+    world_.mutant_on[std::size_t(mutant)] = true;
+  }
+  if (options_.trace_sink) {
+    trace_.Listen(options_.trace_filter, [this](TraceLine line) {
+      line.in_preload =
+          !liveness_ && (line.at > 0 || scenario_.workload.preload);
+      options_.trace_sink(line);
+    });
+  }
+  loop_.set_on_look([this] { Look(); });
+  WR_ASSIGN_OR_RETURN(deployment_, SystemOf(scenario_).Deploy(&testbed_));
+  driver_ = std::make_unique<FaultDriver>(
+      &deployment_->nodes(), testbed_.plan,
+      FaultDriverOptions{.inert = options_.inert,
+                         .trace = trace_.ForNode(kNoNode)});
+  testbed_.driver = driver_.get();
+  return absl::OkStatus();
+}
+
+void Runner::Look() {
+  deployment_->Observe();
+  if (!liveness_) return;
+  if (on_look_) on_look_();
+  liveness_->Look();
+}
+
+// A system that does not start without any fault points to a mistake in the
+// scenario. After a fault, the same failure is a finding.
+absl::Status Runner::Boot() {
+  absl::Status booted = deployment_->Boot();
+  if (booted.ok()) return booted;
+  if (driver_->changes() == 0) {
+    WR_RETURN_IF_ERROR(Collect());  // its error is the more basic one
+    return booted;
+  }
+  std::vector<std::string> active;
+  for (const ResolvedFault* fault : driver_->InForce()) {
+    active.push_back(fault->pinned.id);
+  }
+  if (!active.empty()) {
+    driver_->Withdraw(active);
+    booted = deployment_->Boot();
+    if (booted.ok()) return booted;
+  }
+  result_.liveness.start_failure = std::string(booted.message());
+  BeginLoad();
+  return absl::OkStatus();
+}
+
+void Runner::BeginLoad() {
+  result_.load_began = world_.now();
+  world_.StartScenarioClock();
+  result_.history.CountTimesFrom(result_.load_began);
+  for (Halt& halt : result_.halts) halt.at -= result_.load_began;
+  liveness_.emplace(&testbed_, deployment_.get());
+  deployment_->OnLoadBegins();
+  driver_->Start();
+  loop_.StartLoad();
+}
+
+LoadWork Runner::WorkSoFar() const {
+  FaultTarget& nodes = deployment_->nodes();
+  const WorkloadCounts counts = deployment_->workload().Counts();
+  LoadWork work{.operations = counts.ok,
+                .writes = counts.writes_ok,
+                .value_bytes_written = counts.bytes_written,
+                .messages = nodes.network().stats().messages,
+                .message_bytes = nodes.network().stats().bytes};
+  for (const NodeId node : nodes.Replicas()) {
+    const DiskStats& disk = nodes.Disk(node)->disk().stats();
+    work.syncs += disk.syncs;
+    work.file_bytes_written += disk.bytes_written;
+    work.device_bytes_written += disk.device_bytes_written;
+    work.device_bytes_read += disk.device_bytes_read;
+  }
+  return work;
+}
+
+void Runner::RunLoad(Nanos length) {
+  const LoadWork before = WorkSoFar();
+  BeginLoad();
+  liveness_->Look();
+  deployment_->workload().Start();
+  loop_.RunTo(result_.load_began + length);
+  result_.load_ended = world_.scenario_now();
+  result_.liveness.healed = result_.load_ended;
+  result_.liveness.clients_stopped = result_.load_ended;
+  RunMetrics& metrics = result_.metrics;
+  metrics.load = WorkSoFar();
+  for (const auto amount :
+       {&LoadWork::operations, &LoadWork::writes,
+        &LoadWork::value_bytes_written, &LoadWork::messages,
+        &LoadWork::message_bytes, &LoadWork::syncs,
+        &LoadWork::file_bytes_written, &LoadWork::device_bytes_written,
+        &LoadWork::device_bytes_read}) {
+    metrics.load.*amount -= before.*amount;
+  }
+  FaultTarget& nodes = deployment_->nodes();
+  for (const NodeId node : nodes.Replicas()) {
+    metrics.disk_bytes_used += nodes.Disk(node)->disk().used_bytes();
+  }
+}
+
+void Runner::RunLivenessPhase() {
+  liveness_->RunUnderPermanentFaults();
+  if (!loop_.over()) liveness_->RunHealed();
+}
+
+absl::Status Runner::Collect() {
+  result_.end = loop_.cut_short().value_or(result_.end);
+  CollectFaults(driver_->Audit(), &result_);
+  CollectWorld(world_, &result_);
+  result_.metrics.operations = deployment_->workload().Counts();
+  result_.metrics.network = deployment_->nodes().network().stats();
+  const absl::Status reported = deployment_->Report();
+  testbed_.driver = nullptr;
+  driver_.reset();
+  deployment_->ShutDown();
+  result_.invariants = assertions_.Results(result_.load_began);
+  result_.history.Seal();
+  return reported;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,83 @@
+// The one test method for every system. Call sim::Run (run.h), which adds the
+// experiments.
+//
+//   boot         the nodes start; a fault that waits for an event may fire
+//   load         clients and faults are active for run.length; times in
+//                scenarios and results count from its start
+//   liveness     the faults end, and the clients keep running until the system
+//                has recovered (liveness.h)
+//   convergence  the clients stop, and the system becomes idle
+//   final reads  fresh clients read all data
+//   probes       each kind of request must still succeed
+#ifndef WR_SIM_HARNESS_RUNNER_H_
+#define WR_SIM_HARNESS_RUNNER_H_
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/harness/deployment.h"
+#include "sim/harness/liveness.h"
+
+namespace wringer::sim {
+
+// A change to the faults in a rerun. Up to its time, the rerun is identical to
+// the original run.
+struct Intervention {
+  Nanos at = 0;  // since the start of the load
+  // The ids of the faults that end at that time, or never begin.
+  std::vector<std::string> withdrawn{};
+};
+
+// Makes one run. Call exactly one of the Run functions, once.
+class Runner {
+ public:
+  // All arguments must outlive the runner.
+  Runner(const Scenario* scenario, const RunOptions* options,
+         const std::vector<FaultSpec>* plan);
+  ~Runner();
+
+  // All phases. An error means that the run has no verdict.
+  absl::Status Run();
+  // Boot and load without any fault; the load lasts until `until`.
+  absl::Status RunControl(Nanos until);
+  // Runs like Run, until the stream of `outage` is served again after the
+  // intervention, or the outage is long over in the original run.
+  absl::Status RunWithIntervention(const Intervention& intervention,
+                                   const Outage& outage);
+
+  // The following REQUIRE that the run has succeeded.
+  RunResult& result() { return result_; }
+  Deployment& deployment() { return *deployment_; }
+  std::vector<Outage> suspects() const;  // see Liveness::suspects
+
+ private:
+  absl::Status Deploy();
+  absl::Status Boot();
+  void BeginLoad();
+  void RunLoad(Nanos length);
+  void RunLivenessPhase();
+  void Look();
+  LoadWork WorkSoFar() const;
+  absl::Status Collect();
+
+  const Scenario& scenario_;
+  const RunOptions& options_;
+  fiber::StackReserve stacks_;
+  RunResult result_;
+  World world_;
+  TraceHub trace_;
+  RunLoop loop_;
+  Assertions assertions_;
+  Testbed testbed_;
+  std::unique_ptr<Deployment> deployment_;
+  std::unique_ptr<FaultDriver> driver_;
+  std::optional<Liveness> liveness_;  // from the start of the load on
+  std::function<void()> on_look_;     // for an intervention
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_RUNNER_H_

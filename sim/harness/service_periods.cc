@@ -1,0 +1,54 @@
+#include "sim/harness/service_periods.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace wringer::sim {
+namespace {
+
+// How often the requirement is read while the faults stay the same.
+constexpr Nanos kRequirementInterval = 100 * kMillisecond;
+
+}  // namespace
+
+void ServicePeriods::Look() {
+  const Nanos now = testbed_.world.scenario_now();
+  if (!periods_.empty()) periods_.back().time.to_ns = now;
+  const std::uint64_t changes = testbed_.driver->changes();
+  const bool changed = std::exchange(changes_, changes) != changes;
+  if (changed || now >= next_look_) Update(changed);
+}
+
+void ServicePeriods::NoteRestart() {
+  periods_.back().time.to_ns = testbed_.world.scenario_now();
+  Update(/*changed=*/true);
+}
+
+void ServicePeriods::Update(bool changed) {
+  const Nanos now = testbed_.world.scenario_now();
+  next_look_ = now + kRequirementInterval;
+  if (changed) {
+    calm_since_ = std::max(calm_since_, now);
+    for (const LedgerEntry& entry : testbed_.driver->Audit().entries()) {
+      if (entry.ended_at < 0) continue;
+      calm_since_ =
+          std::max(calm_since_, entry.ended_at + entry.effect.lasted_longer);
+    }
+  }
+  ServiceRequirement required =
+      deployment_.RequiredService({now, changed, calm_since_});
+  if (changed || required.restarts_clock || periods_.empty() ||
+      required.waiver != current().required.waiver ||
+      required.waivers != current().required.waivers) {
+    periods_.push_back({.time = {now, now},
+                        .required = std::move(required),
+                        .fault_free = testbed_.driver->InForce().empty(),
+                        .after_fault = testbed_.driver->changes() > 0});
+    return;
+  }
+  ServiceRequirement& known = periods_.back().required;
+  known.catching_up = required.catching_up;
+  known.recovery_time = std::max(known.recovery_time, required.recovery_time);
+}
+
+}  // namespace wringer::sim

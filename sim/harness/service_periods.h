@@ -1,0 +1,51 @@
+// Divides the time in which clients run into periods, and records for each
+// which requests had to succeed.
+#ifndef WR_SIM_HARNESS_SERVICE_PERIODS_H_
+#define WR_SIM_HARNESS_SERVICE_PERIODS_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/harness/deployment.h"
+
+namespace wringer::sim {
+
+// A time in which no fault began or ended, and the waivers stayed the same.
+struct Period {
+  reports::Interval time;
+  ServiceRequirement required;
+  bool fault_free = false;
+  bool after_fault = false;  // some fault has fired before or at its start
+};
+
+class ServicePeriods {
+ public:
+  // Both arguments must outlive this object.
+  ServicePeriods(Testbed* testbed, Deployment* deployment)
+      : testbed_(*testbed), deployment_(*deployment) {}
+
+  // Extends the last period to now, or begins a new one. Changes nothing in the
+  // run.
+  void Look();
+  // Begins a new period, because the runner has restarted nodes.
+  void NoteRestart();
+
+  // Never empty after the first Look.
+  const std::vector<Period>& all() const { return periods_; }
+  const Period& current() const { return periods_.back(); }
+  Nanos calm_since() const { return calm_since_; }  // see FaultState
+
+ private:
+  void Update(bool changed);
+
+  Testbed& testbed_;
+  Deployment& deployment_;
+  std::vector<Period> periods_;
+  std::uint64_t changes_ = 0;  // FaultDriver::changes at the last look
+  Nanos next_look_ = 0;
+  Nanos calm_since_ = 0;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_SERVICE_PERIODS_H_

@@ -1,0 +1,183 @@
+#include "sim/harness/success_rate.h"
+
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::Interval;
+using reports::Tally;
+
+// A stream has recovered after this many consecutive successes, or after
+// kLongWindowCalls calls with a normal success rate.
+constexpr std::size_t kWindowCalls = 30;
+constexpr std::size_t kLongWindowCalls = 100;
+// A window covers the second half of the time since the last fault, so that one
+// good second between two stalls does not count as a recovery.
+constexpr Nanos kMinWindow = 1 * kSecond;
+constexpr Nanos kMaxWindow = 5 * kSecond;
+// The success rate before the faults counts only with this many calls.
+constexpr std::uint64_t kMinBaselineCalls = 20;
+constexpr std::uint64_t kMinBaselineAnswers = 5;
+
+// Success rates, in parts per million.
+constexpr std::int64_t kAll = 1'000'000;
+constexpr std::int64_t kSuspiciousDrop = 100'000;
+constexpr std::int64_t kFailingDrop = 150'000;
+// Below this rate in the control run, the rate depends on details such as which
+// node leads. Only a drop to less than a third is then a failure.
+constexpr std::int64_t kHealthyRate = 800'000;
+// The drop must also be at least four standard errors.
+constexpr std::int64_t kMinZSquared = 16;
+
+constexpr std::int64_t kSuspiciousThroughputPercent = 60;
+constexpr std::uint64_t kFailingThroughputPercent = 50;
+
+Tally Total(const CallsByStream& streams, const Interval& time) {
+  Tally total;
+  for (const auto& [stream, calls] : streams) {
+    const Tally part = calls.Completed(time);
+    total.ok += part.ok;
+    total.all += part.all;
+  }
+  return total;
+}
+
+Interval LatestWindow(const Interval& calm) {
+  return {calm.to_ns - std::clamp(calm.length() / 2, kMinWindow, kMaxWindow),
+          calm.to_ns};
+}
+
+// The two-proportion z-test, in integers. REQUIRES: neither tally is empty.
+bool IsSignificant(const Tally& a, const Tally& b) {
+  using Wide = __int128;
+  const Wide drop = Wide{b.OkPerMillion()} - a.OkPerMillion();
+  const Wide pooled = Tally{a.ok + b.ok, a.all + b.all}.OkPerMillion();
+  return drop * drop * a.all * b.all >=
+         kMinZSquared * pooled * (kAll - pooled) * (a.all + b.all);
+}
+
+}  // namespace
+
+SuccessRate::SuccessRate(const CallsByStream& calls, Nanos first_fault,
+                         Nanos load_ended, bool compares_throughput) {
+  const Interval before{0, first_fault};
+  for (const auto& [stream, its_calls] : calls) {
+    before_faults_[stream] = its_calls.Completed(before);
+  }
+  if (!compares_throughput) return;
+  usual_answers_ = Total(calls, before).ok;
+  usual_length_ = first_fault;
+  if (usual_answers_ >= kMinBaselineAnswers) return;
+  // The first fault came too early, so take the best second of the load.
+  usual_length_ = kSecond;
+  for (Nanos at = 0; at < load_ended; at += kSecond / 2) {
+    usual_answers_ =
+        std::max(usual_answers_, Total(calls, {at, at + kSecond}).ok);
+  }
+}
+
+bool SuccessRate::HasNormalErrors(const Stream& stream,
+                                  const Tally& calls) const {
+  const auto before = before_faults_.find(stream);
+  const bool known =
+      before != before_faults_.end() && before->second.all >= kMinBaselineCalls;
+  const std::int64_t usual = known ? before->second.OkPerMillion() : kAll;
+  return calls.OkPerMillion() >= usual - kSuspiciousDrop;
+}
+
+bool SuccessRate::HasNormalThroughput(const Tally& calls, Nanos length) const {
+  return __int128{100} * calls.ok * usual_length_ >=
+         __int128{kSuspiciousThroughputPercent} * usual_answers_ * length;
+}
+
+bool SuccessRate::StreamLooksRecovered(const Stream& stream,
+                                       const StreamCalls& calls,
+                                       const Interval& calm) const {
+  const auto last = [&](std::size_t count) -> std::optional<Tally> {
+    const std::optional<Nanos> start = calls.StartOfLast(count);
+    if (start < calm.from_ns) return std::nullopt;
+    return calls.Completed(
+        {std::min(*start, LatestWindow(calm).from_ns), calm.to_ns});
+  };
+  if (const auto many = last(kLongWindowCalls);
+      many && HasNormalErrors(stream, *many)) {
+    return true;
+  }
+  if (const auto few = last(kWindowCalls); few && few->ok == few->all) {
+    return true;
+  }
+  // A rare kind of request is not waited for, unless it has failed since its
+  // first success.
+  const std::optional<Nanos> first = calls.FirstAnswered(calm.from_ns);
+  if (!first) return false;
+  const Tally since_first = calls.Completed({*first, calm.to_ns});
+  return since_first.ok == since_first.all;
+}
+
+bool SuccessRate::LooksRecovered(const CallsByStream& calls,
+                                 const Interval& calm) const {
+  const Interval window = LatestWindow(calm);
+  return calm.length() >= kMinWindow && Total(calls, calm).ok >= kWindowCalls &&
+         HasNormalThroughput(Total(calls, window), window.length()) &&
+         absl::c_all_of(calls, [&](const auto& one) {
+           return StreamLooksRecovered(one.first, one.second, calm);
+         });
+}
+
+std::vector<Outage> SuccessRate::Suspects(const CallsByStream& calls,
+                                          const Interval& time) const {
+  // Fewer failures cannot be significant.
+  constexpr std::uint64_t kMinFailures = 8;
+  std::vector<Outage> suspects;
+  for (const auto& [stream, its_calls] : calls) {
+    const Tally tally = its_calls.Completed(time);
+    if (tally.all - tally.ok < kMinFailures || HasNormalErrors(stream, tally)) {
+      continue;
+    }
+    suspects.push_back({.stream = stream,
+                        .time = time,
+                        .calls = tally,
+                        .kind = Outage::Kind::kErrors});
+  }
+  const Tally total = Total(calls, time);
+  if (!calls.empty() && time.length() >= kMinWindow &&
+      !HasNormalThroughput(total, time.length())) {
+    suspects.push_back({.stream = calls.begin()->first,
+                        .time = time,
+                        .calls = total,
+                        .kind = Outage::Kind::kSlow});
+  }
+  return suspects;
+}
+
+bool HasEnoughCalls(const CallsByStream& streams, const Interval& time) {
+  return Total(streams, time).all >= kWindowCalls &&
+         absl::c_all_of(streams, [&](const auto& one) {
+           const Tally calls = one.second.Completed(time);
+           return calls.ok == calls.all || calls.all >= kLongWindowCalls;
+         });
+}
+
+bool IsWorseThanControl(const CallsByStream& control, Outage* suspect) {
+  const Tally& ours = suspect->calls;
+  Tally& usual = suspect->control;
+  if (suspect->kind == Outage::Kind::kSlow) {
+    usual = Total(control, suspect->time);
+    return usual.ok >= kWindowCalls &&
+           100 * ours.ok < kFailingThroughputPercent * usual.ok;
+  }
+  const auto calls = control.find(suspect->stream);
+  if (calls == control.end()) return false;
+  usual = calls->second.Completed(suspect->time);
+  if (usual.all == 0) return false;
+  const std::int64_t rate = ours.OkPerMillion();
+  const std::int64_t usual_rate = usual.OkPerMillion();
+  return rate < usual_rate - kFailingDrop &&
+         (usual_rate >= kHealthyRate || 3 * rate < usual_rate) &&
+         IsSignificant(ours, usual);
+}
+
+}  // namespace wringer::sim

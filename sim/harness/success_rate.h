@@ -1,0 +1,53 @@
+// Decides whether a system serves as well after its faults as it does without
+// them. These are pure functions of the clients' calls.
+//
+// A run only raises a suspicion, by comparing its calls with those before the
+// first fault. The verdict rests on a control run (experiments.h).
+#ifndef WR_SIM_HARNESS_SUCCESS_RATE_H_
+#define WR_SIM_HARNESS_SUCCESS_RATE_H_
+
+#include <map>
+#include <vector>
+
+#include "sim/harness/stream_calls.h"
+
+namespace wringer::sim {
+
+class SuccessRate {
+ public:
+  // `calls` are those of the load, which ended at `load_ended`; the first fault
+  // began at `first_fault`. All times count from the start of the load.
+  SuccessRate(const CallsByStream& calls, Nanos first_fault, Nanos load_ended,
+              bool compares_throughput);
+
+  // True if the latest calls of every stream show normal service. `calm` is the
+  // time since the last fault.
+  bool LooksRecovered(const CallsByStream& calls,
+                      const reports::Interval& calm) const;
+  // The streams that did worse in `time` than expected, as outages without
+  // Outage::control.
+  std::vector<Outage> Suspects(const CallsByStream& calls,
+                               const reports::Interval& time) const;
+
+ private:
+  bool StreamLooksRecovered(const Stream& stream, const StreamCalls& calls,
+                            const reports::Interval& calm) const;
+  bool HasNormalErrors(const Stream& stream, const reports::Tally& calls) const;
+  bool HasNormalThroughput(const reports::Tally& calls, Nanos length) const;
+
+  std::map<Stream, reports::Tally> before_faults_;
+  // Successful calls of all streams in a time; both 0 if not compared.
+  std::uint64_t usual_answers_ = 0;
+  Nanos usual_length_ = 0;
+};
+
+// True if `calls` has enough calls in `time` to tell a suspect from bad luck.
+bool HasEnoughCalls(const CallsByStream& calls, const reports::Interval& time);
+
+// Sets suspect->control from the calls of the control run. Returns true if the
+// suspect is clearly worse than that.
+bool IsWorseThanControl(const CallsByStream& control, Outage* suspect);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_SUCCESS_RATE_H_

@@ -1,0 +1,247 @@
+#include "sim/harness/workloads/store_workload.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr Nanos kStartLimit = 60 * kSecond;
+// How long a fresh client may block beyond its timeout.
+constexpr Nanos kHangLimit = 60 * kSecond;
+// For a node that is not known to serve, and may be a follower that refuses.
+constexpr int kFewAttempts = 3;
+
+}  // namespace
+
+StoreWorkload::StoreWorkload(Testbed* testbed, CallRecorder* calls,
+                             StoreClients* clients)
+    : testbed_(*testbed),
+      calls_(*calls),
+      clients_(*clients),
+      facts_(testbed->result.liveness) {
+  for (std::uint32_t i = 1; i <= testbed->scenario.workload.clients; ++i) {
+    ids_.push_back(NodeId(kClientNodeBase + i));
+  }
+}
+
+CallsView StoreWorkload::Calls() const {
+  return {calls_.history(), nullptr, testbed_.scenario.workload.clients};
+}
+
+void StoreWorkload::Spawn(NodeId client, std::vector<NodeId> servers,
+                          NodeId recorded_as,
+                          std::function<void(WorkloadClient*)> body) {
+  clients_.StartClient(client, std::move(servers), [=, this](Store* store) {
+    WorkloadClient worker({.testbed = &testbed_,
+                           .calls = &calls_,
+                           .runtime = testbed_.world.node(client),
+                           .store = store,
+                           .state = &state_,
+                           .recorded_as = recorded_as});
+    body(&worker);
+  });
+}
+
+auto StoreWorkload::RunFreshClient(NodeId only, Task task)
+    -> std::optional<Failure> {
+  if (cut_short()) return std::nullopt;
+  const NodeId client = ids_.front();
+  // These stay valid for the fiber, which ends before this function returns.
+  std::optional<Failure> failure;
+  const WorkloadClient* running = nullptr;
+  bool done = false;
+  Spawn(client,
+        only == kNoNode ? clients_.ServersOf(client) : std::vector{only},
+        NodeId(ids_.back().value() + ++fresh_clients_),
+        [&](WorkloadClient* worker) {
+          running = worker;
+          failure = task(worker);
+          done = true;
+        });
+  const auto progress = [&] { return running ? running->progress() : 0; };
+  const Nanos limit = kHangLimit + testbed_.scenario.workload.timeout;
+  while (!done && !cut_short()) {
+    const std::uint64_t before = progress();
+    testbed_.loop.RunFor(limit, [&] { return done || cut_short(); });
+    if (done || cut_short() || progress() != before) continue;
+    failure = Failure{{.stream = {.request = Request::kGet},
+                       .waited = limit,
+                       .error = "the client is blocked"}};
+    break;
+  }
+  clients_.StopClient(client);
+  if (failure) failure->request.node = only;
+  return cut_short() ? std::nullopt : failure;
+}
+
+std::vector<NodeId> StoreWorkload::PinnedNodes() const {
+  std::vector<NodeId> nodes = clients_.ServersOf(ids_.front());
+  if (nodes.size() == 1 || !clients_.CanPinClients()) nodes.clear();
+  return nodes;
+}
+
+std::vector<Request> StoreWorkload::PingRequests() const {
+  if (testbed_.scenario.workload.mix.put == 0) return {Request::kGet};
+  return {Request::kGet, Request::kPut};
+}
+
+// ---- before the load ----
+
+absl::Status StoreWorkload::AwaitFirstRequest(
+    absl::FunctionRef<bool()> give_up) {
+  if (ids_.empty()) return absl::OkStatus();
+  const NodeId client = ids_.front();
+  absl::Status last = absl::UnknownError("no response");
+  Spawn(client, clients_.ServersOf(client), client, [&](WorkloadClient* first) {
+    while (!(last = first->Prepare()).ok()) {
+    }
+  });
+  testbed_.loop.RunFor(kStartLimit,
+                       [&] { return last.ok() || cut_short() || give_up(); });
+  clients_.StopClient(client);
+  if (!last.ok()) return last;
+  for (const NodeId node : PinnedNodes()) {
+    RunFreshClient(node, [&](WorkloadClient* visitor) {
+      for (const Request request : PingRequests()) {
+        if (visitor->Ping(request, kFewAttempts)) continue;
+        served_at_start_[request].insert(node);
+      }
+      return std::nullopt;
+    });
+  }
+  fresh_clients_ = 0;  // these have recorded nothing
+  return absl::OkStatus();
+}
+
+// ---- the load ----
+
+void StoreWorkload::Start() {
+  for (const NodeId client : ids_) {
+    ++running_;
+    Spawn(client, clients_.ServersOf(client), client,
+          [this](WorkloadClient* worker) {
+            while (!stopped_ && !clients_.Aborted()) worker->CallNext();
+            --running_;
+          });
+  }
+}
+
+void StoreWorkload::ShutDown() {
+  for (const NodeId client : ids_) clients_.StopClient(client);
+}
+
+// ---- after the load ----
+
+void StoreWorkload::VisitNodes() {
+  std::map<Request, std::size_t> serving;
+  std::map<Request, UnreadyNode> first_lost;
+  for (const NodeId node : PinnedNodes()) {
+    const auto hung = RunFreshClient(node, [&](WorkloadClient* visitor) {
+      for (const Request request : PingRequests()) {
+        const bool served = served_at_start_[request].contains(node);
+        const int attempts =
+            served ? WorkloadClient::kMaxAttempts : kFewAttempts;
+        const auto failure = visitor->Ping(request, attempts);
+        serving[request] += !failure;
+        if (failure && served) {
+          const std::string why = absl::StrCat(
+              "served ", request == Request::kGet ? "reads" : "writes",
+              " before the faults, but now fails them (",
+              failure->request.error, "), and no other node has taken over");
+          first_lost.emplace(request, UnreadyNode{node, why});
+        }
+        // The final reads show whether this node's writes reach the others.
+        if (!failure && request == Request::kPut) {
+          visitor->WriteOnce("via-" + NodeName(node), attempts);
+        }
+      }
+      return std::nullopt;
+    });
+    if (hung) facts_.unanswered.push_back(hung->request);
+  }
+  for (auto& [request, lost] : first_lost) {
+    if (cut_short() || !facts_.unready.empty()) return;
+    if (serving[request] >= served_at_start_[request].size()) continue;
+    lost.waited = testbed_.world.scenario_now() - facts_.healed;
+    facts_.unready.push_back(std::move(lost));
+  }
+}
+
+// A stronger consistency level lets the history checkers find differences.
+void StoreWorkload::CompareNodes(
+    const std::map<NodeId, StringMap<std::string>>& values) {
+  if (values.size() < 2 ||
+      testbed_.scenario.expect.consistency != Consistency::kEventual) {
+    return;
+  }
+  const auto& [first_node, first] = *values.begin();
+  std::string difference;
+  for (const auto& [node, others] : values) {
+    for (const auto& [key, value] : others) {
+      if (!difference.empty() || first.at(key) == value) continue;
+      difference = absl::StrCat(key, " is \"", first.at(key), "\" on ",
+                                NodeName(first_node), ", but \"", value,
+                                "\" on ", NodeName(node));
+    }
+  }
+  testbed_.assertions.Check({Rule::kInTheEnd, difference.empty(),
+                             "all nodes return the same values", difference},
+                            kNoNode);
+}
+
+// Returns true if some node has returned every key.
+bool StoreWorkload::ReadEachNode() {
+  FinalReadFacts& reads = facts_.final_reads;
+  std::map<NodeId, StringMap<std::string>> values;
+  for (const NodeId node : PinnedNodes()) {
+    const auto failure = RunFreshClient(node, [&](WorkloadClient* reader) {
+      return reader->ReadAll(&values[node]);
+    });
+    if (cut_short()) return false;
+    (failure ? reads.refusing : reads.read_from).push_back(node);
+    if (!failure) continue;
+    values.erase(node);
+    if (failure->refused) continue;
+    Unanswered& silent = facts_.unanswered.emplace_back(failure->request);
+    if (!testbed_.scenario.expect.nodes_recover) {
+      silent.waived = Waived{Waiver::kScenario};
+    }
+  }
+  CompareNodes(values);
+  return !values.empty();
+}
+
+void StoreWorkload::ReadEverything() {
+  if (ids_.empty()) return;
+  FinalReadFacts::Status& status = facts_.final_reads.status;
+  status = FinalReadFacts::Status::kIncomplete;
+  const Scenario& scenario = testbed_.scenario;
+  RunLoop& loop = testbed_.loop;
+  // A call that is still in flight afterwards has an unknown outcome.
+  loop.RunFor(scenario.run.settle, [this] { return running_ == 0; });
+  ShutDown();
+  if (facts_.unanswered.empty()) VisitNodes();
+  // Replicas may lag, and a deposed primary may serve for a while.
+  loop.RunTo(testbed_.world.now() + scenario.run.settle);
+  if (!ReadEachNode()) {
+    StringMap<std::string> values;
+    const auto failure = RunFreshClient(kNoNode, [&](WorkloadClient* reader) {
+      return reader->ReadAll(&values);
+    });
+    if (failure) return facts_.unanswered.push_back(failure->request);
+  }
+  if (!cut_short()) status = FinalReadFacts::Status::kComplete;
+}
+
+void StoreWorkload::ProbeRequests() {
+  if (facts_.final_reads.status != FinalReadFacts::Status::kComplete) return;
+  const auto failure = RunFreshClient(
+      kNoNode, [](WorkloadClient* writer) { return writer->RewriteAll(); });
+  if (failure) facts_.unanswered.push_back(failure->request);
+  facts_.probed = !cut_short();
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,72 @@
+// Which reruns test a waiver. tests/testdata/cases has whole runs.
+#include "sim/harness/experiments.h"
+
+#include <string>
+#include <vector>
+
+#include "gtest/gtest.h"
+
+namespace wringer::sim {
+namespace {
+
+using Ids = std::vector<std::string>;
+
+// Writes fail from 10 s to 30 s.
+class InterventionsTest : public testing::Test {
+ protected:
+  void AddFault(std::string id, FaultKind kind, Nanos from, Nanos to) {
+    LedgerEntry& entry = ledger_.entries().emplace_back();
+    entry.fault.id = std::move(id);
+    entry.fault.kind = kind;
+    entry.fired = true;
+    entry.fired_at = from * kSecond;
+    entry.ended_at = to * kSecond;
+  }
+  std::vector<Ids> Withdrawn() const {
+    std::vector<Ids> all;
+    for (const Intervention& one : InterventionsFor(outage_, ledger_)) {
+      all.push_back(one.withdrawn);
+    }
+    return all;
+  }
+
+  Ledger ledger_;
+  Outage outage_{.stream = {},
+                 .time = {10 * kSecond, 30 * kSecond},
+                 .calls = {0, 100},
+                 .recovery_time = 4 * kSecond,
+                 .waiver = Waiver::kNoMajority};
+};
+
+TEST_F(InterventionsTest, ASingleHardFaultNeedsNoRerun) {
+  AddFault("over", FaultKind::kSlowDisk, 1, 5);
+  AddFault("crash", FaultKind::kCrash, 10, 30);
+  AddFault("afterwards", FaultKind::kPause, 31, 32);
+  EXPECT_TRUE(Withdrawn().empty());
+}
+
+TEST_F(InterventionsTest, MildAndLaterFaultsAreWithdrawnTogether) {
+  AddFault("drift", FaultKind::kClockDrift, 1, 25);
+  AddFault("crash", FaultKind::kCrash, 10, 30);
+  AddFault("blip", FaultKind::kPause, 15, 16);
+  AddFault("repair", FaultKind::kHeal, 30, 30);
+  EXPECT_EQ(Withdrawn(), (std::vector<Ids>{{"drift", "blip"}}));
+}
+
+TEST_F(InterventionsTest, EachOfSeveralHardFaultsIsTried) {
+  AddFault("cut", FaultKind::kPartition, 1, 30);
+  AddFault("crash", FaultKind::kCrash, 10, 30);
+  EXPECT_EQ(Withdrawn(), (std::vector<Ids>{{"cut"}, {"crash"}}));
+}
+
+TEST_F(InterventionsTest, LastingDamageIsNotTested) {
+  std::vector<Outage> outages = {outage_, outage_};
+  outages[0].waiver = Waiver::kSilentLoss;
+  outages[1].time.to_ns = 20 * kSecond;
+  EXPECT_EQ(OutageToTest(&outages), &outages[1]);
+  outages.pop_back();
+  EXPECT_EQ(OutageToTest(&outages), nullptr);
+}
+
+}  // namespace
+}  // namespace wringer::sim

@@ -1,0 +1,78 @@
+#include "sim/harness/success_rate.h"
+
+#include <functional>
+
+#include "engine/base/random.h"
+#include "gtest/gtest.h"
+
+namespace wringer::sim {
+namespace {
+
+// A fault at 2 s; the time from 5 s to 20 s is judged.
+constexpr Nanos kFault = 2 * kSecond;
+constexpr reports::Interval kJudged{5 * kSecond, 20 * kSecond};
+
+struct Behavior {
+  Ppm failures = 0;
+  Nanos gap = 20 * kMillisecond;
+};
+
+CallsByStream Generate(std::uint64_t seed, Behavior before, Behavior after) {
+  RandomStream random(seed, Purpose("test"));
+  CallsByStream streams;
+  for (Nanos at = 0; at < kJudged.to_ns;) {
+    const Behavior& now = at < kFault ? before : after;
+    streams[{}].Add(at, at + kMillisecond, !random.Chance(now.failures));
+    at += now.gap;
+  }
+  streams[{}].Sort();
+  return streams;
+}
+
+// In how many of 200 seeds the run is judged worse than its control.
+int Failures(Behavior before, Behavior after) {
+  int failures = 0;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const CallsByStream run = Generate(seed, before, after);
+    const CallsByStream control = Generate(seed + 1000, before, before);
+    const SuccessRate rate(run, kFault, 10 * kSecond, true);
+    bool worse = false;
+    for (Outage& suspect : rate.Suspects(run, kJudged)) {
+      worse |= IsWorseThanControl(control, &suspect);
+    }
+    failures += worse;
+  }
+  return failures;
+}
+
+TEST(SuccessRate, EqualRatesNeverFail) {
+  for (const Ppm failures : {0u, 50'000u, 200'000u, 500'000u, 800'000u}) {
+    EXPECT_EQ(Failures({failures}, {failures}), 0) << failures;
+    const Behavior few_calls{failures, 400 * kMillisecond};
+    EXPECT_EQ(Failures(few_calls, few_calls), 0) << failures;
+  }
+}
+
+TEST(SuccessRate, AQuarterOfTheCallsFailingAlwaysFails) {
+  EXPECT_EQ(Failures({}, {250'000}), 200);
+}
+
+TEST(SuccessRate, AThirdOfTheThroughputAlwaysFails) {
+  EXPECT_EQ(Failures({}, {0, 60 * kMillisecond}), 200);
+  EXPECT_EQ(Failures({}, {0, 30 * kMillisecond}), 0);
+}
+
+TEST(SuccessRate, OnlyNormalServiceLooksRecovered) {
+  const auto recovered = [](Behavior after) {
+    const CallsByStream run = Generate(1, {}, after);
+    return SuccessRate(run, kFault, 10 * kSecond, true)
+        .LooksRecovered(run, {kFault, kJudged.to_ns});
+  };
+  EXPECT_TRUE(recovered({}));
+  EXPECT_TRUE(recovered({20'000}));
+  EXPECT_FALSE(recovered({250'000}));
+  EXPECT_FALSE(recovered({0, 60 * kMillisecond}));
+}
+
+}  // namespace
+}  // namespace wringer::sim

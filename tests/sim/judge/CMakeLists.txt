@@ -1,0 +1,17 @@
+# The judge, tested by generation. These are samples; scripts/judge-test runs all
+# combinations.
+add_executable(broken_store broken_store.cc)
+target_link_libraries(broken_store PRIVATE wringer_options sim_library)
+target_compile_options(broken_store PRIVATE -Og -g0)
+
+foreach(system library programs)
+  add_test(NAME sim_judge_matrix_${system}_test
+           COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/matrix_test.py
+                   $<TARGET_FILE:wringer> $<TARGET_FILE:broken_store> ${system})
+  set_tests_properties(sim_judge_matrix_${system}_test PROPERTIES LABELS sim)
+endforeach()
+
+add_test(NAME sim_harmless_faults_test
+         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/harmless_faults_test.py
+                 $<TARGET_FILE:wringer> ${PROJECT_SOURCE_DIR})
+set_tests_properties(sim_harmless_faults_test PROPERTIES LABELS sim)

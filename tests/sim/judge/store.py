@@ -1,0 +1,88 @@
+"""A small store with selectable bugs, as a TCP server: store.py BUG NODE.
+
+n1 keeps the data in a log, and the other nodes forward requests to it. Every bug
+begins with the first restart. broken_store.cc is the same store in C++, and
+matrix_test.py describes the bugs.
+"""
+import os
+import socket
+import socketserver
+import sys
+import threading
+import time
+
+REFUSED = "!"
+
+
+class Store:
+    def __init__(self, bug, node):
+        restarted = os.path.exists("started")
+        self.bug = bug if restarted or bug == "leader-only" else "sound"
+        self.node = node
+        self.log = open("log", "a+", encoding="ascii")
+        open("started", "w", encoding="ascii").close()
+        os.sync()
+        if self.bug == "slow-start":
+            time.sleep(8)
+        if self.bug == "followers-hang" and node != "n1":
+            time.sleep(1e6)
+        self.log.seek(0)
+        records = [line.split() for line in self.log.read().splitlines()]
+        kept = {"forgets": [], "loses-tail": records[:-8]}.get(self.bug, records)
+        self.data = dict(kept)
+        self.old_keys = set(self.data)
+        self.began = time.monotonic()
+        self.writes = 0
+
+    def intercept(self, value):
+        """The response of a follower that does not forward, or None."""
+        if self.bug == "leader-only" or (self.node, self.bug) == ("n3", "follower-refuses"):
+            return REFUSED
+        if (self.node, self.bug) == ("n3", "follower-is-empty") and not value:
+            return ""
+        if (self.node, self.bug) == ("n3", "follower-drops-writes") and value:
+            return value
+        return None
+
+    def execute(self, key, value):
+        """Runs on n1. An empty value means a read."""
+        age = time.monotonic() - self.began
+        time.sleep({"slow": 0.3, "stalls": 3 - age % 3 if age % 3 > 0.6 else 0}.get(self.bug, 0))
+        self.writes += bool(value)
+        refuses_write = {"most-writes-fail": self.writes % 100, "some-writes-fail": self.writes % 3 == 0,
+                         "old-keys-frozen": key in self.old_keys}.get(self.bug)
+        refuses = {"long-outage": age < 8, "relapses": age > 1.5, "reads-fail": not value}.get(self.bug)
+        if refuses or (value and refuses_write):
+            return REFUSED
+        if value and not (self.bug == "old-keys-ignored" and key in self.old_keys):
+            print(key, value, file=self.log, flush=True)
+            os.fsync(self.log.fileno())
+            self.data[key] = value
+        return self.data.get(key, "")
+
+
+def main():
+    store, lock = Store(*sys.argv[1:]), threading.Lock()
+
+    class Handler(socketserver.StreamRequestHandler):
+        def handle(self):
+            leader = None
+            for line in self.rfile:
+                key, _, value = line.decode().strip().partition(" ")
+                if store.node == "n1":
+                    with lock:
+                        response = store.execute(key, value)
+                elif (response := store.intercept(value)) is None:
+                    leader = leader or socket.create_connection(("n1", 7000), 1)
+                    leader.sendall(line)
+                    if not (received := leader.recv(999)):
+                        return
+                    response = received.decode().strip()
+                self.wfile.write(response.encode() + b"\n")
+
+    socketserver.ThreadingTCPServer.allow_reuse_address = True
+    socketserver.ThreadingTCPServer(("0.0.0.0", 7000), Handler).serve_forever()
+
+
+if __name__ == "__main__":
+    main()
