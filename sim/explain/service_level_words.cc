@@ -11,8 +11,8 @@
 #include "absl/strings/str_format.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
-#include "sim/explain/why_unserved.h"
 #include "sim/harness/system/system.h"
+#include "sim/kv/explain/why_unserved.h"
 
 namespace wringer::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
-#include "sim/explain/why_unserved.h"
+#include "sim/kv/explain/why_unserved.h"
 
 namespace wringer::sim {
 namespace {

@@ -10,8 +10,8 @@
 #include "reports/check/check_history.h"
 #include "reports/transactions/transactions.h"
 #include "sim/harness/system/system.h"
+#include "sim/kv/verdict/expiry.h"
 #include "sim/verdict/evidence.h"
-#include "sim/verdict/expiry.h"
 #include "sim/verdict/losses.h"
 #include "sim/verdict/rules/guarantees.h"
 

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "reports/check/check_result.h"
+#include "sim/kv/verdict/waived_answers.h"
 #include "sim/verdict/rules/rules.h"
 #include "sim/verdict/service_level.h"
-#include "sim/verdict/waived_answers.h"
 
 namespace wringer::sim {
 

@@ -1,7 +1,7 @@
 // Finds the work that a cluster must finish by itself, without a client: ending
 // abandoned transactions, moving shards, raising the format after an upgrade,
 // completing indexes, rebuilding replicas, and purging tombstones.
-// (sim/verdict/expiry.h checks that expired values are deleted.)
+// (sim/kv/verdict/expiry.h checks that expired values are deleted.)
 #ifndef WR_SIM_KV_RUN_BACKGROUND_WORK_H_
 #define WR_SIM_KV_RUN_BACKGROUND_WORK_H_
 

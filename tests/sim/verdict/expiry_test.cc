@@ -1,4 +1,4 @@
-#include "sim/verdict/expiry.h"
+#include "sim/kv/verdict/expiry.h"
 
 #include <string>
 

@@ -5,8 +5,8 @@
 #include "gtest/gtest.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/verdict/waived_answers.h"
 #include "sim/scenario/names.h"
-#include "sim/verdict/waived_answers.h"
 #include "tests/reports/sketch.h"
 
 namespace wringer::sim {

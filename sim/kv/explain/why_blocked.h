@@ -1,8 +1,8 @@
 // Two reasons for an outage although enough nodes are up: locks of abandoned
 // transactions, and a witness that can elect nobody. Each function returns a
 // phrase for why_unserved.h, or "" if its reason does not apply.
-#ifndef WR_SIM_EXPLAIN_WHY_BLOCKED_H_
-#define WR_SIM_EXPLAIN_WHY_BLOCKED_H_
+#ifndef WR_SIM_KV_EXPLAIN_WHY_BLOCKED_H_
+#define WR_SIM_KV_EXPLAIN_WHY_BLOCKED_H_
 
 #include <string>
 #include <vector>
@@ -21,4 +21,4 @@ std::string WitnessText(const RunResult& result, const std::vector<NodeId>& up,
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_EXPLAIN_WHY_BLOCKED_H_
+#endif  // WR_SIM_KV_EXPLAIN_WHY_BLOCKED_H_

@@ -14,8 +14,8 @@
 // allow for the offsets and drifts of the scenario's clocks. A fault that moves
 // a clock by X loosens them by X. Values that break only the tighter rules are
 // counted, and the result is then not `guaranteed` instead of "holds".
-#ifndef WR_SIM_VERDICT_EXPIRY_H_
-#define WR_SIM_VERDICT_EXPIRY_H_
+#ifndef WR_SIM_KV_VERDICT_EXPIRY_H_
+#define WR_SIM_KV_VERDICT_EXPIRY_H_
 
 #include "reports/check/check_result.h"
 #include "sim/harness/run.h"
@@ -30,4 +30,4 @@ reports::CheckResult CheckExpiry(const Scenario& scenario,
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_VERDICT_EXPIRY_H_
+#endif  // WR_SIM_KV_VERDICT_EXPIRY_H_

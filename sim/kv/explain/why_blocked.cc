@@ -1,4 +1,4 @@
-#include "sim/explain/why_blocked.h"
+#include "sim/kv/explain/why_blocked.h"
 
 #include <algorithm>
 #include <set>

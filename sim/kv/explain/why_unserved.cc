@@ -1,4 +1,4 @@
-#include "sim/explain/why_unserved.h"
+#include "sim/kv/explain/why_unserved.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -16,8 +16,8 @@
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
-#include "sim/explain/why_blocked.h"
 #include "sim/harness/system/system.h"
+#include "sim/kv/explain/why_blocked.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {

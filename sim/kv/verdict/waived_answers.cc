@@ -1,4 +1,4 @@
-#include "sim/verdict/waived_answers.h"
+#include "sim/kv/verdict/waived_answers.h"
 
 #include <iterator>
 #include <utility>

@@ -1,7 +1,7 @@
 // Finds out why clients were not served in a part of a run, for example: no
 // leader, full disks, evicted sessions, overload.
-#ifndef WR_SIM_EXPLAIN_WHY_UNSERVED_H_
-#define WR_SIM_EXPLAIN_WHY_UNSERVED_H_
+#ifndef WR_SIM_KV_EXPLAIN_WHY_UNSERVED_H_
+#define WR_SIM_KV_EXPLAIN_WHY_UNSERVED_H_
 
 #include <cstdint>
 #include <string>
@@ -43,4 +43,4 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_EXPLAIN_WHY_UNSERVED_H_
+#endif  // WR_SIM_KV_EXPLAIN_WHY_UNSERVED_H_

@@ -15,8 +15,8 @@
 // All other answers must be as correct as without faults. If the logs do not
 // show what was lost, we find the first fault under which the design allows
 // violations. From that time on, these violations are waived.
-#ifndef WR_SIM_VERDICT_WAIVED_ANSWERS_H_
-#define WR_SIM_VERDICT_WAIVED_ANSWERS_H_
+#ifndef WR_SIM_KV_VERDICT_WAIVED_ANSWERS_H_
+#define WR_SIM_KV_VERDICT_WAIVED_ANSWERS_H_
 
 #include <cstdint>
 
@@ -58,4 +58,4 @@ reports::History Before(std::int64_t ns, const RunResult& result,
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_VERDICT_WAIVED_ANSWERS_H_
+#endif  // WR_SIM_KV_VERDICT_WAIVED_ANSWERS_H_
