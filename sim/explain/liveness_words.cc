@@ -13,8 +13,8 @@
 #include "absl/strings/strip.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
+#include "sim/explain/explainer.h"
 #include "sim/harness/system/system.h"
-#include "sim/kv/explain/why_unserved.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/liveness_rules.h"
@@ -97,8 +97,9 @@ std::string CauseText(const JudgedRun& run, const Outage& outage) {
         stream.spanning != spanning) {
       continue;
     }
-    return absl::StrCat(": ", WhyUnserved(run.scenario, run.result, streams,
-                                          stream, outage.time)
+    return absl::StrCat(": ", ExplainerOf(run.scenario)
+                                  .WhyUnserved(run.scenario, run.result,
+                                               streams, stream, outage.time)
                                   .text);
   }
   return "";
@@ -465,7 +466,8 @@ void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
   if (worst == nullptr) return;
   const Interval time = worst->service.longest_wait();
   const Reason why =
-      WhyUnserved(run.scenario, run.result, streams, *worst, time);
+      ExplainerOf(run.scenario)
+          .WhyUnserved(run.scenario, run.result, streams, *worst, time);
   lines->push_back(
       {time.length() >= kLongOutage ? LineSign::kWarning : LineSign::kNeutral,
        "longest outage",

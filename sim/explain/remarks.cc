@@ -4,9 +4,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/counted.h"
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
+#include "sim/explain/explainer.h"
 #include "sim/harness/system/system.h"
 #include "sim/verdict/safety_rules.h"
 
@@ -57,68 +57,11 @@ void TellShortPreload(const JudgedRun& run, Lines* lines) {
                     ""});
 }
 
-void TellConfigLoss(const JudgedRun& run, Lines* lines) {
-  const auto lost = [](const LedgerEntry& entry) {
-    return entry.effect.silent_losses > 0 &&
-           absl::c_any_of(entry.nodes, IsConfigNode);
-  };
-  if (absl::c_none_of(run.result.ledger.entries(), lost)) return;
-  lines->push_back(
-      {LineSign::kWarning, "config service",
-       absl::StrCat("it lost data, so it may appoint a primary that lacks "
-                    "acknowledged writes",
-                    run.result.term_reused
-                        ? "; an epoch began twice, and oracles ended there"
-                        : ""),
-       ""});
-}
-
-// Reports how long writes waited for the storage engine, if that was more
-// than 1% of the load's duration. This explains slow writes that no fault
-// explains.
-void TellStalls(const JudgedRun& run, Lines* lines) {
-  const NodeMetrics* most = nullptr;
-  for (const NodeMetrics& node : run.result.metrics.nodes) {
-    if (most == nullptr || node.stalled > most->stalled) most = &node;
-  }
-  if (most == nullptr || most->stalled * 100 <= run.result.load_ended) return;
-  lines->push_back({LineSign::kNeutral, "stalls",
-                    absl::StrCat("writes on ", NodeName(most->node), " waited ",
-                                 reports::ShortDuration(most->stalled),
-                                 " for flushes and merges"),
-                    ""});
-}
-
 }  // namespace
 
 std::string UnreachedText(Mutant mutant) {
   return absl::StrCat(Info(mutant).name,
                       " was never reached: this run does not test it");
-}
-
-std::string ConflictsText(const WriteConflicts& conflicts) {
-  std::string text = absl::StrCat(
-      conflicts.lost, " of ", conflicts.answered,
-      " acknowledged writes gave way to writes that did not know them");
-  if (conflicts.changes > 0) {
-    absl::StrAppend(&text, "; ", conflicts.changes_missing, " of ",
-                    conflicts.changes,
-                    " changes of counters and sets are missing");
-  }
-  if (conflicts.changes_doubled > 0) {
-    absl::StrAppend(&text, "; ", Counted(conflicts.changes_doubled, "addition"),
-                    " took effect twice");
-  }
-  if (conflicts.dropped > 0) {
-    absl::StrAppend(&text, "; stores dropped ",
-                    Counted(conflicts.dropped, "value"),
-                    " for others that did not know them");
-  }
-  if (conflicts.revived > 0) {
-    absl::StrAppend(&text, "; ", Counted(conflicts.revived, "value"),
-                    " came back after a write had replaced it");
-  }
-  return text;
 }
 
 std::string RegressionRemark(const JudgedRun& run) {
@@ -133,36 +76,10 @@ std::string RegressionRemark(const JudgedRun& run) {
                       "everywhere, say so in [expect]");
 }
 
-std::string SnapshotLoopRemark(const RunResult& result) {
-  std::uint64_t count = 0;
-  for (const auto& [mark, times] : result.marks) {
-    if (mark == Mark::kRaftSnapshotInstalled ||
-        mark == Mark::kPrimaryBackupSnapshot) {
-      count += times;
-    }
-  }
-  if (count < 5 + result.ledger.entries().size()) return "";
-  for (const NodeCurve& curve : result.curves.nodes) {
-    const Nanos busy = result.curves.bucket *
-                       absl::c_count_if(curve.work, [](const NodeWork& work) {
-                         return work.received > 0;
-                       });
-    if (4 * busy < result.load_ended) continue;
-    return absl::StrCat("replicas needed ", count, " snapshots, and ",
-                        NodeName(curve.node), " spent ",
-                        reports::ShortDuration(busy),
-                        " receiving them: the leader may delete its log faster "
-                        "than a snapshot arrives; see replication.keep_log");
-  }
-  return "";
-}
-
 void AddRemarks(const JudgedRun& run, Lines* lines) {
   TellShortPreload(run, lines);
   TellIdlePlan(run, lines);
-  Tell(LineSign::kNeutral, "snapshots", SnapshotLoopRemark(run.result), lines);
-  TellConfigLoss(run, lines);
-  TellStalls(run, lines);
+  ExplainerOf(run.scenario).AddRemarks(run, lines);
   for (auto& [name, text] :
        SystemOf(run.scenario).Remarks(run.scenario, run.result)) {
     lines->push_back({LineSign::kNeutral, name, std::move(text), ""});

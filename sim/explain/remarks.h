@@ -12,17 +12,13 @@ namespace wringer::sim {
 
 void AddRemarks(const JudgedRun& run, std::vector<reports::VerdictLine>* lines);
 
-// These two are among the remarks. Each is empty if there is nothing to say.
+// One of the remarks; empty if there is nothing to say.
 //
 // The violation that [regression] names appears, but only where the design
 // allows it. That does not fail the run, so the user must be told.
 std::string RegressionRemark(const JudgedRun& run);
-// A node received snapshots for much of the load, and the faults do not explain
-// their number. Clients often do not notice that.
-std::string SnapshotLoopRemark(const RunResult& result);
 
 std::string UnreachedText(Mutant mutant);
-std::string ConflictsText(const WriteConflicts& conflicts);
 
 }  // namespace wringer::sim
 

@@ -11,8 +11,8 @@
 #include "absl/strings/str_format.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
+#include "sim/explain/explainer.h"
 #include "sim/harness/system/system.h"
-#include "sim/kv/explain/why_unserved.h"
 
 namespace wringer::sim {
 namespace {
@@ -61,7 +61,8 @@ constexpr char kUnexplained[] = "no fault, election or long queue explains it";
 std::string WhySlow(const Scenario& scenario, const RunResult& result,
                     const Streams& streams, const reports::ServedStream& stream,
                     const reports::Interval& time) {
-  const Reason why = WhyUnserved(scenario, result, streams, stream, time);
+  const Reason why = ExplainerOf(scenario).WhyUnserved(scenario, result,
+                                                       streams, stream, time);
   return why.text == kNoReason ? kUnexplained : why.text;
 }
 
@@ -173,8 +174,10 @@ std::string AvailabilityText(const JudgedRun& run, bool held) {
   if (held) return text;
   const Nanos from = level.window.from_ns;
   const Reason why =
-      WhyUnserved(run.scenario, run.result, streams, stream,
-                  LongestOutage(stream.service, {from, from + spec.window}));
+      ExplainerOf(run.scenario)
+          .WhyUnserved(
+              run.scenario, run.result, streams, stream,
+              LongestOutage(stream.service, {from, from + spec.window}));
   return absl::StrCat(text, "; worst at ", ShortDuration(from), ": ", why.text);
 }
 

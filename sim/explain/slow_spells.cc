@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
-#include "sim/kv/explain/why_unserved.h"
+#include "sim/explain/explainer.h"
 
 namespace wringer::sim {
 namespace {
@@ -189,8 +189,8 @@ std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
   std::vector<Found> others = KeepLongest(kExplainedMost, &found);
   std::vector<Found> merged;
   for (Found& one : found) {
-    one.reason =
-        WhyUnserved(scenario, result, streams, *one.stream, one.waited);
+    one.reason = ExplainerOf(scenario).WhyUnserved(scenario, result, streams,
+                                                   *one.stream, one.waited);
     Merge(std::move(one), &merged);
   }
   for (Found& spell : merged) {
@@ -207,11 +207,7 @@ std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
                       " delays until ", reports::ShortDuration(one.time.to_ns),
                       ")");
     }
-    const Reason& why = one.reason;
-    spells.push_back(
-        {one.time, one.what, why.text,
-         why.names_fault || (why.kind != Reason::Kind::kNoAnswer &&
-                             why.kind != Reason::Kind::kBusyDisk)});
+    spells.push_back({one.time, one.what, one.reason.text, one.reason.known});
   }
   return spells;
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
+#include "sim/explain/explainer.h"
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/service_level_words.h"
@@ -101,7 +102,7 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
       if (IsOfCheck(result)) return std::nullopt;
       return VerdictLine{
           violated && !result.waiver ? LineSign::kViolated : LineSign::kNeutral,
-          "conflicts", ConflictsText(*run.result.conflicts),
+          "conflicts", ExplainerOf(run.scenario).Describe(run, result),
           violated && !result.waiver ? "SAFETY" : ""};
     case RuleKind::kOracle: {
       if (!violated) return std::nullopt;

@@ -12,7 +12,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -79,13 +78,6 @@ enum class RunEnd : std::uint8_t {
   kStopped,     // RunOptions::until
 };
 
-struct NodeMetrics {
-  NodeId node;
-  // How long writes waited for background work of the storage engine, since the
-  // last boot.
-  Nanos stalled = 0;
-};
-
 // What clients, the network and the disks of all replicas did from the start
 // of the load to its end: the costs of a design. Boot, preload and settling are
 // left out.
@@ -107,16 +99,13 @@ struct RunMetrics {
   std::uint64_t disk_bytes_used = 0;
   WorkloadCounts operations;
   NetworkStats network;
-  std::vector<NodeMetrics> nodes;
-  std::uint64_t promises_checked = 0;
-  std::uint64_t shadows_checked = 0;  // recoveries on a copy of a disk
-  std::uint64_t entries_checked = 0;
+  // Acknowledged writes that gave way to concurrent ones. Set only if several
+  // leaders accept writes.
+  std::optional<std::uint64_t> lost_to_conflicts;
 };
 
 struct RunResult {
   std::uint64_t seed = 0;
-  // When each operation was due, by client and ordinal.
-  std::vector<std::vector<Nanos>> schedule;
   std::uint64_t digest = 0;
   std::vector<DigestMark> digest_marks;
   std::uint64_t events = 0;
@@ -137,8 +126,6 @@ struct RunResult {
   // Nodes that halted permanently because a fault damaged their disks. The
   // cluster need not wait for them.
   std::vector<NodeId> refusing;
-  // Nodes whose damaged disks lost the end of a log in an undetectable way.
-  std::vector<NodeId> silent_losers;
   // Set for kStuck: what the run waited for in vain, and for how long.
   std::string stuck_on;
   Nanos waited = 0;
@@ -152,24 +139,8 @@ struct RunResult {
   bool detectors_checked = false;
   // Set for kStuck if the design need not recover from these faults.
   std::optional<Waived> stuck_waived;
-  // A group has used a term again after a silent loss.
-  bool term_reused = false;
-
-  // Acknowledged writes that no replica has at the end: no replica has their
-  // log entry or, in leaderless models, their version or a newer one. Unset if
-  // the losses are unknown, because the run did not settle or had no oracles.
-  std::optional<std::vector<reports::OpIndex>> lost_by_logs;
-  // Unset if unknown: for example, if the run did not settle, or the cluster
-  // has shards or no log.
-  std::optional<LogForks> forks;
   // The final version of each key that transactions use, if it is known.
   std::map<reports::KeyId, reports::Tag> txn_versions;
-  std::set<reports::KeyId> txn_expired;  // those whose last version has expired
-  PurgeResult purge;                     // only in runs with times to live
-  // Set only for leaderless models.
-  std::optional<CopyCoverage> copies;
-  // Statistics of write conflicts, if several leaders accept writes.
-  std::optional<WriteConflicts> conflicts;
 
   OwnPart own;  // results that only this system has
 

@@ -7,6 +7,8 @@ add_subdirectory(cluster)
 add_subdirectory(run)
 add_subdirectory(record)
 add_subdirectory(swarm)
+add_subdirectory(verdict)
+add_subdirectory(explain)
 if(NOT WASI)
   add_subdirectory(doctor)
 endif()
@@ -21,8 +23,10 @@ wringer_library(
     kv_system.cc
   DEPS
     sim_kv_check
+    sim_kv_explain
     sim_kv_record
     sim_kv_run
+    sim_kv_verdict
     sim_swarm
     sim_system)
 target_link_options(sim_kv INTERFACE LINKER:--undefined=wringer_kv_system)

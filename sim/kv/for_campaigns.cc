@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/run/kv_result.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/swarm/draws.h"
 #include "sim/kv/workload/op_source.h"
@@ -89,7 +90,7 @@ std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
   const OpSource source(spec, result.seed);
   std::vector<ScriptedOp> rows;
   for (std::uint32_t client = 1; client <= spec.clients; ++client) {
-    const std::vector<Nanos>& due = result.schedule[client];
+    const std::vector<Nanos>& due = Kv(result).schedule[client];
     for (std::size_t i = 0; i < due.size(); ++i) {
       rows.push_back(RowOf(source.Make(client, i), client, due[i]));
     }

@@ -74,46 +74,6 @@ SystemWords WordsOfDesign(const Scenario& scenario) {
                           : " (storage.sqlite.synchronous is \"off\")"};
 }
 
-std::string WhyCallsFail(const Scenario& scenario, Slice error) {
-  if (error == "unsupported" && Kv(scenario.cluster).upgrade) {
-    return "calls failed with \"unsupported\": with cluster.upgrade, new "
-           "commands work only after every node has restarted";
-  }
-  if (error != "session unknown") return "";
-  if (Kv(scenario.cluster).sessions >= scenario.workload.clients) {
-    return "the cluster had forgotten its clients";
-  }
-  return absl::StrCat(scenario.workload.clients,
-                      " clients evicted each other's sessions, because the "
-                      "cluster keeps only ",
-                      Kv(scenario.cluster).sessions,
-                      ": raise cluster.sessions");
-}
-
-// Reports the disk space that replication.keep_log used, and whether
-// snapshots were still needed.
-std::string KeptLogText(const Scenario& scenario, const RunResult& result) {
-  if (Kv(scenario).replication.keep_log == 0) return "";
-  std::uint64_t longest = 0;
-  NodeId node;
-  std::uint64_t received = 0;
-  for (const NodeCurve& curve : result.curves.nodes) {
-    for (const std::uint64_t bytes : curve.log) {
-      if (bytes <= longest) continue;
-      longest = bytes;
-      node = curve.node;
-    }
-    for (const NodeWork& work : curve.work) received += work.received;
-  }
-  if (node == kNoNode) return "";
-  return absl::StrCat(
-      "up to ", reports::SizeText(longest), " on ", NodeName(node),
-      received == 0
-          ? "; no replica needed a snapshot"
-          : absl::StrCat("; snapshots of ", reports::SizeText(received),
-                         " were sent nevertheless"));
-}
-
 std::vector<Alternative> SaferSettings(const Scenario& scenario) {
   std::vector<Alternative> all;
   for (const Choice& choice : Choices()) {

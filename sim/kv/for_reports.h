@@ -13,8 +13,6 @@
 namespace wringer::sim {
 
 SystemWords WordsOfDesign(const Scenario& scenario);
-std::string WhyCallsFail(const Scenario& scenario, Slice error);
-std::string KeptLogText(const Scenario& scenario, const RunResult& result);
 std::vector<Alternative> SaferSettings(const Scenario& scenario);
 
 }  // namespace wringer::sim

@@ -4,6 +4,7 @@
 #include "sim/harness/system/system.h"
 #include "sim/kv/check/checks.h"
 #include "sim/kv/design/design.h"
+#include "sim/kv/explain/kv_explainer.h"
 #include "sim/kv/for_campaigns.h"
 #include "sim/kv/for_reports.h"
 #include "sim/kv/record/cluster_scene.h"
@@ -17,6 +18,7 @@
 #include "sim/kv/swarm/draws.h"
 #include "sim/kv/swarm/features.h"
 #include "sim/kv/swarm/swarm.h"
+#include "sim/kv/verdict/kv_inspector.h"
 
 namespace wringer::sim {
 namespace {
@@ -79,24 +81,15 @@ class KvSystem final : public System {
 
   SystemTraits TraitsOf(const Scenario& scenario) const override {
     const Design& design = DesignOf(scenario);
-    const CopyGuarantees copies = design.GuaranteesOfCopies(scenario);
     const Design::Patience patience = design.PatienceOf(scenario);
     return {.transparent = true,
             .has_log = design.facts().has_log,
             .has_leader = design.facts().has_leader,
-            .votes = design.facts().votes,
-            .shows_unacknowledged_writes =
-                design.ShowsUnacknowledgedWrites(scenario),
-            .weak_quorums = design.HasWeakQuorums(scenario),
             .sharded = Kv(scenario.cluster).groups > 1,
             .one_copy = design.CopiesOfAKey(scenario) == 1,
             .uses_config_service = design.TakesEpochsOf(scenario),
             .syncs_before_ack = SyncsBeforeAck(Kv(scenario).wal),
             .syncs_its_store = SyncsItsStore(Kv(scenario).storage),
-            .syncs_copies = copies.synced,
-            .keeps_concurrent = copies.keeps_concurrent,
-            .merges = Kv(scenario).replication.quorum.versions ==
-                      VersionScheme::kMerge,
             .node_timeout = patience.wait,
             .node_timeout_key = patience.key};
   }
@@ -106,6 +99,8 @@ class KvSystem final : public System {
     return sim::MayViolate(scenario, kinds);
   }
 
+  const Inspector* inspector() const override { return &inspector_; }
+
   InputError WhyOneStops(const Scenario& scenario, bool reads) const override {
     return DesignOf(scenario).WhyOneStops(scenario, reads);
   }
@@ -114,16 +109,7 @@ class KvSystem final : public System {
     return WordsOfDesign(scenario);
   }
   const Recorders& recorders() const override { return recorders_; }
-  std::string ExplainError(const Scenario& scenario,
-                           Slice error) const override {
-    return WhyCallsFail(scenario, error);
-  }
-  std::vector<std::pair<std::string, std::string>> Remarks(
-      const Scenario& scenario, const RunResult& result) const override {
-    std::string text = KeptLogText(scenario, result);
-    if (text.empty()) return {};
-    return {{"kept log", std::move(text)}};
-  }
+  const Explainer* explainer() const override { return &explainer_; }
   std::vector<Alternative> Remedies(const Scenario& scenario) const override {
     return SaferSettings(scenario);
   }
@@ -173,6 +159,8 @@ class KvSystem final : public System {
 
  private:
   const ClusterRecorders recorders_{};
+  const KvExplainer explainer_{};
+  const KvInspector inspector_{};
 };
 
 const KvSystem kKv;

@@ -6,6 +6,7 @@
 #include "reports/history/json_writer.h"
 #include "reports/render/html_data.h"
 #include "sim/explain/verdict_words.h"
+#include "sim/kv/run/kv_result.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::playground {
@@ -96,8 +97,8 @@ void WriteFaults(const sim::RunResult& result, JsonWriter* json) {
 std::set<Tag> LostWrites(const cli::PrintedRun& run) {
   const reports::History& history = run.result.history;
   std::set<Tag> lost;
-  if (run.result.lost_by_logs) {
-    for (const auto op : *run.result.lost_by_logs) {
+  if (sim::Kv(run.result).lost_by_logs) {
+    for (const auto op : *sim::Kv(run.result).lost_by_logs) {
       lost.insert(history.op(op).op_id);
     }
   }

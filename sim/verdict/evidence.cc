@@ -4,12 +4,11 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
-#include "reports/check/lost_acks.h"
 #include "reports/history/describe.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
+#include "sim/verdict/inspector.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
 #include "sim/verdict/rules/guarantees.h"
@@ -20,58 +19,6 @@ namespace {
 using reports::CheckResult;
 using reports::CheckStatus;
 using reports::Operation;
-
-reports::Finding LostFinding(const reports::History& history,
-                             reports::OpIndex lost) {
-  const Operation& write = history.op(lost);
-  const bool leaderless = !write.place.present();
-  reports::Finding finding{.kind = "lost-ack", .key = write.key};
-  finding.victim_op = lost;
-  finding.ops.push_back(lost);
-  reports::Complete(history, &finding);
-  reports::ShownAtTheEnd(history, &finding);
-  finding.explanation = {
-      absl::StrCat(reports::ClientText(write), "'s ",
-                   reports::ActionText(history, write), " was ",
-                   reports::OutcomeText(history, write), " at ",
-                   reports::MomentText(write.return_ns),
-                   leaderless ? "." : ", as entry ",
-                   leaderless ? "" : absl::StrCat(write.place.entry()),
-                   leaderless ? "" : " of the log."),
-      absl::StrCat(leaderless
-                       ? "No replica kept it until a later write replaced it. "
-                       : "At the end no replica has that entry: the log "
-                         "continued without it. ",
-                   "Perhaps no client has noticed this."),
-      "Rule broken: what was acknowledged stays, until it is overwritten."};
-  return finding;
-}
-
-bool Tells(const CheckResult& check, reports::KeyId key) {
-  return absl::c_any_of(check.findings, [key](const reports::Finding& f) {
-    return f.key == key;
-  });
-}
-
-void AddLost(const reports::History& history,
-             const std::vector<reports::OpIndex>& lost, CheckResult* check) {
-  // Reports only the last lost write of each key; it overwrote the earlier
-  // ones.
-  for (auto write = lost.rbegin(); write != lost.rend(); ++write) {
-    if (check->findings.size() >= CheckResult::kFindingsMost) break;
-    if (!Tells(*check, history.op(*write).key)) {
-      check->findings.push_back(LostFinding(history, *write));
-    }
-  }
-  const bool by_logs = history.op(lost.front()).place.present();
-  check->noticed = std::max(check->noticed, CountNoticed(history, lost));
-  check->status = CheckStatus::kViolated;
-  check->violations = std::max<std::uint64_t>(check->violations, lost.size());
-  check->summary =
-      absl::StrCat(lost.size(), " of ", check->coverage,
-                   " acknowledged writes, by the ", by_logs ? "logs" : "stores",
-                   "; ", check->noticed, " shown by what clients read");
-}
 
 bool AnsweredDuringLoad(const RunResult& result, const auto& op) {
   return op.call_ns >= 0 && op.call_ns < result.load_ended &&
@@ -153,18 +100,8 @@ std::uint8_t GuaranteesOf(const Scenario& scenario, const RunResult& result,
     alone.faults.random.reset();
     allowed = SystemOf(scenario).MayViolate(alone, {*kind});
   }
-  // A failed sync drops unsynced writes, as a power loss does.
-  if (kind == FaultKind::kIoError && !TraitsOf(scenario).syncs_before_ack &&
-      (entry.fault.on.sync || entry.fault.on.write_back) &&
-      !TraitsOf(scenario).has_log) {
-    allowed |= SystemOf(scenario).MayViolate(scenario, {FaultKind::kPowerLoss});
-  }
-  const std::vector<NodeId>& losers = result.silent_losers;
-  const bool silent =
-      TakesData(entry) && absl::c_any_of(losers, [&entry](NodeId node) {
-        return absl::c_linear_search(entry.nodes, node);
-      });
-  if (silent || entry.effect.silent_losses > 0) allowed |= kAllGuarantees;
+  if (entry.effect.silent_losses > 0) allowed |= kAllGuarantees;
+  allowed |= InspectorOf(scenario).MayViolateAfter(scenario, result, entry);
   return allowed;
 }
 
@@ -240,45 +177,6 @@ std::uint8_t WaivedGuarantees(const Scenario& scenario,
     allowed |= GuaranteesOf(scenario, result, entry);
   }
   return allowed;
-}
-
-std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result) {
-  absl::flat_hash_set<OpId> unexplained;
-  for (const LogForks::Dropped& dropped : result.forks->dropped) {
-    if (!dropped.by_failover && !dropped.repeated)
-      unexplained.insert(dropped.op);
-  }
-  std::vector<reports::OpIndex> lost;
-  if (unexplained.empty() || !result.lost_by_logs) return lost;
-  for (const reports::OpIndex write : *result.lost_by_logs) {
-    const OpId op(result.history.op(write).op_id);
-    if (unexplained.contains(op)) lost.push_back(write);
-  }
-  return lost;
-}
-
-void AddLostByLogs(const reports::History& history,
-                   const std::vector<reports::OpIndex>& lost,
-                   std::vector<CheckResult>* checks) {
-  const bool by_logs = absl::c_any_of(
-      history.ops(), [](const Operation& op) { return op.place.present(); });
-  for (CheckResult& check : *checks) {
-    if (check.id != "lost-acks") continue;
-    if (!lost.empty()) {
-      AddLost(history, lost, &check);
-    } else if (check.status != CheckStatus::kViolated && check.coverage > 0 &&
-               by_logs) {
-      // Even the writes that no client read are in the logs.
-      check.status = CheckStatus::kHolds;
-      check.verified = check.coverage;
-      check.summary = reports::VerifiedText(check);
-    } else if (check.status == CheckStatus::kNotApplicable &&
-               check.coverage > 0) {
-      check.status = CheckStatus::kHolds;
-      check.summary =
-          absl::StrCat(check.coverage, " acknowledged, by the stores");
-    }
-  }
 }
 
 void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,

@@ -1,6 +1,6 @@
 // The evidence that a verdict uses in addition to the checks: which operations
-// clients made during the load, which writes the logs of the replicas have
-// lost, and which checks had nothing to check. A check without evidence never
+// clients made during the load, which guarantees the faults have waived,
+// and which checks had nothing to check. A check without evidence never
 // counts as passed.
 #ifndef WR_SIM_VERDICT_EVIDENCE_H_
 #define WR_SIM_VERDICT_EVIDENCE_H_
@@ -43,19 +43,6 @@ std::optional<Nanos> WaivedFrom(const Scenario& scenario,
 // power loss or an OS crash that lost nothing on disk counts as a process
 // crash. Returns nullopt if the fault had no effect on the replicas.
 std::optional<FaultKind> EffectiveKind(const LedgerEntry& entry);
-
-// Returns the acknowledged writes that are in no log at the end, although a
-// leader had them when its term began. No failover explains such a loss.
-// REQUIRES: result.forks is set.
-std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result);
-
-// The check "lost-acks" uses only the answers that clients got. This function
-// adds `lost`, the acknowledged writes that no log has, to that check. If
-// `lost` is empty and writes were acknowledged, a check that had no reads to
-// judge now holds.
-void AddLostByLogs(const reports::History& history,
-                   const std::vector<reports::OpIndex>& lost,
-                   std::vector<reports::CheckResult>* checks);
 
 // Adds to the convergence check which replicas no longer serve because a fault
 // damaged their disks. If the scenario sets a time limit for convergence, these

@@ -235,7 +235,6 @@ class LivenessRules {
   // Why no background work need end.
   std::optional<Waiver> WorkWaiver() const {
     if (result_.stuck_waived) return StuckWaiver();
-    if (result_.term_reused) return Waiver::kSilentLoss;
     const auto dead = absl::c_find_if(facts_.unanswered, ShowsDeath);
     if (dead == facts_.unanswered.end()) return std::nullopt;
     return dead->waived->waiver;

@@ -10,78 +10,14 @@
 #include "reports/history/describe.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/evidence.h"
+#include "sim/verdict/inspector.h"
 #include "sim/verdict/rules/guarantees.h"
 
 namespace wringer::sim {
 namespace {
 
 using reports::History;
-using reports::Operation;
-using reports::OpIndex;
 using reports::Transaction;
-
-std::string FaultText(const LedgerEntry& entry) {
-  return absl::StrCat(NameOf(entry.fault.kind), " of ", entry.target, " at ",
-                      reports::MomentText(entry.fired_at));
-}
-
-// Returns the faults that destroyed data between the call of the write and
-// `until`, the latest first.
-std::vector<const LedgerEntry*> TakersOf(const RunResult& result,
-                                         const Operation& write, Nanos until) {
-  const auto at = [](const LedgerEntry& entry) {
-    return InfoOf(entry.fault.kind).at_end ? entry.ended_at : entry.fired_at;
-  };
-  std::vector<const LedgerEntry*> takers;
-  for (const LedgerEntry& entry : result.ledger.entries()) {
-    if (entry.verdict() != FaultVerdict::kEffective || !TakesData(entry)) {
-      continue;
-    }
-    if (at(entry) < write.call_ns || at(entry) > until) continue;
-    takers.push_back(&entry);
-  }
-  std::ranges::stable_sort(takers, {}, [&](auto* one) { return -at(*one); });
-  return takers;
-}
-
-std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
-  const History& history = result.history;
-  const Operation& write = history.op(finding.victim_op);
-  const Nanos until = finding.proof_op == reports::kNoOp
-                          ? result.load_ended
-                          : history.op(finding.proof_op).return_ns;
-  const std::string version = reports::VersionText(write.op_id);
-  const auto takers = TakersOf(result, write, until);
-  if (takers.empty()) {
-    return absl::StrCat(version, " was lost: the next leader did not have it.");
-  }
-  const LedgerEntry* taker = takers.front();
-  if (takers.size() > 1) {
-    constexpr std::size_t kNamed = 4;
-    std::string text =
-        absl::StrCat(version, " was lost by the ", FaultText(*taker),
-                     ", or by an earlier fault: ");
-    for (std::size_t i = 1; i < std::min(takers.size(), kNamed); ++i) {
-      absl::StrAppend(&text, i > 1 ? ", " : "", FaultText(*takers[i]));
-    }
-    return text + (takers.size() > kNamed ? ", and more." : ".");
-  }
-  // Use only the text before the first comma: it says what the disk lost.
-  const std::string& effect = taker->effect.text;
-  return absl::StrCat(version, " was lost by the ", FaultText(*taker), ": ",
-                      effect.substr(0, effect.find(", ")), ".");
-}
-
-// True if `op` reads at a level that must see all earlier acknowledged writes.
-bool SeesAll(const Operation& op) {
-  return op.Observes() && op.tag_known &&
-         (op.kind != reports::OpKind::kGet ||
-          op.read_given >= reports::ReadLevel::kLeader);
-}
-
-// The lost writes of one key whose loss no read has shown so far. Maps the
-// call_seq of each write to its return_seq.
-using Unnoticed = std::multimap<std::uint64_t, std::uint64_t>;
 
 using KeyVersion = std::pair<reports::KeyId, reports::Tag>;
 // For each version, the acknowledged transactions that replaced it.
@@ -196,6 +132,11 @@ reports::Finding LostFinding(const History& history, const Transaction& txn,
 
 }  // namespace
 
+std::string FaultText(const LedgerEntry& entry) {
+  return absl::StrCat(NameOf(entry.fault.kind), " of ", entry.target, " at ",
+                      reports::MomentText(entry.fired_at));
+}
+
 bool TakesData(const LedgerEntry& entry) {
   const FaultKind kind = entry.fault.kind;
   if (InfoOf(kind).breaks == FaultClass::kPowerLoss) {
@@ -213,64 +154,6 @@ std::string DamageText(const RunResult& result) {
     absl::StrAppend(&text, text.empty() ? "" : ", ", FaultText(entry));
   }
   return text;
-}
-
-std::uint64_t CountNoticed(const History& history,
-                           const std::vector<OpIndex>& lost) {
-  std::map<reports::KeyId, Unnoticed> keys;
-  for (const OpIndex i : lost) {
-    const Operation& write = history.op(i);
-    keys[write.key].emplace(write.call_seq, write.return_seq);
-  }
-  // Maps the tag of each write to its return_seq.
-  std::map<reports::Tag, std::uint64_t> returned;
-  returned[reports::kInitialTag] = 0;
-  for (const Operation& op : history.ops()) {
-    if (op.Writes() && keys.contains(op.key)) {
-      returned[op.op_id] = op.return_seq;
-    }
-  }
-  std::uint64_t noticed = 0;
-  for (const Operation& op : history.ops()) {
-    const auto key = keys.find(op.key);
-    if (key == keys.end() || !SeesAll(op)) continue;
-    const auto seen = returned.find(op.observed_tag);
-    if (seen == returned.end()) continue;
-    // A read that misses several writes counts once. It proves only that the
-    // newest of them is lost, because that one may have overwritten the others.
-    bool missed_any = false;
-    Unnoticed& writes = key->second;
-    for (auto at = writes.upper_bound(seen->second);
-         at != writes.end() && at->first < op.call_seq;) {
-      const bool missed = at->second < op.call_seq;
-      missed_any |= missed;
-      at = missed ? writes.erase(at) : std::next(at);
-    }
-    noticed += missed_any;
-  }
-  return noticed;
-}
-
-void ExplainByLogs(const RunResult& result,
-                   std::vector<reports::CheckResult>* checks) {
-  const std::vector<OpIndex>& lost = *result.lost_by_logs;  // ascending
-  for (reports::CheckResult& check : *checks) {
-    for (reports::Finding& finding : check.findings) {
-      if (finding.kind != "lost-ack" || finding.reason == 0) continue;
-      const bool is_lost =
-          std::binary_search(lost.begin(), lost.end(), finding.victim_op);
-      std::string& reason = finding.explanation[finding.reason];
-      if (is_lost) {
-        reason = WhyLost(result, finding);
-        continue;
-      }
-      finding.kind = "stale-read";
-      reason = absl::StrCat(
-          "At the end the replicas have ",
-          reports::VersionText(result.history.op(finding.victim_op).op_id),
-          " or a later write. Yet the read returned an older version.");
-    }
-  }
 }
 
 void AddLostTransactions(const Scenario& scenario, const RunResult& result,
@@ -307,38 +190,10 @@ void AddLostTransactions(const Scenario& scenario, const RunResult& result,
   }
 }
 
-void CorrectByConflicts(const WriteConflicts& conflicts,
-                        std::vector<reports::CheckResult>* checks) {
-  using reports::CheckStatus;
-  for (reports::CheckResult& check : *checks) {
-    const std::uint64_t lost = conflicts.all_lost();
-    const bool judged = lost > 0 || check.status != CheckStatus::kNotApplicable;
-    if (check.id != "lost-acks" || !judged) continue;
-    const std::uint64_t all = conflicts.answered + conflicts.changes;
-    check.violations = lost;
-    check.coverage = all;
-    check.method = "versions at the end";
-    if (lost > 0) {
-      check.status = CheckStatus::kViolated;
-      check.summary = absl::StrCat(lost, " of ", all, " acknowledged writes");
-      continue;
-    }
-    check.status = CheckStatus::kHolds;
-    check.noticed = 0;
-    check.findings.clear();
-    check.notes.clear();
-    check.verified = all;
-    check.summary = reports::VerifiedText(check);
-  }
-}
-
 void CountLostWrites(const Scenario& scenario, const RunResult& result,
                      std::vector<reports::CheckResult>* checks) {
-  if (result.lost_by_logs) {
-    AddLostByLogs(result.history, *result.lost_by_logs, checks);
-  }
+  InspectorOf(scenario).AddLostWrites(result, checks);
   AddLostTransactions(scenario, result, checks);
-  if (result.conflicts) CorrectByConflicts(*result.conflicts, checks);
 }
 
 }  // namespace wringer::sim

@@ -10,8 +10,8 @@
 #include "reports/check/check_history.h"
 #include "reports/transactions/transactions.h"
 #include "sim/harness/system/system.h"
-#include "sim/kv/verdict/expiry.h"
 #include "sim/verdict/evidence.h"
+#include "sim/verdict/inspector.h"
 #include "sim/verdict/losses.h"
 #include "sim/verdict/rules/guarantees.h"
 
@@ -123,19 +123,9 @@ reports::CheckOptions RequiredChecks(const Scenario& scenario,
   const ExpectSpec& expect = scenario.expect;
   reports::CheckOptions options;
   options.only_claimed = true;
-  const SystemTraits traits = TraitsOf(scenario);
-  const bool seen_early = traits.shows_unacknowledged_writes;
   options.may_stay_apart = (allowed & kConv) != 0;
-  options.weak_quorums = traits.weak_quorums;
-  options.effects_may_be_undone = (allowed & kDur) != 0 || seen_early;
-  options.checks = {Check::kLinearizable, Check::kLostAcks,   Check::kPhantoms,
-                    Check::kConvergence,  Check::kAtMostOnce, Check::kSessions};
-  if (!traits.transparent) {
-    // These two need the replicas' data, and the number of attempts.
-    std::erase(options.checks, Check::kConvergence);
-    std::erase(options.checks, Check::kAtMostOnce);
-    if (result.history.size() == 0) options.checks.clear();
-  }
+  options.effects_may_be_undone = (allowed & kDur) != 0;
+  InspectorOf(scenario).ChooseChecks(scenario, result, allowed, &options);
   options.guaranteed = {Check::kPhantoms};
   const auto require = [&](Check check) {
     options.guaranteed.push_back(check);
@@ -158,7 +148,7 @@ reports::CheckOptions RequiredChecks(const Scenario& scenario,
                                : (allowed & kDur) == 0 && !eventual;
   if (lost_matter) require(Check::kLostAcks);
   // A write that was seen and then undone may be applied a second time.
-  const bool undone = seen_early && (allowed & kLin) != 0;
+  const bool undone = options.effects_may_be_undone && (allowed & kLin) != 0;
   if ((allowed & kDur) == 0 && !undone && !eventual)
     require(Check::kAtMostOnce);
   const bool must_agree = expect.consistency == Consistency::kEventual ||
@@ -209,7 +199,10 @@ class SafetyRules {
  public:
   SafetyRules(const Scenario& scenario, const RunResult& result,
               Verdict* verdict)
-      : scenario_(scenario), result_(result), verdict_(*verdict) {}
+      : scenario_(scenario),
+        result_(result),
+        inspector_(InspectorOf(scenario)),
+        verdict_(*verdict) {}
 
   void Judge() {
     verdict_.allowed = WaivedGuarantees(scenario_, result_);
@@ -219,7 +212,7 @@ class SafetyRules {
     JudgeOracles();
     JudgeInvariants();
     JudgeChecks();
-    JudgeConflicts();
+    inspector_.Complete(scenario_, result_, &verdict_);
   }
 
  private:
@@ -230,14 +223,11 @@ class SafetyRules {
     GuaranteeSessions(SessionsOf(scenario_, verdict_.allowed), &checks);
     const auto level = TxnLevelOf(scenario_, verdict_.allowed);
     reports::AddTransactionChecks(result_.history, level, &checks);
-    if (scenario_.workload.ttl > 0) {
-      checks.push_back(
-          CheckExpiry(scenario_, result_, level == reports::TxnLevel::kStrict));
-    }
+    inspector_.AddChecks(scenario_, result_,
+                         level == reports::TxnLevel::kStrict, &checks);
     SystemOf(scenario_).AddOwnChecks(result_, &checks);
     CountLostWrites(scenario_, result_, &checks);
     JudgeUnexplained();
-    if (result_.lost_by_logs) ExplainByLogs(result_, &checks);
     if (verdict_.stopped) return;
     JudgeRefusing(scenario_.expect, result_, &checks);
     MarkUntested(scenario_.expect, result_, &checks);
@@ -254,44 +244,19 @@ class SafetyRules {
     const bool by_design = (always & (kLin | kDur)) != 0;
     Coverage coverage = CoverageOf(result_.history, !by_design);
     if (verdict_.waived_from && coverage.judged > 0) {
-      const Nanos from = *verdict_.waived_from;
-      JudgeRest(ForksExplain(result_) ? WithoutWaived(from, result_, &coverage)
-                                      : Before(from, result_, &coverage),
-                always);
+      reports::CheckOptions options =
+          RequiredChecks(scenario_, result_, always);
+      options.checks = {Check::kLinearizable, Check::kLostAcks,
+                        Check::kAtMostOnce};
+      KeepViolated(inspector_.CheckUnwaived(result_, *verdict_.waived_from,
+                                            options, &coverage));
     }
-    if (result_.term_reused) WaivePhantoms();
     if (verdict_.waived_from) JudgeBefore(*verdict_.waived_from, always);
     JudgeEarlyStaleness(always);
-    // In a leaderless group, OverlapOracle has compared each answer with the
-    // values that the owners held, even if faults waive it. So use its counts.
-    const auto& copies = result_.copies;
-    if (copies && coverage.judged < coverage.answers) {
-      coverage = {.answers = copies->answers, .judged = copies->judged};
-    }
     // Report no coverage if the scenario states its own expectations, because
     // `coverage` counts only the answers judged by the guarantees of the
     // design.
     if (!expect.consistency && !expect.lost_acks) verdict_.coverage = coverage;
-  }
-
-  // If a term began twice, replicas may have different entries at one position.
-  // One replica may then execute a write that the leader has refused. So waive
-  // phantoms: values that are seen although no accepted write produced them.
-  void WaivePhantoms() {
-    for (CheckResult& check : verdict_.checks) {
-      const bool violated = check.status == CheckStatus::kViolated;
-      if (violated && check.id == "phantoms") check.guaranteed = false;
-    }
-  }
-
-  void JudgeRest(const reports::History& rest, std::uint8_t always) {
-    reports::CheckOptions options = RequiredChecks(scenario_, result_, always);
-    options.checks = {Check::kLinearizable, Check::kLostAcks,
-                      Check::kAtMostOnce};
-    std::vector<CheckResult> checks = reports::CheckHistory(rest, options);
-    if (ForksExplain(result_) && !result_.term_reused)
-      AddLostByLogs(rest, UnexplainedLosses(result_), &checks);
-    KeepViolated(std::move(checks));
   }
 
   // Checks transactions, scans, sessions and phantoms before `until`.
@@ -300,7 +265,11 @@ class SafetyRules {
     const SessionGuarantees sessions = SessionsOf(scenario_, always);
     const bool waived = sessions != SessionsOf(scenario_, verdict_.allowed);
     const bool plain = all.transactions().empty() && all.scans().empty();
-    if (!waived && plain && !result_.term_reused) return;
+    const bool phantoms_waived =
+        absl::c_any_of(verdict_.checks, [](const CheckResult& check) {
+          return check.id == "phantoms" && !check.guaranteed;
+        });
+    if (!waived && plain && !phantoms_waived) return;
     reports::History before = all;
     before.CutAt(until);
     reports::CheckOptions options = RequiredChecks(scenario_, result_, always);
@@ -380,8 +349,12 @@ class SafetyRules {
   // Why a check is not guaranteed. `hazard`: the bit that stands for it.
   Waiver WaiverOf(std::uint8_t guarantee) const {
     if ((verdict_.allowed & ~verdict_.always_allowed & guarantee) != 0) {
-      return (verdict_.allowed & kAllGuarantees) == kAllGuarantees &&
-                     !result_.silent_losers.empty()
+      const auto silent = [this](const LedgerEntry& entry) {
+        return EffectiveKind(entry) &&
+               inspector_.MayViolateAfter(scenario_, result_, entry) ==
+                   kAllGuarantees;
+      };
+      return absl::c_any_of(result_.ledger.entries(), silent)
                  ? Waiver::kSilentLoss
                  : Waiver::kBeyondDesign;
     }
@@ -427,36 +400,9 @@ class SafetyRules {
     }
   }
 
-  // Lost writes are waived if a disk failed, because writes that a region had
-  // not replicated yet are lost with its disk. Values that a store dropped
-  // (`conflicts.dropped`) are not waived by that.
-  void JudgeConflicts() {
-    if (!result_.conflicts) return;
-    const WriteConflicts& conflicts = *result_.conflicts;
-    const auto& faults = result_.ledger.entries();
-    const SystemTraits traits = TraitsOf(scenario_);
-    const bool disks_failed =
-        absl::c_any_of(faults, [&](const LedgerEntry& entry) {
-          const std::optional<FaultKind> kind = EffectiveKind(entry);
-          if (!kind) return false;
-          return DamagesDisk(*kind) ||
-                 (InfoOf(*kind).breaks == FaultClass::kPowerLoss &&
-                  !traits.syncs_copies);
-        });
-    const bool broken = conflicts.lost + conflicts.revived > 0 ||
-                        (traits.merges && conflicts.changes_wrong() > 0);
-    RuleResult result{Rule::kConflict};
-    if (broken || conflicts.dropped > 0) result.status = RuleStatus::kViolated;
-    if (!traits.keeps_concurrent) {
-      result.waiver = Waiver::kWeakDesign;
-    } else if (disks_failed && conflicts.dropped == 0) {
-      result.waiver = Waiver::kBeyondDesign;
-    }
-    verdict_.rules.push_back(result);
-  }
-
   const Scenario& scenario_;
   const RunResult& result_;
+  const Inspector& inspector_;
   Verdict& verdict_;
 };
 

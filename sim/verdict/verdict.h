@@ -11,7 +11,8 @@
 #include <vector>
 
 #include "reports/check/check_result.h"
-#include "sim/kv/verdict/waived_answers.h"
+#include "sim/harness/run.h"
+#include "sim/verdict/coverage.h"
 #include "sim/verdict/rules/rules.h"
 #include "sim/verdict/service_level.h"
 
@@ -80,7 +81,7 @@ struct Verdict {
   // without any fault, as bits of Guarantee (sim/verdict/rules/guarantees.h).
   std::uint8_t allowed = 0;
   std::uint8_t always_allowed = 0;
-  // Time of the first fault that can waive a violation (waived_answers.h).
+  // Time of the first fault that can waive a violation.
   // Unset if there was none.
   std::optional<Nanos> waived_from;
   // How many answers were judged, which means that an unexplained loss or a

@@ -296,9 +296,9 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
       result->history, /*from_ns=*/0, result->load_ended,
       sim::TopologyOf(scenario) != nullptr ? sim::kRegions : 0, &run.values);
   MeasureCosts(result->metrics, &run);
-  if (result->conflicts) {
+  if (const auto& lost = result->metrics.lost_to_conflicts) {
     run.values[std::size_t(Measure::kConflicts)] =
-        static_cast<std::int64_t>(result->conflicts->all_lost());
+        static_cast<std::int64_t>(*lost);
   }
   run.values[std::size_t(Measure::kSettles)] =
       result->converged_after.value_or(kNoValue);

@@ -72,19 +72,18 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
   if (!result.ok()) {
     return Complain(result.status().message(), "change the scenario's design");
   }
-  if (!result->own.As<sim::KvResult>().answer) {
+  if (!sim::Kv(*result).answer) {
     Err("INCONCLUSIVE   the run ended before the query was answered\n");
     return kInconclusive;
   }
-  const absl::StatusOr<query::Answer>& answer =
-      *result->own.As<sim::KvResult>().answer;
+  const absl::StatusOr<query::Answer>& answer = *sim::Kv(*result).answer;
   if (!answer.ok()) {
     Err(absl::StrCat("error: ", answer.status().message(), "\n"));
     return absl::IsInvalidArgument(answer.status()) ? kUsage : kFinding;
   }
-  Out(common.json ? AnswerJson(options.scenario, seed, *query, *answer)
-                  : AnswerText(seed, *query, *answer,
-                               result->own.As<sim::KvResult>().answer_took));
+  Out(common.json
+          ? AnswerJson(options.scenario, seed, *query, *answer)
+          : AnswerText(seed, *query, *answer, sim::Kv(*result).answer_took));
   return kHeld;
 }
 

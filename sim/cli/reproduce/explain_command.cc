@@ -21,6 +21,7 @@
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
+#include "sim/explain/explainer.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/report/cause_words.h"
@@ -418,7 +419,8 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
                   &explanation.slow_left_out)) {
     explanation.slow.push_back({spell.time.from_ns, "", spell.what, spell.why});
   }
-  if (const std::string loop = SnapshotLoopRemark(*result); !loop.empty()) {
+  if (const std::string loop = sim::ExplainerOf(scenario).HiddenWork(*result);
+      !loop.empty()) {
     explanation.snapshots = {loop};
   }
   if (!failure.happened()) {

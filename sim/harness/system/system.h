@@ -29,6 +29,8 @@ class Deployment;  // sim/harness/deployment.h
 struct Testbed;
 struct RunOptions;  // sim/harness/run.h
 struct RunResult;
+class Explainer;  // sim/explain/explainer.h
+class Inspector;  // sim/verdict/inspector.h
 class Recorders;  // sim/harness/record/recorders.h
 
 // What the judge and the reports must know of a system in one scenario.
@@ -41,20 +43,12 @@ struct SystemTraits {
   bool own_history = false;
   bool has_log = false;     // writes have places in a replicated log
   bool has_leader = false;  // without a leader, nothing is served
-  bool votes = false;       // a majority elects that leader
-  bool shows_unacknowledged_writes = false;
-  bool weak_quorums = false;  // a read may miss all copies of a write
-  bool sharded = false;       // several groups divide the keys
-  bool one_copy = false;      // no key has replicas that could differ
+  bool sharded = false;     // several groups divide the keys
+  bool one_copy = false;    // no key has replicas that could differ
   bool uses_config_service = false;
   bool syncs_before_ack = true;
   // Otherwise a power loss may leave files that a node must refuse.
   bool syncs_its_store = true;
-  // If several leaders accept writes: their copies are synced; concurrent
-  // writes are all kept; counters and sets are merged.
-  bool syncs_copies = true;
-  bool keeps_concurrent = false;
-  bool merges = false;
   // How long a node waits for an answer of another, and the key that says so.
   Nanos node_timeout = 0;
   Slice node_timeout_key{};
@@ -131,6 +125,8 @@ class System {
                                   const std::vector<FaultKind>&) const {
     return 0;
   }
+  // Null for a black box.
+  virtual const Inspector* inspector() const { return nullptr; }
   // Why one missing node stops its reads or its writes; ok() if it does not.
   virtual settings::InputError WhyOneStops(const Scenario&,
                                            bool /*reads*/) const {
@@ -140,10 +136,8 @@ class System {
   // ---- its reports ----
   virtual SystemWords WordsFor(const Scenario& scenario) const = 0;
   virtual const Recorders& recorders() const = 0;
-  // Why calls fail with this error; empty if the system cannot say.
-  virtual std::string ExplainError(const Scenario&, Slice /*error*/) const {
-    return "";
-  }
+  // Null for a black box.
+  virtual const Explainer* explainer() const { return nullptr; }
   // Lines for the end of a verdict: a name and a text each.
   virtual std::vector<std::pair<std::string, std::string>> Remarks(
       const Scenario&, const RunResult&) const {

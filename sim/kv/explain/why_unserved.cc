@@ -16,8 +16,9 @@
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
-#include "sim/harness/system/system.h"
+#include "sim/kv/design/design.h"
 #include "sim/kv/explain/why_blocked.h"
+#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
 
 namespace wringer::sim {
@@ -605,12 +606,11 @@ Reason NoSpaceReason(const RunResult& result,
     }
   }
   if (full.empty()) {
-    return {Reason::Kind::kNoSpace, "the disks were full: raise disk.capacity"};
+    return {"the disks were full: raise disk.capacity", /*known=*/true};
   }
   return {
-      Reason::Kind::kNoSpace,
       absl::StrCat("a fault filled the disk of ", absl::StrJoin(full, ", ")),
-      /*names_fault=*/true};
+      /*known=*/true};
 }
 
 // Returns an empty text unless nodes that were needed were down, paused or cut
@@ -618,8 +618,8 @@ Reason NoSpaceReason(const RunResult& result,
 std::string MissingText(const Scenario& scenario, bool reads,
                         std::size_t members, const Away& away,
                         const Leaders& leaders, const Splits& splits) {
-  const bool votes = TraitsOf(scenario).votes;
-  const InputError one_stops = SystemOf(scenario).WhyOneStops(scenario, reads);
+  const bool votes = DesignOf(scenario).facts().votes;
+  const InputError one_stops = DesignOf(scenario).WhyOneStops(scenario, reads);
   const std::string failover = FailoverText(away, leaders);
   // Primary-backup may wait for a missing backup, but it replaces a missing
   // primary. So do not count the primary.
@@ -651,10 +651,35 @@ std::string NoElectionText(const RunResult& result, std::vector<NodeId> members,
   return WitnessText(result, members, time);
 }
 
+// Empty unless the settings explain this error.
+std::string WhyCallsFail(const Scenario& scenario, Slice error) {
+  if (error == "unsupported" && Kv(scenario.cluster).upgrade) {
+    return "calls failed with \"unsupported\": with cluster.upgrade, new "
+           "commands work only after every node has restarted";
+  }
+  if (error != "session unknown") return "";
+  if (Kv(scenario.cluster).sessions >= scenario.workload.clients) {
+    return "the cluster had forgotten its clients";
+  }
+  return absl::StrCat(scenario.workload.clients,
+                      " clients evicted each other's sessions, because the "
+                      "cluster keeps only ",
+                      Kv(scenario.cluster).sessions,
+                      ": raise cluster.sessions");
+}
+
 // What was observed at the nodes and the clients. A `vague` symptom is reported
 // only if no cause is known.
 struct Symptom {
-  Reason::Kind kind;
+  enum class Kind : std::uint8_t {
+    kNoLeader,
+    kNodesAway,  // needed nodes are down, paused or cut off
+    kOverload,   // messages or writes wait for a busy node
+    kBusyDisk,
+    kRefused,  // for another reason, given in the error replies
+    kNoAnswer,
+  };
+  Kind kind;
   std::string text;
   bool vague = false;
 };
@@ -671,31 +696,31 @@ std::optional<Symptom> StrongSymptom(const Scenario& scenario,
   // heartbeats and votes too late, so overload may be why there is no leader.
   const Queue messages = LongestOf(curves, &NodeCurve::waiting, time);
   if (messages.mean > kLongQueue) {
-    return Symptom{Reason::Kind::kOverload, OverloadText(messages, failures)};
+    return Symptom{Symptom::Kind::kOverload, OverloadText(messages, failures)};
   }
   for (const std::uint32_t group : groups) {
-    if (!TraitsOf(scenario).has_leader) break;
+    if (!DesignOf(scenario).facts().has_leader) break;
     if (LeadersIn(result, group, time).mostly_led) continue;
     return Symptom{
-        Reason::Kind::kNoLeader,
+        Symptom::Kind::kNoLeader,
         group == 0 ? "no node led" : absl::StrCat("no node led group ", group)};
   }
   for (const auto text : {StallText, DiskText}) {
     std::string busy = text(curves, time);
-    if (!busy.empty()) return Symptom{Reason::Kind::kBusyDisk, std::move(busy)};
+    if (!busy.empty())
+      return Symptom{Symptom::Kind::kBusyDisk, std::move(busy)};
   }
   std::string backlog = BacklogText(curves, time);
   if (backlog.empty()) return std::nullopt;
-  return Symptom{Reason::Kind::kOverload, std::move(backlog)};
+  return Symptom{Symptom::Kind::kOverload, std::move(backlog)};
 }
 
 // The symptom if there is no strong one. `error` is the one that most failed
 // operations had; it may be empty.
 Symptom WeakSymptom(const Scenario& scenario, const NodeCurves& curves,
                     const std::string& error, const Interval& time) {
-  if (std::string why = SystemOf(scenario).ExplainError(scenario, error);
-      !why.empty()) {
-    return {Reason::Kind::kRefused, std::move(why)};
+  if (std::string why = WhyCallsFail(scenario, error); !why.empty()) {
+    return {Symptom::Kind::kRefused, std::move(why)};
   }
   const Queue disk = LongestOf(curves, &NodeCurve::disk_queue, time);
   const bool disk_busy = disk.mean >= kDiskNeverIdle;
@@ -709,19 +734,19 @@ Symptom WeakSymptom(const Scenario& scenario, const NodeCurves& curves,
     const Queue log = LongestOf(curves, &NodeCurve::backlog, time);
     if (log.mean > kLongQueue) {
       return {
-          Reason::Kind::kRefused,
+          Symptom::Kind::kRefused,
           absl::StrCat(log.node, " committed nothing: up to ",
                        CountText(log.greatest), " writes waited in its log")};
     }
     // The error may come from the client itself, if it could not send the call.
-    return {Reason::Kind::kRefused,
+    return {Symptom::Kind::kRefused,
             absl::StrCat(disk_busy ? busy + "; " : "", "calls failed with \"",
                          error, "\"")};
   }
   std::string snapshot = SnapshotText(curves, time);
-  if (!snapshot.empty()) return {Reason::Kind::kNoAnswer, std::move(snapshot)};
-  if (disk_busy) return {Reason::Kind::kBusyDisk, busy, /*vague=*/true};
-  return {Reason::Kind::kNoAnswer, kNoReason, /*vague=*/true};
+  if (!snapshot.empty()) return {Symptom::Kind::kNoAnswer, std::move(snapshot)};
+  if (disk_busy) return {Symptom::Kind::kBusyDisk, busy, /*vague=*/true};
+  return {Symptom::Kind::kNoAnswer, kNoReason, /*vague=*/true};
 }
 
 // Lists the `causes` that are not empty, the suspects, and the symptom. A
@@ -743,14 +768,16 @@ Reason Told(std::vector<std::string> causes,
   const bool named = !causes.empty() || !doubtful.empty();
   if (!symptom.vague || !named) causes.push_back(symptom.text);
   causes.insert(causes.end(), doubtful.begin(), doubtful.end());
-  return {symptom.kind, absl::StrJoin(causes, "; "), named};
+  const bool plain = symptom.kind == Symptom::Kind::kNoAnswer ||
+                     symptom.kind == Symptom::Kind::kBusyDisk;
+  return {absl::StrJoin(causes, "; "), named || !plain};
 }
 
 }  // namespace
 
-Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
-                   const Streams& streams, const ServedStream& stream,
-                   const Interval& time) {
+Reason WhyClusterUnserved(const Scenario& scenario, const RunResult& result,
+                          const Streams& streams, const ServedStream& stream,
+                          const Interval& time) {
   const Wait wait{time, CallsOf(result, streams, stream),
                   std::min(time.length() / 2, stream.service.patience())};
   const Failures failures = FailuresOf(result, wait);
@@ -758,17 +785,17 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
   const std::vector<NodeId> members =
       MembersOf(scenario, result, stream.group, time.from_ns);
   if (!stream.reads && scenario.disk.capacity < kReserve) {
-    return {Reason::Kind::kNoSpace,
-            "the disks are smaller than the 16MiB that a leader keeps free: "
-            "raise disk.capacity"};
+    return {
+        "the disks are smaller than the 16MiB that a leader keeps free: "
+        "raise disk.capacity",
+        /*known=*/true};
   }
   if (error == "no space") return NoSpaceReason(result, members, time);
   if (error == "session unknown") {
-    return {Reason::Kind::kSessions,
-            SystemOf(scenario).ExplainError(scenario, error)};
+    return {WhyCallsFail(scenario, error), /*known=*/true};
   }
   if (std::string locks = AbandonedLocksText(result, time); !locks.empty()) {
-    return {Reason::Kind::kRefused, std::move(locks), /*names_fault=*/true};
+    return {std::move(locks), /*known=*/true};
   }
   const Leaders leaders = LeadersIn(result, stream.group, time);
   const bool led = leaders.mostly_led && leaders.next.empty();
@@ -790,7 +817,7 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
     return Told(
         {missing, NoElectionText(result, members, away, leaders, splits, time),
          late, config},
-        suspects, {Reason::Kind::kNodesAway, "", /*vague=*/true}, wait);
+        suspects, {Symptom::Kind::kNodesAway, "", /*vague=*/true}, wait);
   }
   const NodeCurves curves = CurvesOf(result, stream.group);
   const std::optional<Symptom> strong = StrongSymptom(
@@ -801,11 +828,11 @@ Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
     symptom = {symptom.kind, absl::StrCat("the leader changed ",
                                           leaders.next.size(), " times")};
   } else if (!strong && !splits.any.empty()) {
-    symptom = {Reason::Kind::kNodesAway, splits.any, /*vague=*/true};
+    symptom = {Symptom::Kind::kNodesAway, splits.any, /*vague=*/true};
   }
   // A busy node explains a wait better than conflicts or lost messages.
-  if (symptom.kind != Reason::Kind::kOverload &&
-      symptom.kind != Reason::Kind::kBusyDisk) {
+  if (symptom.kind != Symptom::Kind::kOverload &&
+      symptom.kind != Symptom::Kind::kBusyDisk) {
     AddConditions(scenario, result, stream, wait, failures, &suspects);
   }
   const std::string timeouts = TimeoutsText(scenario, result, members, time);

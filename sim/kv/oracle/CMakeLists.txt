@@ -10,7 +10,7 @@ wringer_library(
           leaderless/conflict_oracle.cc
           leaderless/hint_oracle.cc leaderless/overlap_oracle.cc leaderless/rebuild_oracle.cc
           leaderless/store_mirror.cc leaderless/version_oracle.cc
-  HEADERS by_node.h damage_oracle.h position_text.h promises.h unsynced_losses.h cluster_observer.h
+  HEADERS by_node.h damage_oracle.h oracle_facts.h position_text.h promises.h unsynced_losses.h cluster_observer.h
   DEPS engine_base engine_log_store engine_replica engine_replication
        engine_replication_raft engine_shard engine_txn engine_wire sim_core sim_rules absl::flat_hash_map absl::inlined_vector
   PRIVATE_DEPS absl::strings)

@@ -20,6 +20,7 @@
 #include "engine/shard/table.h"
 #include "sim/harness/inside_facts.h"
 #include "sim/harness/run_observer.h"
+#include "sim/kv/oracle/oracle_facts.h"
 #include "sim/kv/oracle/promises.h"
 #include "sim/verdict/rules/rules.h"
 #include "sim/world/core/world.h"

@@ -4,7 +4,7 @@ wringer_library(
           healthy_core.cc kv_deployment.cc probe_client.cc recoverability.cc
           required_service.cc run_oracles.cc settling.cc
           shadow_recovery.cc
-  HEADERS group_state.h group_events.h
+  HEADERS group_state.h group_events.h kv_result.h
   DEPS engine_base engine_log_store engine_query engine_replica
        engine_replication
        reports_history reports_stats sim_cluster sim_core sim_design sim_disk sim_fault

@@ -13,6 +13,7 @@
 #include "sim/harness/liveness_facts.h"
 #include "sim/harness/run.h"
 #include "sim/kv/cluster/cluster.h"
+#include "sim/kv/oracle/oracle_facts.h"
 #include "sim/kv/run/final_reads.h"
 #include "sim/kv/run/recoverability.h"
 

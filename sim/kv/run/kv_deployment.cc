@@ -535,15 +535,14 @@ void KvDeployment::AskQuery() {
   client.StartScript({}, 1, nullptr);
   client.Ask(*options_.own.As<KvOptions>().query, ScriptOpId(kQueryIds, 0),
              [this](absl::StatusOr<query::Answer> answer, wire::ReadLevel) {
-               result_.own.As<KvResult>().answer = std::move(answer);
+               Kv(result_).answer = std::move(answer);
              });
   const Nanos limit =
       std::max(kLastLookLimit, options_.own.As<KvOptions>().query->within);
   loop_.RunUntil(
-      began + limit,
-      [this] { return result_.own.As<KvResult>().answer.has_value(); },
+      began + limit, [this] { return Kv(result_).answer.has_value(); },
       kBootLookEvery);
-  result_.own.As<KvResult>().answer_took = world_.now() - began;
+  Kv(result_).answer_took = world_.now() - began;
 }
 
 void KvDeployment::LastLook() {
@@ -575,7 +574,7 @@ void KvDeployment::LastLook() {
                      (!log && result_.stuck_waived && cluster_->Converged());
   if (agree && !oracles_.empty()) CountLost(core);
   if (result_.converged_after) {
-    result_.txn_versions = look.TxnVersions(&result_.txn_expired);
+    result_.txn_versions = look.TxnVersions(&Kv(result_).txn_expired);
   }
   // In a stuck run, replicas with different data do not prove a loss. With a
   // log, StateOracle has already compared them entry by entry.
@@ -610,7 +609,8 @@ void KvDeployment::RunFinalChecks() {
     if (!over()) ReadReplicas(&look);
     return !over();
   };
-  result_.purge = AwaitPurge(scenario_, *cluster_, *core_, look, dump_after);
+  Kv(result_).purge =
+      AwaitPurge(scenario_, *cluster_, *core_, look, dump_after);
   if (!oracles_.empty()) look.Audit(oracles_.front().get());
 }
 
@@ -659,7 +659,7 @@ void KvDeployment::CountLost(const std::vector<const SimNode*>& core) {
       }
     }
   }
-  std::vector<reports::OpIndex>& lost = result_.lost_by_logs.emplace();
+  std::vector<reports::OpIndex>& lost = Kv(result_).lost_by_logs.emplace();
   const reports::History& history = result_.history;
   for (reports::OpIndex i = 0; i < history.size(); ++i) {
     const reports::Operation& op = history.op(i);
@@ -683,7 +683,7 @@ absl::flat_hash_map<OpId, bool> KvDeployment::KeptByLogs(
       if (node->id() == cluster_->Witness()) continue;
       survivors.emplace_back(node->id(), replica->Inspect().applied.index);
     }
-    if (!cluster_->sharded()) result_.forks = oracles->ForksFrom(survivors);
+    if (!cluster_->sharded()) Kv(result_).forks = oracles->ForksFrom(survivors);
     for (const auto& [op, has] : oracles->lineage().Kept(survivors)) {
       kept[op] |= has;
     }
@@ -696,22 +696,19 @@ void KvDeployment::CollectMetrics() {
   // The run is over, so operations without an answer have an unknown outcome.
   metrics.operations.unknown += cluster_->recorder().open();
   for (const auto& oracles : oracles_) {
-    metrics.promises_checked += oracles->promises().checked();
-    metrics.shadows_checked += oracles->promises().shadows_checked();
-    metrics.entries_checked += oracles->states().checked();
+    Kv(result_).promises_checked += oracles->promises().checked();
+    Kv(result_).shadows_checked += oracles->promises().shadows_checked();
+    Kv(result_).entries_checked += oracles->states().checked();
   }
   for (const auto& node : cluster_->nodes()) {
-    NodeMetrics one;
-    one.node = node->id();
     if (node->up()) {
       for (const auto& replica : node->replicas()) {
         // A replica that does not serve may have no open storage engine.
         if (replica->Inspect().state == replica::ReplicaState::kServing) {
-          one.stalled += replica->engine_stats().stalled;
+          Kv(result_).stalled[node->id()] += replica->engine_stats().stalled;
         }
       }
     }
-    metrics.nodes.push_back(one);
   }
 }
 
@@ -719,12 +716,20 @@ void KvDeployment::CollectMetrics() {
 void KvDeployment::CollectCopies() {
   if (oracles_.empty() || std::exchange(copies_collected_, true)) return;
   oracles_.front()->CheckShards();
-  result_.copies = oracles_.front()->CheckCopies(result_.history);
-  result_.conflicts = oracles_.front()->CountConflicts(result_.history);
+  Kv(result_).copies = oracles_.front()->CheckCopies(result_.history);
+  Kv(result_).conflicts = oracles_.front()->CountConflicts(result_.history);
+  if (const auto& conflicts = Kv(result_).conflicts) {
+    result_.metrics.lost_to_conflicts = conflicts->all_lost();
+  }
 }
 
 void KvDeployment::CollectOracles() {
-  result_.term_reused = TermWasReused();
+  Kv(result_).term_reused = TermWasReused();
+  if (Kv(result_).term_reused && !result_.stuck_waived) {
+    for (BackgroundWork& work : result_.liveness.unfinished) {
+      if (!work.waiver) work.waiver = Waiver::kSilentLoss;
+    }
+  }
   for (const auto& oracles : oracles_) {
     std::vector<Finding> found = oracles->findings().findings();
     // No oracle can judge what follows an epoch that was granted twice.
@@ -733,8 +738,8 @@ void KvDeployment::CollectOracles() {
     for (Finding& finding : found) finding.group = oracles->group();
     result_.findings.insert(result_.findings.end(), found.begin(), found.end());
     const std::vector<NodeId> losers = oracles->SilentLosers();
-    result_.silent_losers.insert(result_.silent_losers.end(), losers.begin(),
-                                 losers.end());
+    Kv(result_).silent_losers.insert(Kv(result_).silent_losers.end(),
+                                     losers.begin(), losers.end());
     for (std::size_t i = 0; i < kRuleCount; ++i) {
       const OracleUse& use = oracles->findings().uses()[i];
       OracleUse& all = result_.oracle_uses[i];
@@ -749,7 +754,7 @@ absl::Status KvDeployment::Report() {
   CollectCopies();
   CollectMetrics();
   CollectOracles();
-  result_.schedule = cluster_->source().schedule();
+  Kv(result_).schedule = cluster_->source().schedule();
   result_.curves = curves_->Curves();
   result_.halts = cluster_->halts();
   result_.shards = ShardMapsOf(cluster_->Tables());

@@ -18,9 +18,9 @@
 #include <optional>
 
 #include "engine/query/query.h"
-#include "engine/query/run.h"
 #include "engine/shard/table.h"
 #include "sim/harness/deployment.h"
+#include "sim/kv/run/kv_result.h"
 
 namespace wringer::sim {
 
@@ -30,13 +30,6 @@ struct KvOptions {
   std::optional<wringer::query::Query> query;
   // The initial shard table; unset: that of the scenario.
   std::optional<shard::Table> shards;
-};
-
-// In RunResult::own.
-struct KvResult {
-  // The answer to the query, and how long it took. Unset if there was none.
-  std::optional<absl::StatusOr<query::Answer>> answer;
-  Nanos answer_took = 0;
 };
 
 // Returns kInvalidArgument if the scenario needs a model or engine that this

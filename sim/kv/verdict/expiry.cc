@@ -12,6 +12,7 @@
 #include "engine/base/counted.h"
 #include "reports/history/describe.h"
 #include "reports/report/figures.h"
+#include "sim/kv/run/kv_result.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
@@ -164,7 +165,7 @@ class ExpiryChecker {
   // clock that was moved may need longer. Such values are not checked.
   void CheckAtEnd(const Version& version) {
     const Nanos end = run_.ended - run_.load_began;
-    if (run_.txn_expired.contains(version.first)) {
+    if (Kv(run_).txn_expired.contains(version.first)) {
       if (!expired_.contains(version)) CheckNotEarly(version, end);
       return;
     }
@@ -180,11 +181,11 @@ class ExpiryChecker {
   }
 
   void CheckPurged() {
-    for (const std::string& key : run_.purge.left) {
+    for (const std::string& key : Kv(run_).purge.left) {
       reports::Finding finding{.kind = "no-purge", .key_text = key};
       finding.at_ns = run_.ended - run_.load_began;
       finding.Say("The replicas were allowed to purge ",
-                  Counted(run_.purge.tombstones, "tombstone"), ". At ",
+                  Counted(Kv(run_).purge.tombstones, "tombstone"), ". At ",
                   MomentText(finding.at_ns), " that of ", key,
                   " is still stored.");
       finding.Say(
@@ -207,9 +208,10 @@ class ExpiryChecker {
       SetUntested("no value expired", &result_);
     } else {
       result_.summary = Counted(result_.coverage, "value") + " expired";
-      if (run_.purge.tombstones == 0) return;
+      if (Kv(run_).purge.tombstones == 0) return;
       absl::StrAppend(&result_.summary, ", ",
-                      Counted(run_.purge.tombstones, "tombstone"), " purged");
+                      Counted(Kv(run_).purge.tombstones, "tombstone"),
+                      " purged");
     }
   }
 

@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_set.h"
+#include "sim/kv/run/kv_result.h"
 #include "sim/verdict/losses.h"
 
 namespace wringer::sim {
@@ -16,21 +17,12 @@ using reports::NodeEvent;
 using reports::NodeEventKind;
 using reports::Operation;
 using reports::Outcome;
-using reports::ReadLevel;
-
-bool HasGuarantee(const Operation& op) {
-  if (op.outcome != Outcome::kOk) return false;
-  return op.kind != reports::OpKind::kGet ||
-         (op.read_given != ReadLevel::kLocal &&
-          op.read_given != ReadLevel::kSession &&
-          op.read_given != ReadLevel::kBounded);
-}
 
 class WaivedAnswers {
  public:
   WaivedAnswers(std::int64_t from_ns, const RunResult& result)
       : history_(result.history), from_ns_(from_ns) {
-    for (const LogForks::Dropped& dropped : result.forks->dropped) {
+    for (const LogForks::Dropped& dropped : Kv(result).forks->dropped) {
       if (dropped.by_failover && dropped.takes_effect) {
         retried_.insert(dropped.op.value());
       }
@@ -40,7 +32,7 @@ class WaivedAnswers {
         dropped_.insert(dropped.op.value());
       }
     }
-    const std::vector<Term>& kept = result.forks->kept;
+    const std::vector<Term>& kept = Kv(result).forks->kept;
     absl::flat_hash_set<reports::NameId> leaders;
     for (const NodeEvent& event : history_.node_events()) {
       if (event.kind == NodeEventKind::kFollower &&
@@ -115,14 +107,6 @@ class WaivedAnswers {
 
 }  // namespace
 
-Coverage CoverageOf(const History& history, bool judged) {
-  Coverage coverage;
-  coverage.answers =
-      static_cast<std::uint64_t>(absl::c_count_if(history.ops(), HasGuarantee));
-  if (judged) coverage.judged = coverage.answers;
-  return coverage;
-}
-
 bool ForksExplain(const RunResult& result) {
   const auto restored = [](const LedgerEntry& entry) {
     return entry.fault.kind == FaultKind::kOldDisk &&
@@ -140,7 +124,7 @@ bool ForksExplain(const RunResult& result) {
     };
     if (restored(one) && absl::c_any_of(faults, overlaps)) return false;
   }
-  return result.forks.has_value();
+  return Kv(result).forks.has_value();
 }
 
 History WithoutWaived(std::int64_t from_ns, const RunResult& result,
@@ -165,18 +149,10 @@ History WithoutWaived(std::int64_t from_ns, const RunResult& result,
     }
     if (has_guarantee) --coverage->judged;
   }
-  if (!result.term_reused) return rest;
+  if (!Kv(result).term_reused) return rest;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.effect.count > 0 && TakesData(entry)) rest.CutAt(entry.fired_at);
   }
-  coverage->judged = CoverageOf(rest, /*judged=*/true).judged;
-  return rest;
-}
-
-History Before(std::int64_t ns, const RunResult& result, Coverage* coverage) {
-  History rest = result.history;
-  *coverage = CoverageOf(rest, /*judged=*/false);
-  rest.CutAt(ns);
   coverage->judged = CoverageOf(rest, /*judged=*/true).judged;
   return rest;
 }

@@ -22,22 +22,11 @@
 
 #include "reports/history/history.h"
 #include "sim/harness/run.h"
+#include "sim/verdict/coverage.h"
 
 namespace wringer::sim {
 
-// Counts the answers that give a guarantee: acknowledged writes, refused
-// compare-and-sets, and reads at a level that guarantees an order.
-struct Coverage {
-  std::uint64_t answers = 0;
-  // The answers that were checked: a lost write or a wrong result among them
-  // would have failed the run.
-  std::uint64_t judged = 0;
-};
-
-// Counts all answers of the run. If `judged`, they all count as judged.
-Coverage CoverageOf(const reports::History& history, bool judged);
-
-// True if the entries that the logs lost (RunResult::forks) show which answers
+// True if the entries that the logs lost (KvResult::forks) show which answers
 // are waived. False if these entries are unknown, or if an old-disk fault may
 // bring back data that a wipe or another old-disk fault has removed.
 bool ForksExplain(const RunResult& result);
@@ -51,10 +40,6 @@ bool ForksExplain(const RunResult& result);
 // REQUIRES: ForksExplain(result).
 reports::History WithoutWaived(std::int64_t from_ns, const RunResult& result,
                                Coverage* coverage);
-
-// The history until `ns`; see History::CutAt.
-reports::History Before(std::int64_t ns, const RunResult& result,
-                        Coverage* coverage);
 
 }  // namespace wringer::sim
 

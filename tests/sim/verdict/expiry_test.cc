@@ -3,6 +3,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "sim/kv/run/kv_result.h"
 
 namespace wringer::sim {
 namespace {
@@ -103,7 +104,7 @@ TEST_F(Expiry, AStepOfAClockLoosensTheRulesByItsSize) {
 }
 
 TEST_F(Expiry, TombstonesArePurgedInTheEnd) {
-  run_.purge = {.tombstones = 2, .left = {"x"}};
+  Kv(run_).purge = {.tombstones = 2, .left = {"x"}};
   EXPECT_EQ(Found(), "no-purge");
 }
 
@@ -111,7 +112,7 @@ TEST_F(Expiry, AValueHasExpiredAtTheEnd) {
   Write(kSecond);
   run_.txn_versions[key_] = 1;
   EXPECT_EQ(Found(), "no-expiry");
-  run_.txn_expired.insert(key_);
+  Kv(run_).txn_expired.insert(key_);
   EXPECT_EQ(Found(), "");
 }
 

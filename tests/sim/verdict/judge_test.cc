@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "sim/explain/verdict_words.h"
+#include "sim/kv/run/kv_result.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "sim/kv/verdict/waived_answers.h"
 #include "sim/scenario/names.h"
@@ -37,9 +38,9 @@ class JudgeTest : public testing::Test {
   // The logs say that the write was dropped, and whether the next leader never
   // had it.
   void Drops(OpIndex write, bool by_failover) {
-    result_.forks.emplace().dropped = {
+    Kv(result_).forks.emplace().dropped = {
         {.op = OpId(s_.TagOf(write)), .by_failover = by_failover}};
-    result_.lost_by_logs = {write};
+    Kv(result_).lost_by_logs = {write};
   }
   void BecomesLeader(Slice node, std::uint64_t ms, std::uint64_t term) {
     s_.history.AddNodeEvent({.ns = std::int64_t(ms) * kMillisecond,
@@ -153,10 +154,11 @@ TEST_F(JudgeTest, ARefusalMayTurnIntoASuccessOnlyThroughAFailover) {
     const OpIndex cas = s_.Refused("x", old, lost, 110, 111);
     s_.Get("x", s_.TagOf(cas), 150, 151);
     Drops(cas, by_failover);
-    result_.forks->dropped[0].repeated = true;
-    result_.forks->dropped[0].takes_effect = true;
-    result_.forks->dropped.push_back({.op = OpId(lost), .by_failover = true});
-    result_.lost_by_logs->clear();
+    Kv(result_).forks->dropped[0].repeated = true;
+    Kv(result_).forks->dropped[0].takes_effect = true;
+    Kv(result_).forks->dropped.push_back(
+        {.op = OpId(lost), .by_failover = true});
+    Kv(result_).lost_by_logs->clear();
     EXPECT_EQ(Judged().failing() == nullptr, by_failover);
   }
 }
@@ -172,10 +174,11 @@ TEST_F(JudgeTest, ADeletionOfNothingMayDeleteAfterAFailover) {
     const OpIndex read = s_.Get("x", s_.TagOf(deletion), 150, 151);
     s_[read].found = false;
     Drops(deletion, by_failover);
-    result_.forks->dropped[0].repeated = true;
-    result_.forks->dropped[0].takes_effect = true;
-    result_.forks->dropped.push_back({.op = OpId(lost), .by_failover = true});
-    result_.lost_by_logs->clear();
+    Kv(result_).forks->dropped[0].repeated = true;
+    Kv(result_).forks->dropped[0].takes_effect = true;
+    Kv(result_).forks->dropped.push_back(
+        {.op = OpId(lost), .by_failover = true});
+    Kv(result_).lost_by_logs->clear();
     EXPECT_EQ(Judged().failing() == nullptr, by_failover);
   }
 }
@@ -185,8 +188,8 @@ TEST_F(JudgeTest, ARefusedCompareAndSetWithoutALaterSuccessHasNoEffect) {
   const OpIndex cas = s_.Refused("x", first + 50, first, 110, 111);
   s_.Get("x", s_.TagOf(cas), 150, 151);
   Drops(cas, /*by_failover=*/true);
-  result_.forks->dropped[0].repeated = true;
-  result_.lost_by_logs->clear();
+  Kv(result_).forks->dropped[0].repeated = true;
+  Kv(result_).lost_by_logs->clear();
   EXPECT_EQ(Judged().id(), "safety/phantom");
 }
 
@@ -211,7 +214,7 @@ TEST_F(JudgeTest, OnlyASilentLossOfADiskWaivesRaft) {
 TEST_F(JudgeTest, AReadThatMissesAWriteOfTheLogIsNotWaived) {
   s_.Put("x", 110, 111);
   s_.Get("x", reports::kInitialTag, 150, 151);
-  result_.forks.emplace();
+  Kv(result_).forks.emplace();
   EXPECT_NE(Judged().failing(), nullptr);
 }
 
@@ -223,7 +226,7 @@ TEST_F(JudgeTest, AReadOfALeaderWhoseSuccessorLeadsIsWaived) {
     s_[read].node = s_.history.InternName("n1");
     BecomesLeader("n1", 1, 1);
     BecomesLeader("n2", successor_ms, 2);
-    result_.forks.emplace().kept = {Term(1), Term(2)};
+    Kv(result_).forks.emplace().kept = {Term(1), Term(2)};
     EXPECT_EQ(Judged().failing() == nullptr, successor_ms < 150);
   }
 }
@@ -236,8 +239,8 @@ TEST_F(JudgeTest, AReadOfALeaderOfWhoseTermNothingIsLeftIsWaived) {
     s_[read].node = s_.history.InternName("n2");
     BecomesLeader("n1", 1, 1);
     BecomesLeader("n2", 120, 2);
-    result_.forks.emplace().kept = {Term(1)};
-    if (!abandoned) result_.forks->kept.emplace_back(2);
+    Kv(result_).forks.emplace().kept = {Term(1)};
+    if (!abandoned) Kv(result_).forks->kept.emplace_back(2);
     EXPECT_EQ(Judged().failing() == nullptr, abandoned);
   }
 }
@@ -253,7 +256,7 @@ TEST_F(JudgeTest, AFollowersReadIsWaivedOnlyAfterAFaultAndAFailover) {
       s_[read].node = s_.history.InternName("n3");
       BecomesLeader("n1", 1, 1);
       if (failover) BecomesLeader("n2", 20, 2);
-      result_.forks.emplace().kept = {Term(1), Term(2)};
+      Kv(result_).forks.emplace().kept = {Term(1), Term(2)};
       EXPECT_EQ(Judged().failing() == nullptr, failover && read_ms > 100);
     }
   }
@@ -272,14 +275,14 @@ TEST_F(JudgeTest, AnExpectationWaivesNothingThatItDoesNotName) {
 
 TEST_F(JudgeTest, TooManyLostWritesFailARunThatWasStopped) {
   result_.end = RunEnd::kStopped;
-  result_.lost_by_logs = {s_.Put("x", 110, 111), s_.Put("y", 112, 113)};
+  Kv(result_).lost_by_logs = {s_.Put("x", 110, 111), s_.Put("y", 112, 113)};
   scenario_.expect.lost_acks = 1;
   EXPECT_EQ(Judged().id(), "safety/lost-ack");
 }
 
 TEST_F(JudgeTest, ALossWithoutAFindingHasTheUsualName) {
   s_.Put("x", 110, 111);
-  result_.conflicts = WriteConflicts{.changes = 2, .changes_missing = 1};
+  Kv(result_).conflicts = WriteConflicts{.changes = 2, .changes_missing = 1};
   scenario_.expect.lost_acks = 0;
   EXPECT_EQ(Judged().id(), "safety/lost-ack");
 }

@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/verdict/lost_writes.h"
 
 namespace wringer::sim {
 namespace {

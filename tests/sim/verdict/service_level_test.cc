@@ -7,6 +7,7 @@
 #include "sim/explain/slow_spells.h"
 #include "sim/explain/verdict_words.h"
 #include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/verdict/lost_writes.h"
 #include "sim/verdict/judge.h"
 #include "sim/verdict/losses.h"
 #include "tests/reports/sketch.h"

@@ -640,7 +640,7 @@ TEST(ClusterFaults, AnAcknowledgementBeforeItsSyncIsSeenInTheDurableImage) {
   Scenario scenario = Small();
   const RunResult healthy = MustRun(scenario);
   ExpectHealthy(healthy);
-  EXPECT_GT(healthy.metrics.shadows_checked, 5u);
+  EXPECT_GT(Kv(healthy).shadows_checked, 5u);
   scenario.mutants = {Mutant::kWalAckBeforeSync};
   const RunResult result = MustRun(scenario);
   ASSERT_FALSE(result.findings.empty());

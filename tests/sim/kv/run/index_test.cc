@@ -27,9 +27,8 @@ std::string IndexUsed(const Scenario& scenario) {
   options.own.As<KvOptions>().query =
       *query::Parse("scan k* where color = 'red' limit 5");
   const RunResult result = MustRun(scenario, options);
-  EXPECT_TRUE(result.own.As<KvResult>().answer.has_value() &&
-              result.own.As<KvResult>().answer->ok());
-  return (*result.own.As<KvResult>().answer)->groups.at(0).index;
+  EXPECT_TRUE(Kv(result).answer.has_value() && Kv(result).answer->ok());
+  return (*Kv(result).answer)->groups.at(0).index;
 }
 
 TEST(Index, TheGroupBuildsTheRestAfterItsClientHasLeft) {

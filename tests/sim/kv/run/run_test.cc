@@ -13,8 +13,8 @@ TEST(RunTest, AHealthyClusterAnswersAgreesAndIsReadOnceMore) {
   EXPECT_EQ(result.metrics.operations.unknown, 0u);
   EXPECT_EQ(result.load_began, 0);
   EXPECT_EQ(result.load_ended, kSecond);
-  EXPECT_GT(result.metrics.promises_checked, 0u);
-  EXPECT_GT(result.metrics.entries_checked, 0u);
+  EXPECT_GT(Kv(result).promises_checked, 0u);
+  EXPECT_GT(Kv(result).entries_checked, 0u);
   const reports::FinalState& final_state = result.history.final_state();
   ASSERT_TRUE(final_state.recorded);
   ASSERT_EQ(final_state.replicas.size(), 3u);

@@ -258,9 +258,8 @@ TEST(Shards, AGroupWithoutKeysGetsAnIndexToo) {
   options.own.As<KvOptions>().query =
       *query::Parse("explain count k* where color = 'red'");
   const RunResult result = MustRun(scenario, options);
-  EXPECT_TRUE(absl::StrContains(
-      absl::StrJoin((*result.own.As<KvResult>().answer)->plan, "\n"),
-      "by_color in group 3"));
+  EXPECT_TRUE(absl::StrContains(absl::StrJoin((*Kv(result).answer)->plan, "\n"),
+                                "by_color in group 3"));
 }
 
 query::Answer AnswerOf(Scenario scenario, const char* text) {
@@ -271,10 +270,8 @@ query::Answer AnswerOf(Scenario scenario, const char* text) {
   RunOptions options;
   options.own.As<KvOptions>().query = *query::Parse(text);
   const RunResult result = MustRun(scenario, options);
-  EXPECT_TRUE(result.own.As<KvResult>().answer.has_value() &&
-              result.own.As<KvResult>().answer->ok())
-      << text;
-  return **result.own.As<KvResult>().answer;
+  EXPECT_TRUE(Kv(result).answer.has_value() && Kv(result).answer->ok()) << text;
+  return **Kv(result).answer;
 }
 
 TEST(Shards, AQueryHasOneAnswerWithEitherPlacement) {

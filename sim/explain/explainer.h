@@ -1,0 +1,51 @@
+// What a system adds to the explanation of a run if the simulator sees inside
+// its nodes. The defaults state only what was observed from outside.
+#ifndef WR_SIM_EXPLAIN_EXPLAINER_H_
+#define WR_SIM_EXPLAIN_EXPLAINER_H_
+
+#include <string>
+#include <vector>
+
+#include "reports/report/run_report.h"
+#include "sim/explain/judged_run.h"
+#include "sim/verdict/streams.h"
+
+namespace wringer::sim {
+
+// The text of a Reason if neither a cause nor another symptom is known.
+inline constexpr char kNoReason[] = "no answer came in time";
+
+// Why clients were not served.
+struct Reason {
+  std::string text;    // a phrase for a sentence: "no node led group 2"
+  bool known = false;  // false: `text` describes only the symptom
+};
+
+class Explainer {
+ public:
+  virtual ~Explainer() = default;
+
+  // By default: the faults that were active in `time`, and the usual error.
+  // REQUIRES: `stream` is one of `streams`.
+  virtual Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
+                             const Streams& streams,
+                             const reports::ServedStream& stream,
+                             const reports::Interval& time) const;
+  // Describes a result that the system's Inspector has added.
+  virtual std::string Describe(const JudgedRun&, const RuleResult&) const {
+    return "";
+  }
+  // Adds lines to the end of a verdict.
+  virtual void AddRemarks(const JudgedRun&,
+                          std::vector<reports::VerdictLine>*) const {}
+  // Background work that kept nodes busy, but that clients often do not notice.
+  // Empty if there was none.
+  virtual std::string HiddenWork(const RunResult&) const { return ""; }
+};
+
+// System::explainer(), or the default one.
+const Explainer& ExplainerOf(const Scenario& scenario);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_EXPLAIN_EXPLAINER_H_

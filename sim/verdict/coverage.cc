@@ -1,0 +1,36 @@
+#include "sim/verdict/coverage.h"
+
+#include "absl/algorithm/container.h"
+
+namespace wringer::sim {
+
+using reports::History;
+using reports::Operation;
+using reports::Outcome;
+using reports::ReadLevel;
+
+bool HasGuarantee(const Operation& op) {
+  if (op.outcome != Outcome::kOk) return false;
+  return op.kind != reports::OpKind::kGet ||
+         (op.read_given != ReadLevel::kLocal &&
+          op.read_given != ReadLevel::kSession &&
+          op.read_given != ReadLevel::kBounded);
+}
+
+Coverage CoverageOf(const History& history, bool judged) {
+  Coverage coverage;
+  coverage.answers =
+      static_cast<std::uint64_t>(absl::c_count_if(history.ops(), HasGuarantee));
+  if (judged) coverage.judged = coverage.answers;
+  return coverage;
+}
+
+History Before(std::int64_t ns, const History& history, Coverage* coverage) {
+  History rest = history;
+  *coverage = CoverageOf(rest, /*judged=*/false);
+  rest.CutAt(ns);
+  coverage->judged = CoverageOf(rest, /*judged=*/true).judged;
+  return rest;
+}
+
+}  // namespace wringer::sim
