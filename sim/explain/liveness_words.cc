@@ -187,7 +187,8 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
   const UnreadyNode& first = facts.unready[result.evidence];
   std::vector<NodeId> others;
   for (const UnreadyNode& one : facts.unready) {
-    if (one.late == first.late && one.node != first.node) {
+    if (one.late == first.late && one.node != first.node &&
+        !absl::c_linear_search(others, one.node)) {
       others.push_back(one.node);
     }
   }
@@ -200,10 +201,11 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
         " after the faults were healed, but the recovery time is ",
         ShortDuration(facts.recovery_time), AllowanceText(facts, first.waited));
   }
-  return absl::StrCat(NodeName(first.node), also, " ", first.why, ", ",
-                      ShortDuration(first.waited),
-                      " after the faults were healed",
-                      result.waiver ? "; allowed by expect.nodes_recover" : "");
+  return absl::StrCat(
+      first.node == kNoNode ? "the system" : NodeName(first.node), also, " ",
+      first.why, ", ", ShortDuration(first.waited),
+      " after the faults were healed",
+      result.waiver ? "; allowed by expect.nodes_recover" : "");
 }
 
 std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {

@@ -159,6 +159,9 @@ class Guests {
   // Kills all processes. The machine stays on: peers get FIN or RST, and the
   // page cache survives. REQUIRES: Up.
   virtual void Kill(NodeId node) = 0;
+  // Call it when the world will run no further. From then on, `on_line` gets
+  // the unfinished lines of killed processes at once, instead of from an event.
+  virtual void EndRun() = 0;
   // The machine stops at once, and peers are not told. `crash` is called with
   // the node's disk, if it has one, and must call its PowerLoss, OsCrash or
   // Wipe.

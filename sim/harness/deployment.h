@@ -75,6 +75,9 @@ class Workload {
   // those that do not to LivenessFacts::unanswered. It comes after the final
   // reads, so it may overwrite data.
   virtual void ProbeRequests() {}
+  // Runs the world of a control run: stops the clients, and repeats one of the
+  // measurements in LivenessFacts::doubtful_nodes.
+  virtual NodeSample Resample(const NodeSample&) { return {}; }
 };
 
 // What the faults look like at one moment. Times count from the start of the

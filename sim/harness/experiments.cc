@@ -62,7 +62,7 @@ class Experiments {
     WR_RETURN_IF_ERROR(RunOriginal());
     if (!facts().start_failure.empty()) {
       WR_RETURN_IF_ERROR(
-          Runner(&scenario_, &control_options_, &plan_).RunControl(0));
+          Runner(&scenario_, &control_options_, &plan_).RunControl(0, {}));
     }
     if (!control_) return std::move(result_);
     if (absl::c_none_of(facts().outages, IsUnwaived)) TestWaiver();
@@ -87,7 +87,8 @@ class Experiments {
         result_.end == RunEnd::kCompleted || result_.end == RunEnd::kStuck;
     const auto failed = [](const Unanswered& one) { return !one.waived; };
     if (!whole || absl::c_any_of(facts().unanswered, failed) ||
-        (facts().outages.empty() && suspects_.empty())) {
+        (facts().outages.empty() && suspects_.empty() &&
+         facts().doubtful_nodes.empty())) {
       return absl::OkStatus();
     }
     const auto outage = absl::c_find_if(facts().outages, IsUnwaived);
@@ -140,14 +141,17 @@ class Experiments {
         absl::c_any_of(result_.ledger.entries(),
                        [](const LedgerEntry& entry) { return entry.fired; });
     if (tests_load) facts().served_without_faults = false;
-    if (!disturbed || (!tests_load && suspects_.empty())) return;
+    const std::vector<NodeSample>& doubtful = facts().doubtful_nodes;
+    if (!disturbed || (!tests_load && suspects_.empty() && doubtful.empty()))
+      return;
     // Without a fault, the queues need more time to fill.
     Nanos until = tests_load ? facts().clients_stopped + 2 * kControlOutage : 0;
     for (const Outage& suspect : suspects_) {
       until = std::max(until, suspect.time.to_ns);
     }
+    if (!doubtful.empty()) until = std::max(until, scenario_.run.length);
     Runner control(&*control_, &control_options_, &plan_);
-    const bool ran = control.RunControl(until).ok();
+    const bool ran = control.RunControl(until, doubtful).ok();
     if (ran) NoteWallLimit(control.result());
     if (!ran || control.result().load_ended < until) {
       facts().rate_measured &= suspects_.empty();
@@ -160,6 +164,13 @@ class Experiments {
     const CallsByStream by_kind = calls.ByKindSince(0);
     for (Outage& suspect : suspects_) {
       if (IsWorseThanControl(by_kind, &suspect)) outages.push_back(suspect);
+    }
+    for (std::size_t i = 0; i < doubtful.size(); ++i) {
+      std::string why = HowWorseThanControl(
+          doubtful[i], control.result().liveness.doubtful_nodes[i]);
+      if (why.empty()) continue;
+      facts().unready.push_back(
+          {doubtful[i].node, std::move(why), doubtful[i].at - facts().healed});
     }
   }
 

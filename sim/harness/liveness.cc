@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 
 namespace wringer::sim {
 namespace {
@@ -62,7 +64,9 @@ void Liveness::BeginStage() {
 }
 
 void Liveness::RestartNodes() {
-  if (deployment_.RestartNodes()) periods_.NoteRestart();
+  if (!deployment_.RestartNodes()) return;
+  periods_.NoteRestart();
+  readiness_.clear();
 }
 
 std::set<Stream> Liveness::InDoubt() const {
@@ -90,7 +94,10 @@ bool Liveness::CheckReadiness() {
   bool all = true;
   for (const NodeId node : deployment_.nodes().Replicas()) {
     std::string why = deployment_.WhyNotReady(node).value_or("");
-    if (why.empty()) continue;
+    Readiness& state = readiness_[node];
+    state.relapses += state.ready && !why.empty();
+    state.ready = why.empty();
+    if (state.ready) continue;
     unready_[node] = {node, std::move(why), now() - facts_.healed};
     all = false;
   }
@@ -228,7 +235,13 @@ void Liveness::NoteUnreadyNodes() {
     if (!why || seen == unready_.end()) continue;
     seen->second.late = why->empty();
     if (!seen->second.late || seen->second.waited > policy_.recovery_time) {
-      facts_.unready.push_back(seen->second);
+      UnreadyNode& unready = facts_.unready.emplace_back(seen->second);
+      if (const std::size_t relapses = readiness_[node].relapses) {
+        unready.late = false;
+        unready.why =
+            absl::StrCat("was ready, but stopped ", Counted(relapses, "time"),
+                         "; it ", unready.why);
+      }
     }
   }
 }

@@ -78,6 +78,11 @@ class Liveness {
   Nanos stage_began_ = 0;
   Nanos next_stage_look_ = 0;
   std::vector<Nanos> gave_up_;  // when stages ended at their time limit
+  struct Readiness {
+    bool ready = false;
+    std::size_t relapses = 0;  // since the harness last restarted a node
+  };
+  std::map<NodeId, Readiness> readiness_;
   std::map<NodeId, UnreadyNode> unready_;  // as last seen unready
   std::vector<Outage> suspects_;
 };

@@ -82,10 +82,19 @@ struct Unanswered {
 
 // A node that did not return to service after the faults, or did so too late.
 struct UnreadyNode {
-  NodeId node;
+  NodeId node;        // kNoNode: the system as a whole
   std::string why;    // "does not listen on port 80"
   Nanos waited = 0;   // since the faults were healed
   bool late = false;  // it did become ready, after `waited`
+};
+
+// How one node, or the whole system, served a single client.
+struct NodeSample {
+  NodeId node{};  // kNoNode: the client chose its server
+  Request request = Request::kGet;
+  reports::Tally calls{};
+  Nanos latency = 0;  // the median of the successful calls
+  Nanos at = 0;       // when the sample ended
 };
 
 struct FinalReadFacts {
@@ -132,6 +141,9 @@ struct LivenessFacts {
   bool rate_measured = false;
   std::size_t nodes_checked = 0;  // for readiness
   std::vector<UnreadyNode> unready;
+  // Samples with errors or high latency after the faults. The control run moves
+  // those that are worse than without faults to `unready`.
+  std::vector<NodeSample> doubtful_nodes;
   FinalReadFacts final_reads;
   // True if every kind of request was answered after the faults, or is in
   // `unanswered`.

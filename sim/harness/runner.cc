@@ -101,13 +101,18 @@ absl::Status Runner::Run() {
   return Collect();
 }
 
-absl::Status Runner::RunControl(Nanos until) {
+absl::Status Runner::RunControl(Nanos until,
+                                const std::vector<NodeSample>& samples) {
   WR_RETURN_IF_ERROR(Deploy());
   std::vector<std::string> all;
   for (const FaultSpec& fault : testbed_.plan) all.push_back(fault.id);
   driver_->Withdraw(all);
   WR_RETURN_IF_ERROR(Boot());
   if (!loop_.over() && until > 0) RunLoad(until);
+  for (const NodeSample& sample : samples) {
+    result_.liveness.doubtful_nodes.push_back(
+        deployment_->workload().Resample(sample));
+  }
   return Collect();
 }
 

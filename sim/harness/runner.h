@@ -42,7 +42,8 @@ class Runner {
   // All phases. An error means that the run has no verdict.
   absl::Status Run();
   // Boot and load without any fault; the load lasts until `until`.
-  absl::Status RunControl(Nanos until);
+  // It then repeats `samples`, into LivenessFacts::doubtful_nodes.
+  absl::Status RunControl(Nanos until, const std::vector<NodeSample>& samples);
   // Runs like Run, until the stream of `outage` is served again after the
   // intervention, or the outage is long over in the original run.
   absl::Status RunWithIntervention(const Intervention& intervention,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
 namespace {
@@ -26,6 +27,10 @@ constexpr std::uint64_t kMinBaselineAnswers = 5;
 constexpr std::int64_t kAll = 1'000'000;
 constexpr std::int64_t kSuspiciousDrop = 100'000;
 constexpr std::int64_t kFailingDrop = 150'000;
+// Smaller drops count for a system that has almost no errors without faults.
+constexpr std::int64_t kCleanRate = 995'000;
+constexpr std::int64_t kSuspiciousDropIfClean = 30'000;
+constexpr std::int64_t kFailingDropIfClean = 50'000;
 // Below this rate in the control run, the rate depends on details such as which
 // node leads. Only a drop to less than a third is then a failure.
 constexpr std::int64_t kHealthyRate = 800'000;
@@ -34,6 +39,10 @@ constexpr std::int64_t kMinZSquared = 16;
 
 constexpr std::int64_t kSuspiciousThroughputPercent = 60;
 constexpr std::uint64_t kFailingThroughputPercent = 50;
+
+// Latency is degraded if it has grown by this factor, and by this much.
+constexpr Nanos kFailingLatencyFactor = 10;
+constexpr Nanos kFailingExtraLatency = 100 * kMillisecond;
 
 Tally Total(const CallsByStream& streams, const Interval& time) {
   Tally total;
@@ -57,6 +66,16 @@ bool IsSignificant(const Tally& a, const Tally& b) {
   const Wide pooled = Tally{a.ok + b.ok, a.all + b.all}.OkPerMillion();
   return drop * drop * a.all * b.all >=
          kMinZSquared * pooled * (kAll - pooled) * (a.all + b.all);
+}
+
+bool FailsMoreOften(const Tally& ours, const Tally& usual) {
+  if (ours.all == 0 || usual.all == 0) return false;
+  const std::int64_t rate = ours.OkPerMillion();
+  const std::int64_t usual_rate = usual.OkPerMillion();
+  return rate < usual_rate - (usual_rate >= kCleanRate ? kFailingDropIfClean
+                                                       : kFailingDrop) &&
+         (usual_rate >= kHealthyRate || 3 * rate < usual_rate) &&
+         IsSignificant(ours, usual);
 }
 
 }  // namespace
@@ -85,7 +104,9 @@ bool SuccessRate::HasNormalErrors(const Stream& stream,
   const bool known =
       before != before_faults_.end() && before->second.all >= kMinBaselineCalls;
   const std::int64_t usual = known ? before->second.OkPerMillion() : kAll;
-  return calls.OkPerMillion() >= usual - kSuspiciousDrop;
+  return calls.OkPerMillion() >=
+         usual -
+             (usual >= kCleanRate ? kSuspiciousDropIfClean : kSuspiciousDrop);
 }
 
 bool SuccessRate::HasNormalThroughput(const Tally& calls, Nanos length) const {
@@ -172,12 +193,34 @@ bool IsWorseThanControl(const CallsByStream& control, Outage* suspect) {
   const auto calls = control.find(suspect->stream);
   if (calls == control.end()) return false;
   usual = calls->second.Completed(suspect->time);
-  if (usual.all == 0) return false;
-  const std::int64_t rate = ours.OkPerMillion();
-  const std::int64_t usual_rate = usual.OkPerMillion();
-  return rate < usual_rate - kFailingDrop &&
-         (usual_rate >= kHealthyRate || 3 * rate < usual_rate) &&
-         IsSignificant(ours, usual);
+  return FailsMoreOften(ours, usual);
+}
+
+bool IsDoubtful(const NodeSample& sample) {
+  return sample.calls.ok < sample.calls.all ||
+         sample.latency > kFailingExtraLatency;
+}
+
+std::string HowWorseThanControl(const NodeSample& sample,
+                                const NodeSample& control) {
+  const Slice requests = sample.request == Request::kGet ? "reads" : "writes";
+  const auto failures = [](const Tally& calls) {
+    return absl::StrCat(calls.all - calls.ok, " of ", calls.all);
+  };
+  constexpr Slice kControl = " in a run without faults";
+  if (FailsMoreOften(sample.calls, control.calls)) {
+    return absl::StrCat("fails ", failures(sample.calls), " ", requests,
+                        ", against ", failures(control.calls), kControl);
+  }
+  if (control.calls.ok == 0 ||
+      sample.latency <= std::max(kFailingLatencyFactor * control.latency,
+                                 control.latency + kFailingExtraLatency)) {
+    return "";
+  }
+  return absl::StrCat("needs ", sample.latency / kMillisecond, " ms for ",
+                      requests, ", against ",
+                      (control.latency + kMillisecond - 1) / kMillisecond,
+                      " ms", kControl);
 }
 
 }  // namespace wringer::sim

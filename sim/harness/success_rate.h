@@ -7,6 +7,7 @@
 #define WR_SIM_HARNESS_SUCCESS_RATE_H_
 
 #include <map>
+#include <string>
 #include <vector>
 
 #include "sim/harness/stream_calls.h"
@@ -47,6 +48,13 @@ bool HasEnoughCalls(const CallsByStream& calls, const reports::Interval& time);
 // Sets suspect->control from the calls of the control run. Returns true if the
 // suspect is clearly worse than that.
 bool IsWorseThanControl(const CallsByStream& control, Outage* suspect);
+
+// True if the sample could be worse than that of a healthy node.
+bool IsDoubtful(const NodeSample& sample);
+// A phrase such as "fails 48 of 100 writes, against 0 of 100 in a run without
+// faults". Empty unless `sample` is clearly worse than `control`.
+std::string HowWorseThanControl(const NodeSample& sample,
+                                const NodeSample& control);
 
 }  // namespace wringer::sim
 

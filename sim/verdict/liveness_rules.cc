@@ -154,6 +154,7 @@ class LivenessRules {
         absl::c_any_of(result_.ledger.entries(),
                        [](const LedgerEntry& entry) { return entry.fired; });
     if (!outage.remains_without.empty()) return Rule::kAvailable;
+    if (outage.kind != Outage::Kind::kDown) return Rule::kCarriesLoad;
     if (outage.open && (disturbed || outage.waiver)) return Rule::kCarriesLoad;
     return outage.follows_fault && !outage.waiver ? Rule::kRecoversInTime
                                                   : Rule::kAvailable;

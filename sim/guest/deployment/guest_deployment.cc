@@ -166,6 +166,7 @@ void GuestDeployment::KeepNodes() {
 
 absl::Status GuestDeployment::Report() {
   Abort(BlackBox::Report());
+  guests_->EndRun();
   RunResult& result = testbed().result;
   result.digest = Mix64(result.digest ^ guests_->audit().digest());
   guest_result().audit = guests_->audit();

@@ -111,6 +111,7 @@ class Supervisor final : public Guests {
   absl::Status Start(NodeId node) override;
   bool Up(NodeId node) const override { return Of(node).kernel != nullptr; }
   void Kill(NodeId node) override;
+  void EndRun() override { run_ended_ = true; }
   void PowerOff(NodeId node, absl::FunctionRef<void(SimDisk&)> crash) override;
   void Pause(NodeId node) override { KernelOf(node).set_paused(true); }
   void Resume(NodeId node) override { KernelOf(node).set_paused(false); }
@@ -164,6 +165,7 @@ class Supervisor final : public Guests {
   const TracingScope tracing_;
   SimNetwork* const network_;
   const GuestOptions options_;
+  bool run_ended_ = false;
   World* world_ = nullptr;
   RunState run_;
   SandboxPlan plan_;
@@ -188,6 +190,7 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
   run_.audited = options_.audit;
   run_.compute_limit = options_.compute_limit;
   run_.on_line = [this](const OutputLine& line) {
+    if (run_ended_ && options_.on_line) return options_.on_line(line);
     Post(line.command.node, line.at, [this, line] {
       if (options_.on_line) options_.on_line(line);
     });
@@ -210,6 +213,7 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
 }
 
 Supervisor::~Supervisor() {
+  run_.on_line = [](const OutputLine&) {};
   for (const auto& [id, machine] : machines_) {
     PowerOff(id, [](SimDisk& disk) { disk.ProcessKill(); });
   }

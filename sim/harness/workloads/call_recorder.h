@@ -66,13 +66,13 @@ class CallRecorder {
   reports::Tag NextId() const {
     return history_->size() + history_->transactions().size() + 1;
   }
-  reports::Moment Now() const {
-    return {world_->events_run(), world_->scenario_now()};
-  }
+  // A call that follows a return in the same event must be ordered after it.
+  reports::Moment Now() { return {++last_seq_, world_->scenario_now()}; }
 
   const World* const world_;
   reports::History* const history_;
   std::function<void(NodeId)> on_write_acked_;
+  std::uint64_t last_seq_ = 0;
 };
 
 }  // namespace wringer::sim

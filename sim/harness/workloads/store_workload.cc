@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/harness/success_rate.h"
 
 namespace wringer::sim {
 namespace {
@@ -13,6 +14,12 @@ constexpr Nanos kStartLimit = 60 * kSecond;
 constexpr Nanos kHangLimit = 60 * kSecond;
 // For a node that is not known to serve, and may be a follower that refuses.
 constexpr int kFewAttempts = 3;
+// A quick sample only raises a suspicion. A long one is spread over 10 s, so
+// that periodic stalls which a system always has are seen in the control run
+// too.
+constexpr int kQuickSampleCalls = 10;
+constexpr int kLongSampleCalls = 100;
+constexpr Nanos kLongSamplePause = 100 * kMillisecond;
 
 }  // namespace
 
@@ -136,7 +143,6 @@ void StoreWorkload::ShutDown() {
 // ---- after the load ----
 
 void StoreWorkload::VisitNodes() {
-  std::map<Request, std::size_t> serving;
   std::map<Request, UnreadyNode> first_lost;
   for (const NodeId node : PinnedNodes()) {
     const auto hung = RunFreshClient(node, [&](WorkloadClient* visitor) {
@@ -145,7 +151,7 @@ void StoreWorkload::VisitNodes() {
         const int attempts =
             served ? WorkloadClient::kMaxAttempts : kFewAttempts;
         const auto failure = visitor->Ping(request, attempts);
-        serving[request] += !failure;
+        if (!failure) serving_[request].insert(node);
         if (failure && served) {
           const std::string why = absl::StrCat(
               "served ", request == Request::kGet ? "reads" : "writes",
@@ -164,9 +170,50 @@ void StoreWorkload::VisitNodes() {
   }
   for (auto& [request, lost] : first_lost) {
     if (cut_short() || !facts_.unready.empty()) return;
-    if (serving[request] >= served_at_start_[request].size()) continue;
+    if (serving_[request].size() >= served_at_start_[request].size()) continue;
     lost.waited = testbed_.world.scenario_now() - facts_.healed;
     facts_.unready.push_back(std::move(lost));
+  }
+}
+
+NodeSample StoreWorkload::Resample(const NodeSample& sample) {
+  Stop();
+  ShutDown();
+  NodeSample result;
+  RunFreshClient(sample.node, [&](WorkloadClient* visitor) {
+    result =
+        visitor->Sample(sample.request, kLongSampleCalls, kLongSamplePause);
+    return std::nullopt;
+  });
+  result.node = sample.node;
+  result.at = testbed_.world.scenario_now();
+  return result;
+}
+
+// The load says little about a node that its clients have left.
+void StoreWorkload::SampleNodes() {
+  const std::vector<NodeId> pinned = PinnedNodes();
+  for (const NodeId node : pinned.empty() ? std::vector{kNoNode} : pinned) {
+    std::vector<Request> requests = PingRequests();
+    std::erase_if(requests, [&](Request request) {
+      return node != kNoNode && !(served_at_start_[request].contains(node) &&
+                                  serving_[request].contains(node));
+    });
+    if (requests.empty()) continue;
+    std::vector<NodeSample> doubtful;
+    RunFreshClient(node, [&](WorkloadClient* visitor) {
+      for (const Request request : requests) {
+        visitor->Ping(request, kFewAttempts);  // to connect
+        NodeSample sample = visitor->Sample(request, kQuickSampleCalls, 0);
+        sample.node = node;
+        if (IsDoubtful(sample)) doubtful.push_back(sample);
+      }
+      return std::nullopt;
+    });
+    for (const NodeSample& quick : doubtful) {
+      const NodeSample sample = Resample(quick);
+      if (IsDoubtful(sample)) facts_.doubtful_nodes.push_back(sample);
+    }
   }
 }
 
@@ -211,6 +258,14 @@ bool StoreWorkload::ReadEachNode() {
     }
   }
   CompareNodes(values);
+  // If a node still has a value after another one has missed it, the checkers
+  // report a stale read rather than a lost write.
+  for (const auto& [node, its_values] : values) {
+    if (its_values == values.rbegin()->second) continue;
+    StringMap<std::string> again;
+    RunFreshClient(
+        node, [&](WorkloadClient* reader) { return reader->ReadAll(&again); });
+  }
   return !values.empty();
 }
 
@@ -224,6 +279,10 @@ void StoreWorkload::ReadEverything() {
   loop.RunFor(scenario.run.settle, [this] { return running_ == 0; });
   ShutDown();
   if (facts_.unanswered.empty()) VisitNodes();
+  if (facts_.unanswered.empty() && facts_.unready.empty() &&
+      scenario.expect.nodes_recover && testbed_.driver->changes() > 0) {
+    SampleNodes();
+  }
   // Replicas may lag, and a deposed primary may serve for a while.
   loop.RunTo(testbed_.world.now() + scenario.run.settle);
   if (!ReadEachNode()) {

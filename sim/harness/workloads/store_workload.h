@@ -3,6 +3,8 @@
 //
 //   1. A fresh client visits each node. As many nodes must serve reads, and
 //      writes, as before the load; which ones may have changed with the leader.
+//      After faults, a node with errors or high latency is measured for a
+//      while.
 //   2. The system is left idle for run.settle.
 //   3. For each node, a fresh client that knows only this node reads every key.
 //      A node may refuse, but it must respond. Some client must read all keys.
@@ -59,6 +61,7 @@ class StoreWorkload final : public Workload {
   CallsView Calls() const override;
   void ReadEverything() override;
   void ProbeRequests() override;
+  NodeSample Resample(const NodeSample& sample) override;
 
  private:
   using Failure = WorkloadClient::Failure;
@@ -73,6 +76,7 @@ class StoreWorkload final : public Workload {
   std::vector<NodeId> PinnedNodes() const;
   std::vector<Request> PingRequests() const;
   void VisitNodes();
+  void SampleNodes();
   bool ReadEachNode();
   void CompareNodes(const std::map<NodeId, StringMap<std::string>>& values);
   bool cut_short() const { return testbed_.loop.over() || clients_.Aborted(); }
@@ -84,6 +88,7 @@ class StoreWorkload final : public Workload {
   std::vector<NodeId> ids_;
   WorkloadState state_;
   std::map<Request, std::set<NodeId>> served_at_start_;
+  std::map<Request, std::set<NodeId>> serving_;  // after the faults
   std::uint32_t fresh_clients_ = 0;
   std::size_t running_ = 0;  // clients of the load
   bool stopped_ = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
@@ -14,7 +15,7 @@ using reports::OpKind;
 constexpr Nanos kRetryPause = 100 * kMillisecond;
 // With long timeouts, a request gets fewer attempts.
 constexpr Nanos kMaxRetryTime = 60 * kSecond;
-constexpr std::uint64_t kWriteOnceEvery = 4;
+constexpr std::uint64_t kKeptPutEvery = 4;
 constexpr std::int64_t kFirstBalance = 100;
 constexpr char kPingKey[] = "ready";
 
@@ -90,8 +91,8 @@ std::string WorkloadClient::NextRegister(bool blind_write) {
     const bool fresh = blind_write || random_.Below(2) == 0;
     return absl::StrCat(fresh ? "f" : "k", number);
   }
-  if (blind_write && ++state_.puts % kWriteOnceEvery == 0) {
-    return absl::StrCat("w", state_.puts / kWriteOnceEvery);
+  if (blind_write && ++state_.puts % kKeptPutEvery == 0) {
+    return absl::StrCat("w", state_.puts / kKeptPutEvery * 2 / 3);
   }
   return absl::StrCat("k", number);
 }
@@ -192,6 +193,23 @@ auto WorkloadClient::Ping(Request request, int attempts)
     return request == Request::kGet ? store_.Get(kPingKey, false).status()
                                     : store_.Put(kPingKey, "1");
   });
+}
+
+NodeSample WorkloadClient::Sample(Request request, int calls, Nanos pause) {
+  const World& world = parts_.testbed->world;
+  const Nanos end = world.now() + kMaxRetryTime;
+  NodeSample sample{.request = request};
+  std::vector<Nanos> latencies;
+  for (int i = 0; i < calls && world.now() < end; ++i) {
+    const Nanos began = world.now();
+    ++sample.calls.all;
+    if (!Ping(request, 1)) latencies.push_back(world.now() - began);
+    if (pause > 0) parts_.runtime->Sleep(pause);
+  }
+  sample.calls.ok = latencies.size();
+  std::ranges::sort(latencies);
+  if (!latencies.empty()) sample.latency = latencies[latencies.size() / 2];
+  return sample;
 }
 
 auto WorkloadClient::WriteOnce(const std::string& key, int attempts)

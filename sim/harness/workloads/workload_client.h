@@ -6,7 +6,8 @@
 // of registers:
 //
 //   k3    the keys of the load, which clients contend for
-//   w17   written once: every fourth put of the load goes to a new such key
+//   w17   written once or twice, and then left alone: every fourth put of the
+//         load goes to such a key. The second write shows a rollback
 //   f3    a fresh copy of the key space, which takes all puts after the load
 #ifndef WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
 #define WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
@@ -56,8 +57,12 @@ class WorkloadClient {
   // Waits as workload.pace says, and makes one operation of workload.mix.
   void CallNext();
 
-  // ---- these retry each request, and return the first that never succeeds
-  // ---- Reads or writes a key that the workload does not use. Records nothing.
+  // Makes `calls` pings without retries, for at most 60 s.
+  NodeSample Sample(Request request, int calls, Nanos pause);
+
+  // The next four retry each request, and return the first that never succeeds.
+  //
+  // Reads or writes a key that the workload does not use. Records nothing.
   std::optional<Failure> Ping(Request request, int attempts);
   // Writes a register that nobody else writes.
   std::optional<Failure> WriteOnce(const std::string& key, int attempts);

@@ -1,4 +1,5 @@
 // The store of store.py on the C++ library. $BUG selects its bug.
+#include <algorithm>
 #include <cstdlib>
 #include <map>
 #include <set>
@@ -38,7 +39,9 @@ class Server {
  public:
   Server(Node* node, std::string bug) : node_(*node), log_(node->Open("log")) {
     DiskFile started = node_.Open("started");
-    if (!started.ReadAll().empty() || bug == "leader-only") bug_ = bug;
+    const bool correct =
+        bug == "leader-only" || bug == "noisy" || bug == "collects-garbage";
+    if (!started.ReadAll().empty() || correct) bug_ = bug;
     started.Append("x");
     started.Sync();
     if (bug_ == "slow-start") node_.Sleep(8 * kSecond);
@@ -48,6 +51,7 @@ class Server {
       records.emplace_back(key, value);
     }
     if (bug_ == "forgets") records.clear();
+    if (bug_ == "rolls-back") std::ranges::reverse(records);
     if (bug_ == "loses-tail") {
       records.resize(records.size() - std::min<std::size_t>(records.size(), 8));
     }
@@ -74,9 +78,12 @@ class Server {
   }
 
  private:
-  bool Intercept(Packet* packet) const {
+  bool Intercept(Packet* packet) {
     const bool sick = node_.id() == NodeId(3);
-    if (bug_ == "leader-only" || (sick && bug_ == "follower-refuses")) {
+    if (sick && bug_ == "follower-slow") node_.Sleep(300 * kMillisecond);
+    const bool refuses = bug_ == "follower-refuses" ||
+                         (bug_ == "follower-flaky" && ++writes_ % 2 == 1);
+    if (bug_ == "leader-only" || (sick && refuses)) {
       packet->value = kRefused;
       return true;
     }
@@ -87,9 +94,13 @@ class Server {
   bool Refuses(const Packet& packet, Nanos age) const {
     if (bug_ == "long-outage") return age < 8 * kSecond;
     if (bug_ == "relapses") return age > 1500 * kMillisecond;
+    if (bug_ == "collects-garbage")
+      return age % (3 * kSecond) > 2200 * kMillisecond;
     if (!packet.writes()) return bug_ == "reads-fail";
     return (bug_ == "most-writes-fail" && writes_ % 100 != 0) ||
-           (bug_ == "some-writes-fail" && writes_ % 3 == 0) ||
+           ((bug_ == "some-writes-fail" || bug_ == "noisy") &&
+            writes_ % 3 == 0) ||
+           (bug_ == "few-writes-fail" && writes_ % 7 == 0) ||
            (bug_ == "old-keys-frozen" && old_keys_.contains(packet.key));
   }
 

@@ -20,7 +20,7 @@ HARMLESS = {
     "drift": 'at = "100ms", do = "clock-drift", node = "n1", rate = "10ppm", for = "{length}"',
     "clock steps": 'at = "100ms", do = "clock-step", node = "n1", by = "1ms", every = "1s"',
     "slow disk": 'at = "100ms", do = "slow-disk", node = "n1", factor = 2, for = "{length}"',
-    "slow links": 'at = "100ms", do = "link", delay = "20us", for = "{length}"',
+    "slow links": 'at = "100ms", do = "link", from = "n1", to = "c1", delay = "20us", for = "{length}"',
     "short pauses": 'at = "100ms", do = "pause", node = "c1", for = "1ms", every = "1s"',
 }
 # These rules judge the same outage, depending on when it ends.
@@ -35,9 +35,8 @@ def with_fault(wringer, path, fault):
     """The scenario's text with one more fault. In a dump, each fault has a line."""
     text = run(wringer, "scenario", "dump", path).stdout
     row = "{ id = \"harmless\", " + HARMLESS[fault].format(length=tomllib.loads(text)["run"]["length"]) + " }"
-    if "\ntimeline = [\n" in text:
-        return text.replace("\ntimeline = [\n", f"\ntimeline = [\n  {row},\n")
-    return text + f"\n[[faults.timeline]]\n{row[2:-2].replace(', ', chr(10))}\n"
+    assert "\ntimeline = [" in text
+    return text.replace("\ntimeline = [", f"\ntimeline = [\n  {row},")
 
 
 def waived(report, violation):

@@ -20,6 +20,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 CORRECT = {
     "sound": "has no bug",
     "leader-only": "followers always refuse, and clients move on",
+    "noisy": "refuses every third write, with or without faults",
+    "collects-garbage": "refuses everything for 0.8 of every 3 seconds, with or without faults",
 }
 # Each bug begins when the servers restart.
 BROKEN = {
@@ -27,6 +29,8 @@ BROKEN = {
     "loses-tail": "loses the last eight writes",
     "most-writes-fail": "refuses 99 % of the writes",
     "some-writes-fail": "refuses every third write",
+    "few-writes-fail": "refuses every seventh write",
+    "rolls-back": "restores the first value of each key",
     "reads-fail": "refuses all reads",
     "slow": "takes 300 ms for each request",
     "stalls": "stalls for 2.4 of every 3 seconds",
@@ -36,6 +40,8 @@ BROKEN = {
     "old-keys-frozen": "refuses writes to existing keys",
     "old-keys-ignored": "acknowledges writes to existing keys without making them",
     "followers-hang": "two of three nodes never respond again",
+    "follower-flaky": "one node refuses every second request",
+    "follower-slow": "one node takes 300 ms for each request",
     "follower-refuses": "one node refuses everything",
     "follower-is-empty": "one node responds that no key has a value",
     "follower-drops-writes": "one node acknowledges writes without forwarding them",

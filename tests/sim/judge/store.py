@@ -17,7 +17,7 @@ REFUSED = "!"
 class Store:
     def __init__(self, bug, node):
         restarted = os.path.exists("started")
-        self.bug = bug if restarted or bug == "leader-only" else "sound"
+        self.bug = bug if restarted or bug in ("leader-only", "noisy", "collects-garbage") else "sound"
         self.node = node
         self.log = open("log", "a+", encoding="ascii")
         open("started", "w", encoding="ascii").close()
@@ -28,7 +28,7 @@ class Store:
             time.sleep(1e6)
         self.log.seek(0)
         records = [line.split() for line in self.log.read().splitlines()]
-        kept = {"forgets": [], "loses-tail": records[:-8]}.get(self.bug, records)
+        kept = {"forgets": [], "loses-tail": records[:-8], "rolls-back": records[::-1]}.get(self.bug, records)
         self.data = dict(kept)
         self.old_keys = set(self.data)
         self.began = time.monotonic()
@@ -36,6 +36,10 @@ class Store:
 
     def intercept(self, value):
         """The response of a follower that does not forward, or None."""
+        self.writes += 1
+        time.sleep(0.3 if (self.node, self.bug) == ("n3", "follower-slow") else 0)
+        if (self.node, self.bug) == ("n3", "follower-flaky") and self.writes % 2:
+            return REFUSED
         if self.bug == "leader-only" or (self.node, self.bug) == ("n3", "follower-refuses"):
             return REFUSED
         if (self.node, self.bug) == ("n3", "follower-is-empty") and not value:
@@ -50,8 +54,10 @@ class Store:
         time.sleep({"slow": 0.3, "stalls": 3 - age % 3 if age % 3 > 0.6 else 0}.get(self.bug, 0))
         self.writes += bool(value)
         refuses_write = {"most-writes-fail": self.writes % 100, "some-writes-fail": self.writes % 3 == 0,
+                         "few-writes-fail": self.writes % 7 == 0, "noisy": self.writes % 3 == 0,
                          "old-keys-frozen": key in self.old_keys}.get(self.bug)
-        refuses = {"long-outage": age < 8, "relapses": age > 1.5, "reads-fail": not value}.get(self.bug)
+        refuses = {"long-outage": age < 8, "relapses": age > 1.5, "reads-fail": not value,
+                   "collects-garbage": age % 3 > 2.2}.get(self.bug)
         if refuses or (value and refuses_write):
             return REFUSED
         if value and not (self.bug == "old-keys-ignored" and key in self.old_keys):

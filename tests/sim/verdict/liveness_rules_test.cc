@@ -137,8 +137,10 @@ TEST_F(LivenessRulesTest, AnOracleThatWasTurnedOffGetsNoTick) {
   result_.oracle_uses[std::size_t(Rule::kCommit)].off = Waiver::kUnsyncedLoss;
   const Verdict verdict = Judged();
   EXPECT_FALSE(verdict.Find(Rule::kCommit)->tested());
-  EXPECT_EQ(LinesOf({scenario_, result_, verdict}).back().name,
-            "oracles turned off");
+  const auto lines = LinesOf({scenario_, result_, verdict});
+  EXPECT_NE(std::ranges::find(lines, "oracles turned off",
+                              &reports::VerdictLine::name),
+            lines.end());
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ TEST(CorrectByConflicts, NothingIsLostIfEveryValueIsKnownAtTheEnd) {
   EXPECT_EQ(checks[1].status, CheckStatus::kHolds);
   EXPECT_EQ(checks[1].violations, 0u);
   EXPECT_TRUE(checks[1].findings.empty());
-  EXPECT_EQ(checks[1].summary, "9 acknowledged");
+  EXPECT_EQ(checks[1].summary, "9 of 9 acknowledged writes verified");
 }
 
 TEST(CorrectByConflicts, CountsTheWritesThatGaveWay) {

@@ -158,11 +158,10 @@ TEST_F(UntestedTest, AHealIsNoEffectiveFault) {
   EXPECT_TRUE(Judged().undecided());
 }
 
-TEST_F(UntestedTest, RandomFaultsThatDrawNothingGetAWarning) {
+TEST_F(UntestedTest, RandomFaultsThatDrawNothingTestNothing) {
   scenario_.faults.random.emplace();
-  EXPECT_TRUE(Judged().passed());
-  EXPECT_EQ(LineOf(Judged(), "faults"),
-            "[faults.random] drew no fault for this seed");
+  EXPECT_TRUE(Judged().undecided());
+  EXPECT_EQ(LineOf(Judged(), "faults"), "no fault was generated for this seed");
 }
 
 TEST_F(UntestedTest, APlantedBugMustBeReached) {
