@@ -92,7 +92,9 @@ std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
   for (std::uint32_t client = 1; client <= spec.clients; ++client) {
     const std::vector<Nanos>& due = Kv(result).schedule[client];
     for (std::size_t i = 0; i < due.size(); ++i) {
-      rows.push_back(RowOf(source.Make(client, i), client, due[i]));
+      rows.push_back(
+          RowOf(source.Make(client, i, due[i] >= scenario.run.length), client,
+                due[i]));
     }
   }
   absl::c_stable_sort(rows, [](const ScriptedOp& a, const ScriptedOp& b) {

@@ -352,6 +352,7 @@ SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
   options.merges =
       Kv(scenario_).replication.quorum.versions == VersionScheme::kMerge;
   options.open_loop = spec.pace.kind == PaceSpec::Kind::kOpen;
+  options.load_length = scenario_.run.length;
   if (number == 1) options.index_at = spec.index_at;
   if (sharded()) {
     options.groups = groups_;

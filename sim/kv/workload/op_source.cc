@@ -210,7 +210,8 @@ PlannedOp OpSource::MakeScripted(const ScriptedOp& scripted) const {
   return op;
 }
 
-PlannedOp OpSource::Make(std::uint32_t client, std::uint64_t ordinal) const {
+PlannedOp OpSource::Make(std::uint32_t client, std::uint64_t ordinal,
+                         bool after_load) const {
   if (!scripts_.empty()) {
     WR_CHECK(Has(client, ordinal));
     return MakeScripted(scripts_[client][ordinal]);
@@ -220,8 +221,14 @@ PlannedOp OpSource::Make(std::uint32_t client, std::uint64_t ordinal) const {
   op.id = IdOf(client, ordinal);
   const ScriptKind kind = DrawKind(&draw);
   op.kind = OpKindOf(kind);
-  if (op.kind == wire::OpKind::kTxn) op.txn = transactions_.Make(kind, op.id);
+  if (op.kind == wire::OpKind::kTxn) {
+    op.txn = transactions_.Make(kind, op.id, after_load);
+  }
   op.key_number = keys_.Pick(op.id.value() - 1, &draw);
+  if (after_load && op.kind != wire::OpKind::kGet &&
+      op.kind != wire::OpKind::kQuery) {
+    op.key_number -= op.key_number % 2;
+  }
   op.key = KeyName(op.key_number);
   if (kind == ScriptKind::kMerge) {
     ShapeMerge(&op);

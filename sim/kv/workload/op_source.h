@@ -8,6 +8,8 @@
 // - A `lock` transaction depends on the lock that the client holds.
 // - If the load varies over time (LoadCurve), a pause depends on when it
 //   begins.
+// - After the load, writes spare every second key. Otherwise the liveness phase
+//   would overwrite the evidence of lost writes before the final reads.
 // A scenario may also list the operations explicitly (workload.script).
 //
 // The value of a put or compare-and-set starts with the id of the operation
@@ -65,7 +67,8 @@ class OpSource {
   bool Has(std::uint32_t client, std::uint64_t ordinal) const;
   // Returns operation `ordinal` of `client`. Operations are numbered from 0,
   // clients from 1. REQUIRES: Has().
-  PlannedOp Make(std::uint32_t client, std::uint64_t ordinal) const;
+  PlannedOp Make(std::uint32_t client, std::uint64_t ordinal,
+                 bool after_load = false) const;
   // Operations for preloading and final reads. The caller must choose an `id`
   // that no client uses.
   PlannedOp MakePut(std::uint64_t key_number, OpId id) const;

@@ -114,10 +114,11 @@ void SimClient::OnTimer(std::uint64_t cookie) {
 
 void SimClient::CallNext() {
   if (stopped_) return;
-  Call(source_->Make(options_.number, next_ordinal_++));
+  const bool after_load = due_ >= options_.load_length;
+  Call(source_->Make(options_.number, next_ordinal_++, after_load));
   while (resp_ != nullptr && NextJoins()) {
     source_->Scheduled(options_.number, due_);
-    Call(source_->Make(options_.number, next_ordinal_++));
+    Call(source_->Make(options_.number, next_ordinal_++, after_load));
   }
 }
 

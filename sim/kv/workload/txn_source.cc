@@ -53,7 +53,7 @@ PlannedTxn TxnSource::MakeAudit() const {
   return audit;
 }
 
-PlannedTxn TxnSource::Make(ScriptKind kind, OpId id) const {
+PlannedTxn TxnSource::Make(ScriptKind kind, OpId id, bool after_load) const {
   RandomDraw draw(RandomKey(seed_, Purpose("workload.txn")), id.value());
   PlannedTxn planned{.kind = kind};
   // With `newest`, writes use kPutPart, which overwrites bytes within a value
@@ -89,9 +89,13 @@ PlannedTxn TxnSource::Make(ScriptKind kind, OpId id) const {
   const bool transfer = kind == ScriptKind::kTransfer;
   const std::uint64_t all = transfer ? spec_.accounts : kMultiKeys;
   const std::uint64_t count = transfer ? 2 : 2 + draw.Below(3);
+  // The chain of versions shows a lost transaction even after later ones. Only
+  // a value that fails to expire must be left alone.
+  const bool spares = after_load && !transfer && spec_.ttl > 0;
   while (planned.keys.size() < count) {
-    std::string key =
-        KeyName(draw.Below(all), all, transfer ? "account" : "multi");
+    std::uint64_t number = draw.Below(all);
+    if (spares) number -= number % 2;
+    std::string key = KeyName(number, all, transfer ? "account" : "multi");
     const bool is_new = !absl::c_linear_search(planned.keys, key);
     if (is_new) planned.keys.push_back(std::move(key));
   }

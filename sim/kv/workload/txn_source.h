@@ -67,7 +67,8 @@ class TxnSource {
   TxnSource(const WorkloadSpec& spec, std::uint64_t seed)
       : spec_(spec), seed_(seed) {}
 
-  PlannedTxn Make(ScriptKind kind, OpId id) const;
+  // `after_load`: see op_source.h.
+  PlannedTxn Make(ScriptKind kind, OpId id, bool after_load = false) const;
   PlannedTxn MakeAudit() const;
   // Completes a plan of the kind `lock`. `held`: the lock that the client
   // holds, or null.
