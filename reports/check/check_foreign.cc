@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -317,8 +319,10 @@ class ForeignChecker {
     result_.id = "linearizable";
   }
 
-  CheckResult Run() {
-    const std::vector<std::vector<OpIndex>> parts = Partition(history_);
+  CheckResult Run() { return Run(Partition(history_)); }
+
+  // Checks only `parts`, which are groups that Partition returned.
+  CheckResult Run(const std::vector<std::vector<OpIndex>>& parts) {
     std::vector<const std::vector<OpIndex>*> hard = Zones(parts);
     // The passes get 1/64, 1/8 and all of the remaining budget.
     constexpr std::uint64_t kShares[] = {64, 8, 1};
@@ -549,36 +553,139 @@ void NoteLeftOut(const ForeignHistory& history, CheckResult* result) {
       "not checked, because they prove nothing: ", absl::StrJoin(parts, ", ")));
 }
 
-// If the first finding is about a value that was never written, the register
-// probably did not start with the usual value of its model. Checks again with
-// that value as the initial one, and adds a note if no violation is left.
-void HintAtInitialValue(const ForeignHistory& history, CheckResult* result) {
-  constexpr std::size_t kCopiedMost = 100'000;
-  constexpr SearchBudget kToTry{.steps = 1'000'000};
-  // A finding with a single operation: it read a value that was never written.
-  if (!history.initial_assumed || result->findings.empty() ||
-      result->findings[0].ops.size() != 1 ||
-      result->findings[0].kind == "dirty-read" ||
-      history.model != ForeignModel::kCasRegister ||
-      history.ops.size() > kCopiedMost) {
-    return;
+// Returns the values, other than the assumed one, that the registers of `part`
+// may have started with: those that were read before any write had completed.
+std::vector<ValueId> PossibleInitialValues(const ForeignHistory& history,
+                                           const std::vector<OpIndex>& part) {
+  constexpr std::size_t kMaxValues = 8;
+  std::map<std::uint32_t, std::uint64_t> overwritten_at;  // by key
+  std::vector<ValueId> values;
+  for (const OpIndex i : part) {
+    const ForeignOp& op = history.ops[i];
+    for (const auto& [key, value] : ValuesOf(op, /*written=*/false)) {
+      const auto end = overwritten_at.find(key);
+      const bool early = end == overwritten_at.end() || op.call < end->second;
+      if (early && !op.unknown && value != history.initial &&
+          values.size() < kMaxValues && !absl::c_linear_search(values, value)) {
+        values.push_back(value);
+      }
+    }
+    auto written = ValuesOf(op, /*written=*/true);
+    if (op.kind == ForeignKind::kAppend) written.emplace_back(op.key, op.value);
+    for (const auto& [key, value] : written) {
+      std::uint64_t& end = overwritten_at.emplace(key, op.ret).first->second;
+      end = std::min(end, op.ret);
+    }
   }
-  const ForeignOp& failed = history.ops[result->findings[0].proof_op];
-  const bool cas = failed.kind == ForeignKind::kCas;
-  ForeignHistory other = history;
-  other.initial = cas ? failed.expected : failed.value;
-  if (other.initial == history.initial) return;
-  const CheckStatus status = CheckForeign(other, kToTry).status;
-  if (status != CheckStatus::kHolds && status != CheckStatus::kNotApplicable) {
-    return;
-  }
-  const std::string value = PrintableText(history.values.Text(other.initial));
-  result->notes.push_back(absl::StrCat("the register was assumed to start as ",
-                                       history.values.Text(history.initial),
-                                       "; the history is valid if it started "
-                                       "as ",
-                                       value, ": --initial ", value));
+  return values;
 }
+
+// Without --initial, the initial value of a register is an assumption, and a
+// violation must not depend on it. This class checks each failing key again
+// with the initial values that its first reads suggest.
+class InitialValueRecheck {
+ public:
+  InitialValueRecheck(const ForeignHistory& history, const SearchBudget& budget)
+      : history_(history), budget_(budget), parts_(Partition(history)) {
+    constexpr std::uint64_t kMinSteps = 1'000'000;
+    budget_.steps = std::max(budget.steps / parts_.size(),
+                             std::min(budget.steps, kMinSteps));
+  }
+
+  // REQUIRES: `result` has findings.
+  void Revise(CheckResult* result) {
+    std::vector<Finding> findings;
+    // The first check may have stopped early, so it says nothing about the keys
+    // without a finding. Those matter only if a finding goes away.
+    for (const bool failed : {true, false}) {
+      for (const std::vector<OpIndex>& part : parts_) {
+        const auto known =
+            absl::c_find_if(result->findings, [&](const Finding& finding) {
+              return absl::c_binary_search(part, finding.proof_op);
+            });
+        if (failed != (known != result->findings.end())) continue;
+        std::optional<Finding> finding =
+            failed ? *known : Check(part, history_.initial);
+        if (finding) finding = TryOtherValues(part, *std::move(finding));
+        if (finding) findings.push_back(*std::move(finding));
+      }
+      if (guesses_.empty()) return;
+    }
+    result->violations = findings.size();
+    result->findings = std::move(findings);
+    result->notes = Notes(/*violated=*/result->violations > 0);
+    if (result->violations == 0) result->status = CheckStatus::kInconclusive;
+    Finish(result);
+  }
+
+ private:
+  std::optional<Finding> Check(const std::vector<OpIndex>& part,
+                               ValueId initial) {
+    if (!copy_) copy_ = history_;
+    copy_->initial = initial;
+    CheckResult result = ForeignChecker(*copy_, budget_).Run({part});
+    undecided_ |= result.status == CheckStatus::kInconclusive;
+    if (result.findings.empty()) return std::nullopt;
+    return std::move(result.findings[0]);
+  }
+
+  // Returns the latest violation that any initial value gives, or nothing if
+  // one of them explains the operations.
+  std::optional<Finding> TryOtherValues(const std::vector<OpIndex>& part,
+                                        Finding finding) {
+    const std::uint32_t key = history_.ops[part[0]].key;
+    const bool dirty = finding.kind == "dirty-read";
+    for (const ValueId value : PossibleInitialValues(history_, part)) {
+      // A failed write of this value is the more likely source, unless the
+      // value is 0, with which many tests start.
+      if (dirty && history_.values.Text(value) != "0") continue;
+      std::optional<Finding> other = Check(part, value);
+      if (other && history_.ops[other->proof_op].ret <=
+                       history_.ops[finding.proof_op].ret) {
+        continue;
+      }
+      guesses_[key] = value;
+      if (!other) return std::nullopt;
+      finding = *std::move(other);
+    }
+    return finding;
+  }
+
+  std::string Text(ValueId value) const {
+    const Slice text = history_.values.Text(value);
+    return text.empty() ? "\"\"" : PrintableText(text);
+  }
+
+  std::vector<std::string> Notes(bool violated) const {
+    const auto& [key, value] = *guesses_.begin();
+    const bool same = absl::c_all_of(guesses_, [&](const auto& guess) {
+      return guess.second == guesses_.begin()->second;
+    });
+    const std::string assumed = Text(history_.initial);
+    const std::string guessed =
+        same ? Text(value)
+             : absl::StrCat("a different value for each key (", Text(value),
+                            " for key ", PrintableText(history_.keys.Text(key)),
+                            ")");
+    if (violated) {
+      return {absl::StrCat("this assumes that the registers started as ",
+                           guessed, "; if they started as ", assumed,
+                           ", the history has other violations")};
+    }
+    return {absl::StrCat("the register was assumed to start as ", assumed,
+                         "; the history ", undecided_ ? "may be" : "is",
+                         " valid if it started as ", guessed,
+                         same ? ": --initial " + guessed : ""),
+            absl::StrCat("with --initial ", assumed, " the history FAILS")};
+  }
+
+  const ForeignHistory& history_;
+  SearchBudget budget_;  // for one check of one key
+  const std::vector<std::vector<OpIndex>> parts_;
+  std::optional<ForeignHistory> copy_;        // with another initial value
+  std::map<std::uint32_t, ValueId> guesses_;  // by key
+  bool undecided_ = false;
+};
 
 }  // namespace
 
@@ -586,7 +693,9 @@ CheckResult JudgeForeign(const ForeignHistory& history,
                          const SearchBudget& budget) {
   CheckResult result = CheckForeign(history, budget);
   if (history.real_time == RealTime::kUnknown) WithholdVerdict(&result);
-  HintAtInitialValue(history, &result);
+  if (history.initial_assumed && !result.findings.empty()) {
+    InitialValueRecheck(history, budget).Revise(&result);
+  }
   absl::c_copy(history.notes, std::back_inserter(result.notes));
   NoteLeftOut(history, &result);
   return result;

@@ -21,8 +21,9 @@ namespace wringer::reports {
 CheckResult CheckForeign(const ForeignHistory& history,
                          const SearchBudget& budget = {});
 
-// Like CheckForeign, but adds notes for the user: which operations were not
-// checked, and which other initial value would explain the history.
+// Like CheckForeign, but notes which operations were not checked. If no
+// initial value was given and another one would explain all violations, the
+// result is inconclusive, and its first note names that value.
 CheckResult JudgeForeign(const ForeignHistory& history,
                          const SearchBudget& budget = {});
 

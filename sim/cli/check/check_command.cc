@@ -298,7 +298,7 @@ void HintAtNilReads(Slice format, Slice text, reports::ImportOptions import,
   import.nil_read_is_absent = true;
   const auto history = reports::ImportForeign(format, text, import);
   if (!history.ok()) return;
-  if (reports::CheckForeign(*history, kToTry).findings.empty()) return;
+  if (reports::JudgeForeign(*history, kToTry).findings.empty()) return;
   result->notes.push_back(
       "with --nil-reads absent the history FAILS: use that option if a read of "
       "nil means that there was no value");
