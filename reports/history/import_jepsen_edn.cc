@@ -305,9 +305,14 @@ class EdnImporter {
   // result. A read of nil is known only with `nil_read_is_absent`.
   Slice Txn(const JepsenEvent& event, bool asks, ForeignOp* op, bool* known) {
     const Edn* value = event.value;
-    // Each :key has its own registers, so the :key becomes part of their names.
+    const Edn* key = event.key;
+    if (IsKeyedTransaction(value)) {
+      key = &value->items[0];
+      value = &value->items[1];
+    }
+    // Each key has its own registers, so the key becomes part of their names.
     const std::string group =
-        event.key == nullptr ? "" : absl::StrCat(EdnText(*event.key), " ");
+        key == nullptr ? "" : absl::StrCat(EdnText(*key), " ");
     if (value == nullptr || !value->IsSequence()) {
       return "a txn needs a vector of micro-operations";
     }

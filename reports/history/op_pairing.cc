@@ -78,6 +78,12 @@ bool IsSetup(const Edn& event) {
          (f->text == "init" || f->text == "setup" || f->text == "teardown");
 }
 
+bool IsKeyedTransaction(const Edn* value) {
+  if (!IsPair(value) || !value->items[1].IsSequence()) return false;
+  const std::vector<Edn>& steps = value->items[1].items;
+  return steps.empty() || steps[0].IsSequence();
+}
+
 absl::Status ForEachEvent(Slice text, EdnDialect dialect,
                           absl::FunctionRef<absl::Status(const Edn&)> handle) {
   EdnStream events(text, dialect);

@@ -37,6 +37,9 @@ absl::Status ReadEventType(const Edn* member, std::uint32_t line,
 bool IsNemesis(const Edn* process);
 // True if the :f of `event` is :init, :setup or :teardown.
 bool IsSetup(const Edn& event);
+// True if `value` is [key [step ...]], which is how jepsen.independent writes a
+// transaction. A transaction of two steps differs: a step starts with a name.
+bool IsKeyedTransaction(const Edn* value);
 
 // Calls `handle` for each event of a file. Stops at the first error; an event
 // that is not a map is an error.

@@ -19,6 +19,7 @@ bool IsNoTransaction(const Edn& event) {
   const std::string& f = event.Find("f")->text;
   if (f == "txn" || f == "read" || f == "write") return false;
   const Edn* const value = event.Find("value");
+  if (IsKeyedTransaction(value)) return false;
   return value == nullptr || !value->IsSequence() || value->items.empty() ||
          !value->items[0].IsSequence();
 }
@@ -81,8 +82,12 @@ class TxnImporter {
   }
 
   absl::Status Event(const Edn& map, const PairedEvent& event) {
-    const Edn* const value = map.Find("value");
-    const Edn* const key = map.Find("key");
+    const Edn* value = map.Find("value");
+    const Edn* key = map.Find("key");
+    if (IsKeyedTransaction(value)) {
+      key = &value->items[0];
+      value = &value->items[1];
+    }
     const std::string prefix =
         key == nullptr || key->IsNil() ? "" : EdnText(*key) + "/";
     if (event.first) {

@@ -9,6 +9,9 @@
 // each register value in such a file, the import adds a transaction that wrote
 // the value. This transaction has an unknown outcome and no line number.
 //
+// The transactions of independent tests have a `:key`, or a value of the form
+// [key transaction], as jepsen.independent writes it.
+//
 // `[:r key]` means `[:r key nil]`. Operations that are no transactions, such as
 // `:f :init`, are left out with a note.
 //
