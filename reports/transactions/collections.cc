@@ -147,6 +147,7 @@ class CollectionChecker {
               initial_ ? "they started with" : "the first read found", *total),
           "the sum of all accounts never changes");
     }
+    CheckAccounts();
     result_.summary = absl::StrCat(reads, " reads of all accounts");
     if (reads == 0) SetUntested("no account was read", &result_);
     if (initial_ || !total) return absl::OkStatus();
@@ -157,6 +158,86 @@ class CollectionChecker {
                         "is right; give the real sum with --initial",
                         *total));
     return absl::OkStatus();
+  }
+
+  // In JSON, the account 1 is "1" in a read and 1 in a transfer.
+  static std::string AccountName(const Edn& account) {
+    return account.IsName() ? account.text : EdnText(account);
+  }
+
+  // Maps the accounts of a read to their balances.
+  static std::map<std::string, std::int64_t> Balances(const ForeignCall& read) {
+    std::map<std::string, std::int64_t> balances;
+    const std::vector<Edn>& items = read.value.items;
+    for (std::size_t i = 1; i < items.size(); i += 2) {
+      balances[AccountName(items[i - 1])] = items[i].integer;
+    }
+    return balances;
+  }
+
+  // Some tests keep no row for an empty account. Returns the accounts that may
+  // be missing for this reason: transfers can have moved a whole balance that
+  // one of `reads` shows into the account, or out of it.
+  std::set<std::string> AccountsThatMayBeEmpty(
+      const std::vector<const ForeignCall*>& reads) const {
+    std::map<std::string, absl::int128> sent;
+    std::map<std::string, absl::int128> received;
+    for (const ForeignCall& call : calls_) {
+      if (call.f != "transfer" || call.outcome == Outcome::kFail) continue;
+      const Edn* const from = call.value.Find("from");
+      const Edn* const to = call.value.Find("to");
+      const Edn* const amount = call.value.Find("amount");
+      if (from == nullptr || to == nullptr || amount == nullptr) continue;
+      sent[AccountName(*from)] += amount->integer;
+      received[AccountName(*to)] += amount->integer;
+    }
+    std::set<std::string> accounts;
+    for (const ForeignCall* read : reads) {
+      for (const auto& [account, balance] : Balances(*read)) {
+        const absl::int128 moved = std::max(sent[account], received[account]);
+        if (moved > 0 && moved >= balance) accounts.insert(account);
+      }
+    }
+    return accounts;
+  }
+
+  // Compares the accounts of each read with those of the first read.
+  void CheckAccounts() {
+    constexpr char kRule[] = "every read shows the same accounts";
+    std::vector<const ForeignCall*> reads;
+    for (const ForeignCall& call : calls_) {
+      if (call.f == "read" && call.outcome == Outcome::kOk) {
+        reads.push_back(&call);
+      }
+    }
+    if (reads.empty()) return;
+    const std::set<std::string> may_be_empty = AccountsThatMayBeEmpty(reads);
+    const auto first = Balances(*reads[0]);
+    std::set<std::string> taken_as_empty;
+    for (const ForeignCall* read : reads) {
+      const auto report = [&](const auto& in, const auto& not_in,
+                              const char* kind, Slice problem) {
+        for (const auto& [account, balance] : in) {
+          if (not_in.contains(account)) continue;
+          if (may_be_empty.contains(account)) {
+            taken_as_empty.insert(PrintableText(account));
+            continue;
+          }
+          Add(kind, read,
+              absl::StrCat("Account ", PrintableText(account), problem,
+                           " the first read (line ", reads[0]->line,
+                           "), and no transfers explain that."),
+              kRule);
+        }
+      };
+      const auto balances = Balances(*read);
+      report(first, balances, "missing-account", " is missing, but it is in");
+      report(balances, first, "unexpected-account", " is not in");
+    }
+    if (taken_as_empty.empty()) return;
+    result_.notes.push_back(absl::StrCat(
+        "accounts that some reads lack, which the check takes as empty: ",
+        taken_as_empty.size(), ", such as ", *taken_as_empty.begin()));
   }
 
   // ---- set ----
@@ -353,6 +434,7 @@ class CollectionChecker {
     Sums returned;
     std::map<const ForeignCall*, Sums> returned_at_call;
     std::size_t reads = 0;
+    std::int64_t start = initial_.value_or(0);
     for (const auto& [at, call, returns] : events) {
       const std::int64_t number = call->value.integer;
       if (call->f == "add") {
@@ -365,7 +447,8 @@ class CollectionChecker {
         continue;
       }
       ++reads;
-      const std::int64_t start = initial_.value_or(0);
+      // A read before the first add shows the initial value.
+      if (reads == 1 && !initial_ && called.up == called.down) start = number;
       const absl::int128 low = start + returned_at_call[call].up + called.down;
       const absl::int128 high = start + returned_at_call[call].down + called.up;
       if (number >= low && number <= high) continue;
@@ -375,6 +458,12 @@ class CollectionChecker {
           "later");
     }
     result_.summary = absl::StrCat(reads, " reads of the counter");
+    if (start != initial_.value_or(0)) {
+      if (result_.holds()) result_.status = CheckStatus::kInconclusive;
+      result_.notes.push_back(absl::StrCat(
+          start, " was read before any add; if the counter started so, give ",
+          "--initial ", start));
+    }
     if (reads == 0) SetUntested("the counter was never read", &result_);
     if (called.up == called.down) SetUntested("nothing was added", &result_);
     return absl::OkStatus();

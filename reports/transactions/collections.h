@@ -1,7 +1,7 @@
 // Checks Jepsen's simple models, which do not need the order of versions:
 //
 //   bank     :read returns all balances: their sum never changes, and none is
-//            below 0 or nil
+//            below 0 or nil. No account appears or vanishes
 //   set      :add one element, :read the whole set: the last read has every
 //            element whose :add was answered or that an earlier read had, and
 //            all reads have only added elements. A note says if another read

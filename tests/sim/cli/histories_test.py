@@ -8,7 +8,7 @@ import unittest
 
 import house
 
-PASS, FAIL, REFUSED = 0, 1, 2
+PASS, FAIL, REFUSED, INCONCLUSIVE = 0, 1, 2, 4
 REGISTER = ("--model", "cas-register")
 BYTES = "0000000000000001"
 PUT = ("op", {"kind": "put", "key": "x", "value": BYTES})
@@ -41,7 +41,7 @@ class Histories(house.InScratch):
     def expect(self, code, text, *flags, says=""):
         done = house.wringer("check", self.write("history", text), *flags)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        self.assertIn(says, done.stdout + done.stderr)
+        self.assertIn(says, " ".join((done.stdout + done.stderr).split()))
 
     def test_found_false_means_no_value_whatever_the_value_is(self):
         absent = ("read", "nil", "0 :found false")
@@ -64,6 +64,66 @@ class Histories(house.InScratch):
         self.expect(REFUSED, edn(("txn", append, f"{append} :key 1")), says=":key of this")
         self.expect(REFUSED, edn(("txn", "[[:write :x 1]]", "[[:write :x nil]]")),
                     "--model", "multi-register", says="that was called")
+
+    def test_bank_accounts_neither_appear_nor_vanish(self):
+        bank = ("--model", "bank", "--initial", "100")
+        first = ("read", "nil", "{0 50, 1 50}")
+        foreign = edn(first, ("read", "nil", "{0 50, 9 50}"))
+        self.expect(FAIL, foreign, *bank, says="Account 1 is missing")
+        self.expect(FAIL, foreign, *bank, "-v", says="Account 9 is not in the first read")
+        self.expect(FAIL, edn(first, ("read", "nil", "{0 50, 1 50, 9 0}")), *bank)
+        # Some tests delete the row of an empty account.
+        for amount, code in (50, PASS), (5, FAIL):
+            transfer = f"{{:from 1 :to 0 :amount {amount}}}"
+            self.expect(code, edn(first, ("transfer", transfer, transfer),
+                                  ("read", "nil", "{0 100}")), *bank)
+        transfer = {"from": 0, "to": 1, "amount": 5}
+        self.expect(PASS, jepsen_json(("read", None, {0: 100}), ("transfer", transfer, transfer),
+                                      ("read", None, {0: 95, 1: 5})), *bank, says="takes as empty")
+
+    def test_transactions_may_be_pairs_of_key_and_steps(self):
+        for model, write, seen, other in (("list-append", "append", "[1]", "[]"),
+                                          ("rw-register", "w", "1", "nil"),
+                                          ("multi-register", "w", "1", "nil")):
+            def history(key, value):
+                steps = f"[7 [[:{write} 1 1]]]"
+                return edn(("txn", steps, steps),
+                           ("txn", f"[{key} [[:r 1 nil]]]", f"[{key} [[:r 1 {value}]]]"),
+                           ("txn", "[7 [[:r 1 nil]]]", f"[7 [[:r 1 {seen}]]]"))
+            with self.subTest(model):
+                flags = ("--model", model)
+                if model == "multi-register":
+                    flags += ("--nil-reads", "absent")
+                self.expect(PASS, history(7, seen), *flags)
+                self.expect(FAIL, history(7, other), *flags)
+                self.expect(PASS, history(8, other), *flags)  # keys share no data
+        self.expect(REFUSED, edn(("txn", "[7 [[:append 1 1]]]", "[8 [[:append 1 1]]]")))
+
+    def test_no_failure_depends_on_an_assumed_initial_value(self):
+        zero = [("read", "nil", 0), ("write", 4, 4), ("read", "nil", 4)]
+        self.expect(INCONCLUSIVE, edn(*zero), *REGISTER, says="started as 0: --initial 0")
+        self.expect(PASS, edn(*zero), *REGISTER, "--initial", "0")
+        self.expect(FAIL, edn(*zero), *REGISTER, "--initial", "nil")
+        self.expect(INCONCLUSIVE, edn(*zero, ("write", 0, 0), ("write", 4, 4)), *REGISTER)
+        self.expect(INCONCLUSIVE, edn(("cas", "[0 1]", "[0 1]")), *REGISTER)
+        self.expect(INCONCLUSIVE, edn(("get", 'nil :key "k"', '"a" :key "k"')), "--model", "kv")
+        self.expect(INCONCLUSIVE, edn(("txn", "[[:r :x nil]]", "[[:r :x 100]]")),
+                    "--model", "multi-register", says="--initial 100")
+        counter = [("read", "nil", 5), ("add", 1, 1)]
+        self.expect(INCONCLUSIVE, edn(*counter, ("read", "nil", 6)), "--model", "counter",
+                    says="--initial 5")
+        self.expect(FAIL, edn(*counter, ("read", "nil", 5)), "--model", "counter")
+
+    def test_a_failure_that_no_initial_value_explains_is_reported(self):
+        stale = edn(("read", "nil", 0), ("write", 4, 4), ("read", "nil", 0))
+        self.expect(FAIL, stale, *REGISTER, says="should have seen 4")
+        self.expect(FAIL, edn(("write", 4, 4), ("read", "nil", 0)), *REGISTER)
+        self.expect(FAIL, edn(("read", "nil", 0), ("read", "nil", 1)), *REGISTER)
+        # More keys than a result keeps findings, each with its own initial value.
+        keys = [("read", f"[{key} nil]", f"[{key} {key}]") for key in range(40)]
+        self.expect(INCONCLUSIVE, edn(*keys), *REGISTER, says="a different value for each key")
+        self.expect(FAIL, edn(*keys, ("write", "[39 4]", "[39 4]"), keys[39]), *REGISTER,
+                    says="should have seen 4")
 
     def test_a_key_of_both_transactions_and_plain_operations_is_refused(self):
         read = ("txn", {"groups": 1, "attempts": 1, "keys": [{"key": "x", "saw": 0}]})
