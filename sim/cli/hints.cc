@@ -89,11 +89,6 @@ std::string OptionHint(const CLI::App& top, const CLI::App& app,
 
 int ComplainOf(const CLI::App& top, const std::vector<std::string>& words,
                const CLI::ParseError& error) {
-  if (words.empty()) {
-    return Complain("a command is needed",
-                    absl::StrCat("`", ProgramName(),
-                                 " --help` lists them, and says how to begin"));
-  }
   const CLI::App* app = &top;
   if (!top.get_subcommands().empty()) app = top.get_subcommands().front();
   if (app == &top && !words[0].starts_with('-')) {

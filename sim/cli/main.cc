@@ -177,10 +177,12 @@ void AddScenario(CommandLine* line) {
   line->AddCommon(app);
 }
 
-// The words after the program's name. `wringer FILE` means `wringer run FILE`.
+// The words after the program's name. `wringer FILE` means `wringer run FILE`,
+// and `wringer` alone means `wringer --help`.
 std::vector<std::string> WordsOf(const CLI::App& top, int argc, char** argv) {
   std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
-  if (words.empty() || words[0].starts_with('-')) return words;
+  if (words.empty()) return {"--help"};
+  if (words[0].starts_with('-')) return words;
   const auto is_named = [&words](const CLI::App* command) {
     return command->get_name() == words[0];
   };

@@ -76,6 +76,9 @@ class FirstSteps(InScratch):
         commands = re.findall(r"(?m)^  ([a-z]+)  ", self.call(0, "--help"))
         self.assertEqual((commands[0], commands[-1]), ("init", "score"))
 
+    def test_no_arguments_print_the_help(self):
+        self.assertEqual(self.call(0), self.call(0, "--help"))
+
     def test_internal_detail_needs_v(self):
         for words in ["run", self.tiny], ["sweep", self.tiny, "--seeds", "1"]:
             self.assertNotIn("events", self.call(0, *words))
