@@ -39,11 +39,17 @@ unsigned long FindFlags() {
   for (const unsigned long flags :
        {kOwn | CLONE_NEWNET, kOwn | CLONE_NEWNET | CLONE_NEWUSER}) {
     const pid_t child = ForkWith(flags);
-    if (child == 0) ::_exit(0);
+    if (child == 0) {
+      // Ubuntu 24.04 lets a user create namespaces, but not configure them.
+      const bool denied =
+          ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 &&
+          (errno == EPERM || errno == EACCES);
+      ::_exit(denied ? 1 : 0);
+    }
     if (child < 0) continue;
     int status = 0;
     ::waitpid(child, &status, 0);
-    return flags;
+    if (status == 0) return flags;
   }
   return 0;
 }
