@@ -265,6 +265,7 @@ std::string ClosingText(const Style& style,
   const auto warn = [&](const std::string& label, const std::string& text) {
     absl::StrAppend(&out, style.Paint(Color::kWarn, label), text, "\n");
   };
+  if (!result.left_running.empty()) warn("note: ", result.left_running);
   // A finding is a verdict, whatever else is doubtful.
   const bool failed = verdict == sim::ProgramVerdict::kFail;
   const std::string doubt = failed ? "note: " : "? no verdict: ";
@@ -390,6 +391,7 @@ std::string ProgramJson(const sim::ProgramCheckOptions& options,
   json.Field("unstable", result.flaky);
   json.Field("not_followed", result.unfollowed);
   json.Field("written_outside", result.outside);
+  json.Field("left_running", result.left_running);
   json.Field("asynchronous_refused", result.asynchronous);
   json.Field("mapped_writes", result.mapped_writes);
   WriteRealAndScore(result, &json);

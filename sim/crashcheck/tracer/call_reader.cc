@@ -651,10 +651,14 @@ void CallReader::NoteSyncOfWrite(MirrorFile* file, ByteRange written,
 }
 
 void CallReader::EndOfKilled(const TracedCall& call) {
+  // A sync changes no file, and other calls may be running beside it.
+  if (IsPlainSync(call)) return;
+  if (call.acknowledges) return ReadAcks();
   if (call.file == nullptr) return mirror_->Rescan();
   mirror_->NoteAppends(*call.file);
   mirror_->NoteSize(*call.file);
   mirror_->NoteChanges(*call.file, 0, ~std::uint64_t{0});
+  mirror_->NoteMode(*call.file);
 }
 
 void CallReader::EndOfCopy(const TracedCall& call, std::uint64_t n) {

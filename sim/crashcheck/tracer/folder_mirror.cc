@@ -234,7 +234,10 @@ void FolderMirror::RescanFolder(MirrorFile& folder) {
   const auto entries = folder.entries;
   for (const auto& [name, file] : entries) {
     NoteRemoval(folder, name);
-    if (file->type == Type::kFolder && file->names > 0) RescanFolder(*file);
+    if (file->names == 0) continue;
+    NoteSize(*file);  // truncate(), or open() with O_TRUNC
+    NoteMode(*file);
+    if (file->type == Type::kFolder) RescanFolder(*file);
   }
 }
 
@@ -460,6 +463,12 @@ void FolderMirror::NoteAttributes(MirrorFile& file) {
   file.attributes = std::move(now);
   if (IsRemovedFolder(file)) return;
   Record(Kind::kAttributes, &file).data = Pack(file.attributes);
+}
+
+void FolderMirror::NoteMode(MirrorFile& file) {
+  struct stat stat;
+  if (::fstat(file.descriptor, &stat) != 0) return;
+  if ((stat.st_mode & 07777) != file.attributes.mode) NoteAttributes(file);
 }
 
 void FolderMirror::NoteClose(MirrorFile& file) {

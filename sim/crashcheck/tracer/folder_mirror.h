@@ -101,6 +101,8 @@ class FolderMirror {
   void NoteSize(MirrorFile& file);
   void NoteChanges(MirrorFile& file, std::uint64_t low, std::uint64_t high);
   void NoteAttributes(MirrorFile& file);
+  // Like NoteAttributes, but only if the permissions have changed.
+  void NoteMode(MirrorFile& file);
   void NoteClose(MirrorFile& file);
   // A process has ended, and its files are closed.
   void NoteExit();
@@ -118,7 +120,8 @@ class FolderMirror {
   // only if `all` is true, because that is slow.
   void RecordMappedWrites(bool all);
 
-  // Rescans all names. Needed after a thread was killed during a call.
+  // Rescans all names, sizes and permissions. Needed after a thread was killed
+  // during a call.
   void Rescan();
 
   // Compares the file with the recorded bytes if it changed, and sets

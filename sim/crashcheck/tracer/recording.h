@@ -127,6 +127,9 @@ struct Recording {
   bool mapped_writes = false;
   int exit_code = 0;       // 128 + signal if a signal killed the program
   bool timed_out = false;  // the tracer killed it at its time limit
+  // The command lines of the processes that were killed because they were
+  // still running when the program ended.
+  std::vector<std::string> left_running;
   // One element per call that needed free space, and one per call that synced.
   // Each is the number of operations recorded before that call.
   std::vector<std::size_t> space_calls;

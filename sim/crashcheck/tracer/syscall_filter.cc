@@ -183,12 +183,13 @@ std::vector<sock_filter> MakeFilterOfCalls(const std::vector<int>& calls) {
   return FilterWriter().Write(calls);
 }
 
-bool StartTracing(pid_t process) {
+bool StartTracing(pid_t process, bool stop_at_exit) {
   constexpr long kFollow = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP |
                            PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
                            PTRACE_O_TRACECLONE | PTRACE_O_TRACEEXEC |
                            PTRACE_O_EXITKILL;
-  return ::ptrace(PTRACE_SEIZE, process, nullptr, kFollow) == 0;
+  const long options = kFollow | (stop_at_exit ? PTRACE_O_TRACEEXIT : 0);
+  return ::ptrace(PTRACE_SEIZE, process, nullptr, options) == 0;
 }
 
 void ResumeThread(pid_t thread, int status) {

@@ -27,8 +27,10 @@ std::vector<sock_filter> MakeFilterOfCalls(const std::vector<int>& calls);
 
 // Makes this process the tracer of `process` and of all its future threads and
 // children. They are killed when this process ends. Returns false, with errno,
-// if that is not permitted.
-bool StartTracing(pid_t process);
+// if that is not permitted. With `stop_at_exit`, each thread also stops before
+// it exits, even after SIGKILL, so its entries in /proc stay readable until the
+// tracer resumes it.
+bool StartTracing(pid_t process, bool stop_at_exit = false);
 // Lets a thread go on as if it had no tracer: it gets its signal, and it stays
 // stopped after a stop signal. `status` is from waitpid.
 void ResumeThread(pid_t thread, int status);

@@ -215,7 +215,9 @@ class Tracer {
     sandbox.open_files = open_files;
     WR_ASSIGN_OR_RETURN(first_, StartInSandbox(sandbox));
     ::close(gate[0]);
-    if (!StartTracing(first_)) {
+    // SIGKILL also wakes a thread that is stopped for the tracer. Its memory
+    // and descriptors must not vanish while the tracer reads a call's result.
+    if (!StartTracing(first_, /*stop_at_exit=*/true)) {
       const int error = errno;
       ::close(gate[1]);
       ::kill(first_, SIGKILL);
@@ -232,28 +234,50 @@ class Tracer {
   // if the sandbox has its own PID namespace.
   void KillAll() {
     recording_.timed_out = true;
-    const auto kill = [](pid_t process) {
-      // This fails if the process has ended, so we never kill an unrelated
-      // process that reuses the pid.
-      if (::ptrace(PTRACE_INTERRUPT, process, nullptr, 0L) != 0) return;
-      ::kill(process, SIGKILL);
-    };
-    kill(first_);
-    absl::c_for_each(processes_, kill);
+    Kill(first_);
+    absl::c_for_each(processes_, Kill);
+  }
+
+  // Returns false if the process has already ended.
+  static bool Kill(pid_t process) {
+    // This fails if the process has ended, so we never kill an unrelated
+    // process that reuses the pid.
+    return ::ptrace(PTRACE_INTERRUPT, process, nullptr, 0L) == 0 &&
+           ::kill(process, SIGKILL) == 0;
+  }
+
+  // Kills the processes that the command leaves behind, and records them.
+  // Without a PID namespace, nothing else would end a daemon.
+  void OnCommandEnd() {
+    command_ended_ = true;
+    for (const pid_t process : processes_) {
+      std::string command = CommandLineOf(process);
+      if (Kill(process) && !exiting_.contains(process) &&
+          !recording_.timed_out) {
+        recording_.left_running.push_back(std::move(command));
+      }
+    }
   }
 
   void OnChange(pid_t thread, int status) {
     if (!WIFSTOPPED(status)) return OnEnd(thread, status);
     threads_.insert(thread);
     const int event = status >> 16;
+    if (command_ == 0 && thread != first_) command_ = thread;
+    // A process that was being forked when the command ended.
+    if (command_ended_ && thread != first_) Kill(thread);
     if (event == PTRACE_EVENT_SECCOMP) return LetCall(thread);
-    if (event == PTRACE_EVENT_EXEC) {
+    if (event == PTRACE_EVENT_EXIT) {
+      exiting_.insert(thread);
+      RecordKilledCall(thread);
+    } else if (event == PTRACE_EVENT_EXEC) {
       // Any thread may call execve. It then gets the id of the first one.
       unsigned long former = 0;
       ::ptrace(PTRACE_GETEVENTMSG, thread, nullptr, &former);
       if (pid_t(former) != thread) threads_.erase(pid_t(former));
       origins_.erase(thread);
-      under_way_.erase(thread);
+      exiting_.erase(thread);
+      RecordKilledCall(thread);
       stacks_.Forget(thread);
       dates_.NoteExec(thread);
     } else if (event == PTRACE_EVENT_FORK || event == PTRACE_EVENT_VFORK ||
@@ -282,13 +306,18 @@ class Tracer {
     for (const pid_t thread : std::exchange(waiting_, {})) LetCall(thread);
   }
 
+  // Records the effects of the call that `thread` was killed in, if any.
+  void RecordKilledCall(pid_t thread) {
+    const auto killed = under_way_.find(thread);
+    if (killed == under_way_.end()) return;
+    reader_.EndOfKilled(killed->second);
+    under_way_.erase(killed);
+    dates_.NoteOperations(thread);
+  }
+
   void OnEnd(pid_t thread, int status) {
-    if (const auto killed = under_way_.find(thread);
-        killed != under_way_.end()) {
-      reader_.EndOfKilled(killed->second);
-      under_way_.erase(killed);
-      dates_.NoteOperations(thread);
-    }
+    RecordKilledCall(thread);
+    exiting_.erase(thread);
     threads_.erase(thread);
     std::erase(waiting_, thread);
     LetWaiting();
@@ -296,6 +325,7 @@ class Tracer {
     if (processes_.erase(thread) > 0) mirror_.NoteExit();
     stacks_.Forget(thread);
     dates_.NoteEnd(thread);
+    if (thread == command_ && !command_ended_) OnCommandEnd();
     if (thread != first_) return;
     recording_.exit_code =
         WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
@@ -368,15 +398,17 @@ class Tracer {
   void OnReturn(pid_t thread) {
     const auto found = under_way_.find(thread);
     if (found == under_way_.end()) return;
+    __ptrace_syscall_info info{};
+    if (::ptrace(PTRACE_GET_SYSCALL_INFO, thread, sizeof info, &info) <= 0 ||
+        info.op != PTRACE_SYSCALL_INFO_EXIT) {
+      // The thread was killed after the call, so the result is unknown.
+      return RecordKilledCall(thread);
+    }
     const TracedCall call = found->second;
     under_way_.erase(found);
     // The program expects that a call does not change this register.
     if (call.shortened) SetCount(thread, call.arguments[2]);
-    __ptrace_syscall_info info{};
-    if (::ptrace(PTRACE_GET_SYSCALL_INFO, thread, sizeof info, &info) <= 0 ||
-        info.op != PTRACE_SYSCALL_INFO_EXIT || info.exit.is_error != 0) {
-      return;
-    }
+    if (info.exit.is_error != 0) return;
     mirror_.set_origin(OriginOf(thread));
     mirror_.set_place(call.place);
     const std::size_t acknowledgements = reader_.acknowledgements();
@@ -415,11 +447,14 @@ class Tracer {
   StackReader stacks_;
   std::size_t other_stacks_ = 0;
   pid_t first_ = 0;
+  pid_t command_ = 0;  // the shell of the command: the only child of first_
+  bool command_ended_ = false;
   std::map<pid_t, TracedCall> under_way_;
   std::vector<pid_t> waiting_;  // threads stopped at a call, oldest first
   std::map<pid_t, std::uint32_t> origins_;
   std::set<pid_t> processes_;
   std::set<pid_t> threads_;  // that have stopped once, and not ended
+  std::set<pid_t> exiting_;  // that have begun to exit
 };
 
 }  // namespace

@@ -23,6 +23,16 @@ constexpr int kPercentAfterFailure = 33;
 // The limit of the program's run if there is no other.
 constexpr int kRunSecondsMax = 600;
 
+std::string LeftRunningText(const std::vector<std::string>& commands) {
+  if (commands.empty()) return "";
+  const bool one = commands.size() == 1;
+  return absl::StrCat(commands.size(), one ? " process was" : " processes were",
+                      " still running and ", one ? "was" : "were",
+                      " killed when --run ended (", one ? "" : "such as ",
+                      commands[0],
+                      "). If there was more to write, make --run wait for it");
+}
+
 class ProgramCheck {
  public:
   ProgramCheck(const ProgramCheckOptions& options, std::unique_ptr<Home> home,
@@ -110,6 +120,7 @@ class ProgramCheck {
         all.size() - recording.setup - result_.acknowledgements - result_.syncs;
     result_.asynchronous = recording.asynchronous;
     result_.mapped_writes = recording.mapped_writes;
+    result_.left_running = LeftRunningText(recording.left_running);
     result_.outside = WrittenOutside(runner_, recording);
     run_.CollectAcks(result_.acknowledgements == 0 && !recording.timed_out);
     if (!recording.timed_out) return CheckEnd();
@@ -139,7 +150,8 @@ class ProgramCheck {
               ? ""
               : absl::StrCat(", but it wrote ", result_.outside,
                              ". Make it use the folder, for instance with "
-                             "HOME=$WRINGER_DIR")));
+                             "HOME=$WRINGER_DIR"),
+          result_.left_running.empty() ? "" : ". ", result_.left_running));
     }
     if (result_.acknowledgements == 0 && !options_.printed_acks.empty()) {
       return absl::FailedPreconditionError(

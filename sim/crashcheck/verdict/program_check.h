@@ -145,6 +145,8 @@ struct ProgramCheckResult {
   std::string outside;  // a file elsewhere that the program wrote; empty: none
   bool asynchronous = false;   // tried io_uring or io_submit (both are refused)
   bool mapped_writes = false;  // see Recording::mapped_writes
+  // Says which processes were killed at the end of `run`; empty: none.
+  std::string left_running;
   // Findings that need no power loss come first.
   std::vector<ProgramFinding> findings;
   std::vector<RealResult> real;

@@ -344,6 +344,23 @@ class Programs(house.InScratch):
                 self.assertGreater(doc["operations"], 1)
                 self.assertEqual(doc["not_followed"], [])
 
+    def test_calls_of_killed_processes_are_recorded(self):
+        done, text = self.check(f"{PYTHON}{program_path('calls.py')} killed_often",
+                                "true", "--max-states", "1")
+        self.assert_only_blind(done, text)
+
+    def test_processes_killed_at_the_end_of_the_run_are_reported(self):
+        daemon = "setsid -f sleep 1000"
+        note = "1 process was still running and was killed"
+        done, text = self.check(f"echo 1 > pid; sync; {daemon}", "test -s f",
+                                setup="echo old > f")
+        self.assertEqual(done.returncode, 0, text)
+        self.assertIn(note, done.stdout)
+        done, text = self.check(daemon, "true")
+        self.assertRegex(text, "--run changed nothing.*" + note)
+        done, text = self.check("echo 1 > pid & wait", "test -s f", setup="echo old > f")
+        self.assertNotIn("still running", text)
+
     def test_asynchronous_calls_are_refused(self):
         script = program_path("calls.py")
         done, text = self.check(f"{PYTHON}{script} asynchronous", "true")

@@ -268,5 +268,30 @@ def killed():
         os.wait()
 
 
+def killed_often():
+    """Like killed(), but often enough to hit the moment at which a call has
+    finished and the tracer has not yet read its result."""
+    for i in range(300):
+        ready, tell = os.pipe()
+        child = os.fork()
+        if child == 0:
+            file = os.open(f"f{i}", os.O_CREAT | os.O_WRONLY)
+            os.write(tell, b"!")
+            for _ in range(50):
+                os.write(file, b"x")
+                if i % 3 == 1:
+                    os.truncate(f"f{i}", 0)
+                elif i % 3 == 2:
+                    os.rename(f"f{i}", f"g{i}")
+                    os.rename(f"g{i}", f"f{i}")
+            os._exit(0)
+        os.read(ready, 1)
+        time.sleep(i % 7 / 20000)
+        os.kill(child, signal.SIGKILL)
+        os.wait()
+        os.close(ready)
+        os.close(tell)
+
+
 if __name__ == "__main__":
     globals()[sys.argv[1]]()
