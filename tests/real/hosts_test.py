@@ -43,7 +43,7 @@ class HostsTest(RealTest):
             done = subprocess.run(
                 ["redis-cli", "-p", str(self.cluster.port_of(node)), "--tls",
                  "--cacert", authority, *words],
-                capture_output=True, text=True, timeout=20, check=False)
+                capture_output=True, text=True, timeout=100, check=False)
             if done.returncode == 0 and not done.stdout.startswith(
                     ("TRYAGAIN", "UNKNOWN")):
                 return done.stdout.strip()

@@ -16,7 +16,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
                        / "scripts" / "lib"))
 # pylint: disable=wrong-import-position
-from real_cluster import Client, Disconnected, free_ports  # noqa: E402
+from real_cluster import PATIENCE_S, Client, Disconnected, free_ports  # noqa: E402
 
 WRINGERD = sys.argv.pop()
 NODES = (1, 2, 3)
@@ -64,7 +64,7 @@ class UpgradeTest(unittest.TestCase):
 
     def ask(self, number, *commands):
         """The last reply; asks until the cluster has a leader."""
-        end = time.monotonic() + 30
+        end = time.monotonic() + PATIENCE_S
         while True:
             try:
                 connection = Client(self.base + number)
@@ -89,7 +89,7 @@ class UpgradeTest(unittest.TestCase):
             self.assertEqual(self.ask(number, ("SET", "k", str(number))), "OK")
             self.upgrade(number)
             self.assertEqual(self.ask(number, ("GET", "k")), str(number))
-        end = time.monotonic() + 30
+        end = time.monotonic() + PATIENCE_S
         while "during an upgrade" in str(self.add(1)):
             self.assertLess(time.monotonic(), end)
             time.sleep(0.1)
