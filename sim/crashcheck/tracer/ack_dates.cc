@@ -131,8 +131,22 @@ bool AckDates::StaysInProgram(pid_t thread, int descriptor,
   }
   if (!S_ISSOCK(file.st_mode)) return false;
   const std::size_t own = ProgramOf(thread);
-  const auto peer = program_of_.find(PeerOf(thread, descriptor));
+  const auto pair = pair_creators_.find(file.st_ino);
+  const auto peer = program_of_.find(
+      pair != pair_creators_.end() ? pair->second : PeerOf(thread, descriptor));
   return peer != program_of_.end() && peer->second == own;
+}
+
+// PeerOf needs pidfd_getfd, which Docker forbids by default. So the creator of
+// each socket pair is recorded here.
+void AckDates::NoteSocketPair(const TracedCall& call) {
+  int ends[2] = {-1, -1};
+  ReadMemory(call.thread, call.arguments[3], ends, sizeof ends);
+  for (const int end : ends) {
+    struct stat file;
+    if (::stat(DescriptorPath(call.thread, end).c_str(), &file) != 0) continue;
+    pair_creators_[file.st_ino] = IdInStatus(call.thread, "Tgid");
+  }
 }
 
 void AckDates::NoteCall(const TracedCall& call) {

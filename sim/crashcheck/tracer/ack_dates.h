@@ -37,6 +37,8 @@ class AckDates {
   void NoteEnd(pid_t thread);
   // Call it before `call` runs, unless the call concerns the tested folder.
   void NoteCall(const TracedCall& call);
+  // Call it after a call of socketpair() has succeeded.
+  void NoteSocketPair(const TracedCall& call);
   // `thread` made the operations that were recorded since the last call.
   void NoteOperations(pid_t thread);
 
@@ -70,6 +72,7 @@ class AckDates {
   Recording& recording_;
   std::vector<Program> programs_ = {Program()};  // 0: the sandbox
   std::map<pid_t, std::size_t> program_of_;      // by thread
+  std::map<ino_t, pid_t> pair_creators_;         // by the inode of a socket
   std::size_t requests_ = 0;  // sends through sockets, and signals
   std::size_t noted_ = 0;     // operations
   // The program of the last file operation, and the first operation after the

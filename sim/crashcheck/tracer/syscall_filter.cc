@@ -113,6 +113,7 @@ class FilterWriter {
     for (const int call : {SYS_sendto, SYS_sendmsg, SYS_sendmmsg, SYS_kill}) {
       Trace(call, kSendingCall);
     }
+    Trace(SYS_socketpair, 0);
     constexpr std::uint32_t kCreates = O_CREAT | O_TRUNC;
 #ifdef SYS_open
     TraceIfAnyBit(SYS_open, 1, kCreates | (O_TMPFILE & ~O_DIRECTORY));

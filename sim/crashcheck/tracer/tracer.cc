@@ -409,6 +409,7 @@ class Tracer {
     // The program expects that a call does not change this register.
     if (call.shortened) SetCount(thread, call.arguments[2]);
     if (info.exit.is_error != 0) return;
+    if (call.number == SYS_socketpair) return dates_.NoteSocketPair(call);
     mirror_.set_origin(OriginOf(thread));
     mirror_.set_place(call.place);
     const std::size_t acknowledgements = reader_.acknowledgements();

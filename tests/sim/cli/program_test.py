@@ -2,6 +2,8 @@
 
 Usage: program_test.py PATH_OF_WRINGER SOURCE_DIR
 """
+import ctypes
+import errno
 import json
 import os
 import shlex
@@ -362,6 +364,11 @@ class Programs(house.InScratch):
         self.assertNotIn("still running", text)
 
     def test_asynchronous_calls_are_refused(self):
+        # If a seccomp filter denies io_uring_setup, the tracer never sees the call.
+        ctypes.CDLL(None, use_errno=True).syscall(425, 0, None)
+        if ctypes.get_errno() == errno.EPERM:
+            self.skipTest("this machine forbids io_uring: in Docker, add "
+                          "--security-opt seccomp=unconfined")
         script = program_path("calls.py")
         done, text = self.check(f"{PYTHON}{script} asynchronous", "true")
         self.assert_only_blind(done, text)

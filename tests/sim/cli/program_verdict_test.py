@@ -86,6 +86,16 @@ class Verdicts(house.InScratch):
             with self.subTest(steps):
                 self.check("pass", "printf 0 > n", f"{server} {steps}", HAS_LAST)
 
+    def test_a_wakeup_is_no_answer_in_a_default_container_either(self):
+        server = PYTHON + self.write("server.py", SERVER)
+        self.finding("printf 0 > n", f"{server} answer sync wake", HAS_LAST,
+                     before=[f"{house.SOURCE}/scripts/without-namespaces"])
+
+    def test_a_daemon_is_killed_and_reported_without_namespaces(self):
+        doc = self.check("pass", "echo old > f", "echo 1 > pid; setsid -f sleep 1000", "test -s f",
+                         before=[f"{house.SOURCE}/scripts/without-namespaces"])
+        self.assertIn("1 process was still running and was killed", doc["left_running"])
+
     def test_a_printed_acknowledgement_has_the_date_at_which_it_entered_a_pipe(self):
         # The relay waits until the program has synced.
         program = (PYTHON + "-c \"import os; f = os.open('n', 1); os.write(f, b'1'); "
@@ -225,7 +235,7 @@ class Verdicts(house.InScratch):
         os.geteuid() == 0 and shutil.which("mkfs.ext4") and
         all(map(os.path.exists, ["/dev/fuse", "/dev/loop-control"])) and
         subprocess.run(["unshare", "-m", "true"], check=False).returncode == 0,
-        "mounting needs root, FUSE and loop devices")
+        "mounting needs FUSE and loop devices: run the test as root, outside a container")
     def test_the_real_disk_that_reorders_writes_accuses_no_correct_program(self):
         doc = self.check("pass", "echo 0 > n", f"i=1; {REPLACE}", HAS_LAST, "--real", "ext4")
         self.assertEqual([(real["late"], real["power_cuts"]) for real in doc["real"]],
