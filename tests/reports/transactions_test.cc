@@ -616,7 +616,8 @@ TEST(Collections, EachKeyIsCheckedSeparately) {
                                        Answered("drain", "[7 nil]", "[7 [1]]"))
           ->holds());
   const std::string add = Op("ok", "add", "1 :key 1");
-  EXPECT_EQ(Collect(Collection::kCounter, add + Op("ok", "read", "1 :key 2")),
+  EXPECT_EQ(Collect(Collection::kCounter, add + Op("ok", "add", "2 :key 2") +
+                                              Op("ok", "read", "3 :key 2")),
             "stale-read");
   EXPECT_FALSE(
       ResultOf(Collection::kCounter, add + Op("ok", "read", "1")).ok());

@@ -231,7 +231,7 @@ class ExitCodes(unittest.TestCase):
                      ["run", SMOKE, "--sede", "3"], ["run", SMOKE, "--seed",
                                                      "-1"],
                      ["run", SMOKE, "--set", "replication.modle=raft"],
-                     ["run", SMOKE, "--log", "n2,replicaton"], []):
+                     ["run", SMOKE, "--log", "n2,replicaton"], ["--json"]):
             done = wringer(*args)
             self.assertEqual(done.returncode, 2, (args, done.stderr))
             self.assertIn("error", done.stderr)
