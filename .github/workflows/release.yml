@@ -12,7 +12,11 @@ jobs:
   build:
     runs-on: ubuntu-latest
     # The oldest system that we support, because programs run on newer ones.
-    container: debian:bookworm
+    container:
+      image: debian:bookworm
+      # Programs that run as nodes need user namespaces (guides/platforms.md).
+      options: --init --cap-add SYS_ADMIN --security-opt seccomp=unconfined
+        --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     timeout-minutes: 180
     steps:
       # Before the checkout, so that it is a git checkout and not a copy.
@@ -28,7 +32,9 @@ jobs:
           node-version: 22
 
       - name: Test
-        run: scripts/test
+        run: scripts/test --all
+      - name: No test was skipped for lack of namespaces
+        run: build/release/tests/with_guests true
       - name: Pack
         run: scripts/release --tag "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4

@@ -36,7 +36,11 @@ env:
 jobs:
   check:
     runs-on: ubuntu-latest
-    container: debian:bookworm
+    container:
+      image: debian:bookworm
+      # Programs that run as nodes need user namespaces (guides/platforms.md).
+      options: --init --cap-add SYS_ADMIN --security-opt seccomp=unconfined
+        --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     timeout-minutes: 350
     steps:
       # Before the checkout, so that it is a git checkout and not a copy.
@@ -58,7 +62,9 @@ jobs:
           restore-keys: ccache-${{ runner.os }}-
 
       - name: Tests
-        run: scripts/test
+        run: scripts/test --all
+      - name: No test was skipped for lack of namespaces
+        run: build/release/tests/with_guests true
 
       - name: Doctor
         run: scripts/wringer doctor

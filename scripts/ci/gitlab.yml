@@ -1,4 +1,11 @@
 # Sweeps the scenarios of a repository on GitLab (guides/ci.md).
+#
+# Scenarios that run programs as nodes need user namespaces, which a job cannot
+# enable. GitLab.com's hosted Linux runners are privileged, and so allow them. For
+# your own Docker runner, add this to its config.toml (guides/platforms.md):
+#
+#   [runners.docker]
+#   privileged = true
 wringer:
   image: $CI_REGISTRY_IMAGE/wringer:0.2.0
   variables: {WRINGER_BRANCH: $CI_COMMIT_BRANCH, WRINGER_MAIN_BRANCH: $CI_DEFAULT_BRANCH}

@@ -34,6 +34,21 @@ runs:
         gh release download "$TAG" --repo "$REPOSITORY" --pattern 'wringer-*-linux-x86_64.tar.gz' --output - |
           tar xz --strip-components=1 -C "$RUNNER_TEMP/wringer"
 
+    # Scenarios that run programs as nodes need user namespaces, which Ubuntu 24.04
+    # restricts. The setting affects the whole machine, so it is changed only on
+    # GitHub's own runners, which are discarded after the job.
+    - name: Enable user namespaces
+      shell: bash
+      run: |
+        allowed() { unshare --map-root-user --pid --fork --mount-proc true 2>/dev/null; }
+        if ! allowed && [ "$RUNNER_ENVIRONMENT" = github-hosted ]; then
+          sudo -n sysctl kernel.apparmor_restrict_unprivileged_userns=0 2>/dev/null || true
+        fi
+        allowed || echo "::notice::User namespaces are forbidden here, so scenarios cannot run programs as nodes." \
+          "Container job: add the options --cap-add SYS_ADMIN --security-opt seccomp=unconfined" \
+          "--security-opt apparmor=unconfined --security-opt systempaths=unconfined." \
+          "Self-hosted Ubuntu runner: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"
+
     - name: Restore the baseline
       uses: actions/cache/restore@v4
       with:

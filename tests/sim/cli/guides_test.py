@@ -135,6 +135,15 @@ class OtherRepositories(WithArchive):
         self.commit(broken)
         self.assertEqual(self.github("topic"), 0)
 
+    def test_the_action_enables_namespaces_only_on_hosted_runners(self):
+        action = workflow_file.parse(pathlib.Path(house.SOURCE, ACTION).read_text(encoding="utf-8"))
+        [step] = [one for one in action["runs"]["steps"] if one["name"] == "Enable user namespaces"]
+        script = "unshare() { test -e enabled; }; sudo() { touch enabled; }\n" + step["run"]
+        for runner, enabled in ("self-hosted", False), ("github-hosted", True):
+            done = self.sh(script, RUNNER_ENVIRONMENT=runner)
+            self.assertEqual((done.returncode, os.path.exists(self.path("enabled"))), (0, enabled))
+            self.assertEqual("::notice::" in done.stdout, not enabled)
+
     def test_the_job_for_gitlab_leaves_what_it_keeps(self):
         job = pathlib.Path(top, "scripts/ci/gitlab.yml").read_text(encoding="utf-8")
         self.commit(house.TINY)

@@ -1,0 +1,42 @@
+# The checks that are too slow for each push. scripts/nightly runs them locally.
+name: nightly
+
+on:
+  schedule:
+    - cron: "43 1 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  LANG: C.UTF-8
+
+jobs:
+  nightly:
+    strategy:
+      fail-fast: false
+      matrix:
+        check: [sanitizers, gallery, playground]
+    runs-on: ubuntu-latest
+    container:
+      image: debian:bookworm
+      # Programs that run as nodes need user namespaces (guides/platforms.md).
+      options: --init --cap-add SYS_ADMIN --security-opt seccomp=unconfined
+        --security-opt apparmor=unconfined --security-opt systempaths=unconfined
+    timeout-minutes: 350
+    steps:
+      # Before the checkout, so that it is a git checkout and not a copy.
+      - name: Install git
+        run: |
+          apt-get -q update
+          apt-get -q -y install --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - name: Trust the checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+
+      - name: Check
+        run: scripts/nightly ${{ matrix.check }}
