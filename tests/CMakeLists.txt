@@ -4,6 +4,10 @@ target_include_directories(tests_source_path PUBLIC ${CMAKE_SOURCE_DIR})
 target_compile_definitions(tests_source_path
                            PRIVATE WR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
+# Runs a test only if this machine can run guests, and otherwise exits with 77.
+add_executable(with_guests with_guests.cc)
+target_link_libraries(with_guests PRIVATE wringer_options sim_guest)
+
 add_subdirectory(datadriven)
 add_subdirectory(engine)
 add_subdirectory(readme)
@@ -13,5 +17,7 @@ add_subdirectory(scripts)
 add_subdirectory(fuzz)
 add_subdirectory(real)
 add_subdirectory(recipes)
-# Last: it looks at every library defined before it.
+# It looks at every library defined before it.
 add_subdirectory(lint)
+# Last: it labels the tests of all other directories.
+add_subdirectory(tiers)

@@ -82,7 +82,7 @@ endfunction()
 # local names clash with names of the others.
 #
 # Tests have no time limits of their own, because a busy machine may take ten times
-# as long. One that hangs is ended by ctest after 25 minutes.
+# as long. One that hangs is ended by ctest after an hour.
 function(wringer_test name)
   cmake_parse_arguments(ARG "" "LABEL" "SOURCES;DEPS;ALONE" ${ARGN})
   if(NOT ARG_LABEL)
@@ -96,6 +96,20 @@ function(wringer_test name)
   wringer_compile_fast(${name})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES LABELS ${ARG_LABEL})
+endfunction()
+
+# wringer_split_test(TEST NAME FILTER)
+#
+# Moves the cases of the wringer_test TEST that match the GoogleTest FILTER into a
+# ctest test NAME, so that they can be skipped or listed as long by themselves.
+function(wringer_split_test test name filter)
+  set_property(TARGET ${test} APPEND_STRING PROPERTY WR_SPLIT_CASES "${filter}:")
+  get_target_property(split ${test} WR_SPLIT_CASES)
+  set_tests_properties(${test} PROPERTIES ENVIRONMENT GTEST_FILTER=-${split})
+  get_test_property(${test} LABELS labels)
+  add_test(NAME ${name} COMMAND ${test} --gtest_filter=${filter})
+  set_tests_properties(${name} PROPERTIES LABELS ${labels}
+                                          FAIL_REGULAR_EXPRESSION "Running 0 tests")
 endfunction()
 
 # wringer_benchmark(NAME SOURCES ... DEPS ...): a Google Benchmark executable.

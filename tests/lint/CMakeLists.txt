@@ -14,7 +14,7 @@ foreach(check layers banned budget build citations format models
   wringer_lint(${check} python3 ${CMAKE_CURRENT_SOURCE_DIR}/check_${check}.py)
 endforeach()
 wringer_lint(finds_planted_violations python3
-             ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
+             ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py -v)
 
 # --- every layer links whole and alone ----------------------------------------
 get_property(all_libraries GLOBAL PROPERTY WR_LIBRARIES)

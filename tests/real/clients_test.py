@@ -62,12 +62,12 @@ class ClientsTest(unittest.TestCase):
 
     @unittest.skipUnless(os.environ.get("WRINGER_REQUIRE_ALL_TOOLS") or
                          os.path.exists("/usr/share/doc/ruby-redis-rack"),
-                         "ruby-redis-rack is not installed; Debian 13 no longer has it")
+                         "needs the package ruby-redis-rack, which only Debian 12 has")
     def test_rack(self):
         self.run_client("/usr/bin/ruby", CLIENTS / "rack_sessions.rb")
 
     @unittest.skipUnless(os.environ.get("WRINGER_REQUIRE_ALL_TOOLS"),
-                         "npm would have to download ioredis: see .ci/run")
+                         "npm would have to download ioredis: set WRINGER_REQUIRE_ALL_TOOLS=1")
     def test_ioredis_and_express(self):
         for name in ("package.json", "package-lock.json"):
             shutil.copy(CLIENTS / name, self.folder)

@@ -129,7 +129,7 @@ class WringerdTest(unittest.TestCase):
         mount = ["unshare", "-rm", "sh", "-c",
                  'mount -t tmpfs -o nr_inodes=12,size=1g x "$0" && exec "$@"', self.folder]
         if subprocess.run([*mount, "true"], capture_output=True, check=False).returncode:
-            self.skipTest("this user cannot mount a file system")
+            self.skipTest("mounting a file system needs user namespaces: see guides/platforms.md")
         with subprocess.Popen([*mount, "env", "WRINGERD_RESTARTS=0", WRINGERD, "run",
                                "--data", self.folder, "--create"],
                               stderr=subprocess.PIPE, text=True) as node:
@@ -145,10 +145,7 @@ class WringerdTest(unittest.TestCase):
             text.replace('password = ""', 'password = "secret"')
             .replace('gather = true', 'gather = false'), encoding="utf-8")
         self.node.process.send_signal(signal.SIGHUP)
-        end = time.monotonic() + 10
-        while "node.reload" not in self.node.said():
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.02)
+        wait_for("the reload", lambda: "node.reload" in self.node.said())
         self.assertIn("only a restart applies wal.gather", self.node.said())
         self.assertIn("NOAUTH", self.node.cli("GET", "k"))
         self.assertEqual(

@@ -32,6 +32,14 @@ wringer_test(
   SOURCES elle_cases_test.cc judged_histories_test.cc
   DEPS reports_check reports_transactions
   LABEL data)
+# Two cases read histories that are not in the repository. Each is a test of its
+# own, so that ctest can report it as skipped without hiding another's failure.
+wringer_split_test(reports_judged_histories_test reports_knossos_files_test
+                   JudgedHistories.AllVerdictsAreThoseOfTheirRecorders)
+wringer_split_test(reports_judged_histories_test reports_elle_files_test
+                   ElleCases.FilesOfItsUsersGetTheSameVerdict)
+set_tests_properties(reports_knossos_files_test reports_elle_files_test
+                     PROPERTIES SKIP_REGULAR_EXPRESSION "SKIPPED: ")
 wringer_test(
   reports_render_test
   SOURCES render_test.cc

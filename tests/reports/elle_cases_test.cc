@@ -258,8 +258,9 @@ TEST(ElleCases, FilesOfItsUsersGetTheSameVerdict) {
                               "shared" / "histories") /
       "elle";
   if (!std::filesystem::is_directory(folder)) {
-    std::cout << "NOT CHECKED: no histories in " << folder
-              << "; set WRINGER_HISTORIES.\n";
+    std::cout << "SKIPPED: no histories in " << folder
+              << ". Set WRINGER_HISTORIES to a directory that has the example "
+                 "histories of elle-cli in elle/\n";
     return;
   }
   const auto breaks = [&folder](const char* name, TxnLevel level) {

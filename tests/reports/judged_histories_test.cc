@@ -91,8 +91,9 @@ absl::StatusOr<ForeignHistory> Import(const Judged& judged,
 
 TEST(JudgedHistories, AllVerdictsAreThoseOfTheirRecorders) {
   if (!std::filesystem::is_directory(Folder())) {
-    std::cout << "NOT CHECKED: no histories in " << Folder()
-              << "; set WRINGER_HISTORIES to judge the 43 real ones.\n";
+    std::cout << "SKIPPED: no histories in " << Folder()
+              << ". Set WRINGER_HISTORIES to a directory with the files that "
+                 "tests/reports/judged_histories_test.cc lists\n";
     return;
   }
   int judged_files = 0;

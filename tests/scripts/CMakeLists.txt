@@ -4,7 +4,7 @@ set(built_commit_words ${CMAKE_BINARY_DIR})
 foreach(name entry_points digest_matrix built_commit)
   add_test(NAME scripts.${name}
            COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
-                   ${${name}_words})
+                   ${${name}_words} -v)
   set_tests_properties(
     scripts.${name} PROPERTIES LABELS unit
                                ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)

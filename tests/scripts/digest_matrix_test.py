@@ -109,7 +109,8 @@ class Matrix(unittest.TestCase):
     def test_addresses_that_decide_are_found(self):
         flags = printing("$(cat /proc/$$/personality)")
         if subprocess.run(["setarch", "-R", "true"], check=False).returncode:
-            self.skipTest("this machine forbids setarch -R")
+            self.skipTest("this machine forbids setarch -R: in Docker, add "
+                          "--security-opt seccomp=unconfined")
         self.expect_environment(flags, "gcc, addresses not randomised",
                                 "setarch -R")
 

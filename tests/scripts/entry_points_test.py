@@ -10,6 +10,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -66,7 +67,13 @@ printf '#!/bin/sh\\necho "tool $WRINGER_ARGV0: $*"\\nexit 3\\n' \\
   > "$dir/sim/cli/wringer"
 /bin/chmod +x "$dir/sim/cli/wringer"
 touch "$dir/built" """,
-    "ctest": 'echo "100% tests passed: $*"; exit 8',
+    "ctest": """
+if [ -e "$STATE/ctest.log" ]; then
+  mkdir -p "$2/Testing/Temporary"
+  cat "$STATE/ctest.log" > "$2/Testing/Temporary/LastTest.log"
+fi
+echo "100% tests passed: $*"
+exit 8""",
 }
 
 
@@ -238,11 +245,37 @@ class Test(Machine):
         self.assertIn("--no-tests=error", self.out)
         self.assertTrue(self.out.endswith("-L unit\n"), self.out)
 
+    def test_long_tests_run_only_on_request(self):
+        for words, quick in (([], True), (["-V"], True), (["--all"], False),
+                             (["-V", "--all"], False), (["-R", "wal"], False)):
+            self.run_script("scripts/test", *words)
+            self.assertEqual("-LE ^long$" in self.out, quick, words)
+            self.assertNotIn("--all", self.out)
+
+    def test_the_reasons_for_skips_are_shown(self):
+        (self.bin / "python3").symlink_to(sys.executable)
+        (self.state / "ctest.log").write_text(
+            "1/3 Test: one\nSKIPPED: no namespaces\n2/3 Test: two\nSKIPPED: no namespaces\n"
+            "3/3 Test: three\ntest_a (A.test_a) ... skipped 'needs gdb'\n")
+        self.assertEqual(self.run_script("scripts/test"), 8)
+        self.assertIn("  three\n      needs gdb\n  one, two\n      no namespaces\n", self.err)
+
     def test_what_was_not_built_is_not_tested(self):
         self.install(*BUILD, "python3")
         self.break_tool("ninja")
         self.assertEqual(self.run_script("scripts/test"), 5)
         self.assertEqual(self.count("ctest"), 0)
+
+
+class Nightly(Machine):
+    def test_the_sanitizers_run_the_quick_tier(self):
+        self.assertEqual(self.run_script("scripts/nightly", "sanitizers"), 8)
+        self.assertIn("cmake --preset asan", self.calls)
+        self.assertIn("-LE ^long$", self.out)
+
+    def test_an_unknown_check_is_refused_before_anything_is_built(self):
+        self.assertEqual(self.run_script("scripts/nightly", "all"), 2)
+        self.assertEqual(self.count("ninja"), 0)
 
 
 class Fuzz(Machine):
@@ -414,6 +447,11 @@ class Ci(Machine):
         self.assertIn("clang-19", self.calls)
         self.assertIn("presets looked at", self.out)
         self.assertNotIn("FAILED", self.out)
+
+    def test_every_test_runs_once_and_missing_tools_are_failures(self):
+        self.stub("scripts/test", 'echo "tests: $* $WRINGER_REQUIRE_ALL_TOOLS."')
+        self.run_script(".ci/run")
+        self.assertEqual(re.findall(r"(?m)^tests: .*", self.out), ["tests: --all 1."])
 
     def test_a_failed_step_fails_the_whole_and_stops_nothing(self):
         self.stub("scripts/test", "exit 8")

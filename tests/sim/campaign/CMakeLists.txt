@@ -25,3 +25,5 @@ wringer_test(
     sim_scenario
     SQLite::SQLite3
   LABEL sim)
+wringer_split_test(sim_campaign_test sim_campaign_swarm_test
+                   StreamStability.*:Swarm.TheDumped*:Swarm.EveryDrawn*)

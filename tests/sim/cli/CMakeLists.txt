@@ -26,6 +26,22 @@ foreach(name smoke/three_nodes gallery/async-failover gallery/sync-failover)
   set_tests_properties(verify/${name} PROPERTIES LABELS sim)
 endforeach()
 
+# wringer_cli_test(NAME [NEEDS_GUESTS]) adds a Python test. One that starts
+# programs as nodes is skipped where user namespaces are forbidden. With -v,
+# unittest prints the reason for each case that it skips.
+function(wringer_cli_test name)
+  cmake_parse_arguments(ARG "NEEDS_GUESTS" "" "" ${ARGN})
+  add_test(
+    NAME sim_${name}_test
+    COMMAND
+      $<IF:$<BOOL:${ARG_NEEDS_GUESTS}>,$<TARGET_FILE:with_guests>,env> python3
+      ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:wringer>
+      ${CMAKE_SOURCE_DIR} -v)
+  set_tests_properties(
+    sim_${name}_test PROPERTIES LABELS sim SKIP_RETURN_CODE 77
+                                ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+endfunction()
+
 # cases_test.py runs every file of tests/testdata/cases and checks the exit
 # code and the output that the comments of the file name.
 #
@@ -51,9 +67,6 @@ foreach(
   crashcheck
   program
   program_verdict
-  programs
-  maelstrom
-  course
   query
   mutants
   easy_rows
@@ -66,26 +79,15 @@ foreach(
   tools
   shrink
   workflow)
-  add_test(
-    NAME sim_${name}_test
-    COMMAND
-      python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
-      $<TARGET_FILE:wringer> ${CMAKE_SOURCE_DIR})
-  set_tests_properties(
-    sim_${name}_test PROPERTIES LABELS sim
-                                ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+  wringer_cli_test(${name})
+endforeach()
+foreach(name programs maelstrom course)
+  wringer_cli_test(${name} NEEDS_GUESTS)
 endforeach()
 
 # Sanitizers change the system calls of a guest, and make each start slow.
 if(NOT WR_SANITIZE)
-  add_test(
-    NAME sim_wringerd_guest_test
-    COMMAND
-      python3 ${CMAKE_CURRENT_SOURCE_DIR}/wringerd_guest_test.py
-      $<TARGET_FILE:wringer> ${CMAKE_SOURCE_DIR})
-  set_tests_properties(
-    sim_wringerd_guest_test PROPERTIES LABELS sim
-                                       ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+  wringer_cli_test(wringerd_guest NEEDS_GUESTS)
 endif()
 
 wringer_test(

@@ -253,7 +253,8 @@ class Passwords(InScratch):
             self.assertEqual(file.read().count("SESAME"), 2)
 
 
-@unittest.skipUnless(shutil.which("gdb") and os.uname().machine == "x86_64", "needs gdb")
+@unittest.skipUnless(shutil.which("gdb") and os.uname().machine == "x86_64",
+                     "needs x86-64 and gdb: apt-get install gdb")
 class Debugger(InScratch):
     def test_fibers_of_one_node_and_kept_places(self):
         done = subprocess.run(

@@ -81,7 +81,7 @@ class Reader(unittest.TestCase):
         try:
             import yaml
         except ImportError:
-            self.skipTest("there is no PyYAML here to compare with")
+            self.skipTest("needs PyYAML: apt-get install python3-yaml")
         self.assertEqual(workflow(), yaml.load(read(PATH), yaml.BaseLoader))
 
 

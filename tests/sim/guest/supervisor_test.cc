@@ -24,7 +24,7 @@ class NeedsGuests : public testing::Environment {
   void SetUp() override {
     const absl::Status status = CheckMachine();
     if (status.ok()) return;
-    std::puts(status.ToString().c_str());
+    std::puts(absl::StrCat("SKIPPED: ", status.message()).c_str());
     const char* required = std::getenv("WRINGER_REQUIRE_ALL_TOOLS");
     std::exit(required != nullptr && *required != '\0' ? 1 : 77);
   }

@@ -224,7 +224,9 @@ def main():
         sys.exit("this needs root, loop devices, FUSE and mkfs for all of: " +
                  ", ".join(FILE_SYSTEMS))
     if test:
-        print("results are", "new" if fresh else "the recorded ones", flush=True)
+        print("results are new" if fresh else
+              "SKIPPED: the disk model was compared with recorded results only. Real file systems "
+              "need FUSE and loop devices: run the test as root, outside a container", flush=True)
         if fresh:
             os.environ["WRINGER_POWER_LOSSES"] = target
         os.execv(test[0], test)
