@@ -172,6 +172,7 @@ void WalWriter::Resume() {
 
 void WalWriter::Run() {
   while (true) {
+    if (queue_.empty() && !closing_) OnQueueDrained();
     while (queue_.empty() && !sync_due_ && !closing_) wake_.Wait();
     if (closing_) return;
     if (options_.sync == SyncPolicy::kGroup && queue_.size() == 1) {
@@ -181,6 +182,7 @@ void WalWriter::Run() {
     absl::Status done = absl::OkStatus();
     if (!queue_.empty()) {
       WorkItem item = queue_.Pop();
+      busy_ = true;
       done = Process(&item);
     } else if (sync_due_) {
       done = SyncFile();
@@ -189,6 +191,11 @@ void WalWriter::Run() {
     if (closing_) return;
     if (!done.ok()) Latch(done);
   }
+}
+
+void WalWriter::OnQueueDrained() {
+  busy_ = false;
+  if (std::exchange(marker_deferred_, false)) ArmMarker();
 }
 
 // Lets more records join the group that is written next.
@@ -446,7 +453,11 @@ void WalWriter::OnTimer(std::uint64_t cookie) {
   }
   WR_CHECK(cookie == kMarkerTimer);
   if (stamped_ >= synced_data_) return;  // a later record acts as the marker
-  if (queue_.submitted() == armed_at_) {
+  if (busy_) {
+    // A marker would wait behind the backlog and be out of date by the time it
+    // is written. One marker after the backlog covers all of it.
+    marker_deferred_ = true;
+  } else if (queue_.submitted() == armed_at_) {
     PushMarker();
   } else {
     ArmMarker();

@@ -56,6 +56,7 @@ class WalWriter : public env::TimerTarget {
   void RemoveEmpty(const Recovered& found);
 
   // Steps of Run. After an error the WAL accepts nothing more.
+  void OnQueueDrained();
   void WaitForMore();
   absl::Status Process(WorkItem* item);
   absl::Status WriteGroup(const WorkItem& item);
@@ -102,10 +103,12 @@ class WalWriter : public env::TimerTarget {
   // recovery can detect lost data. If no record follows the last synced data,
   // a timer appends a "marker": a record that stores only this LSN.
   env::TimerId marker_timer_;
-  Lsn stamped_;      // highest durable LSN stored in any record
-  Lsn data_end_;     // end of the last group that held data
-  Lsn synced_data_;  // the next marker must store at least this LSN
-  Lsn armed_at_;     // submitted() when the timer was armed
+  Lsn stamped_;        // highest durable LSN stored in any record
+  Lsn data_end_;       // end of the last group that held data
+  Lsn synced_data_;    // the next marker must store at least this LSN
+  Lsn armed_at_;       // submitted() when the timer was armed
+  bool busy_ = false;  // the writer is working through the queue
+  bool marker_deferred_ = false;  // the timer fired while the writer was busy
 
   // For WalOptions::gather: how long the last sync took, and how many records
   // it made durable or left waiting.
