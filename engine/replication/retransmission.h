@@ -1,14 +1,15 @@
 // Decides when to send unacknowledged messages again, counted in heartbeats.
 //
-// The first retransmission comes after one heartbeat without an
-// acknowledgement, the next after two, then four, and so on up to 64. Each
-// heartbeat with an acknowledgement reduces the delay by one. If a link is
+// The timeout is at least twice the time that recent acknowledgements took, so
+// that a large message on a slow link is not mistaken for a lost one. Only
+// messages that were sent once are measured (Karn and Partridge, "Improving
+// Round-Trip Time Estimates", SIGCOMM 1987).
+//
+// Each retransmission doubles the timeout, up to 64 heartbeats. If a link is
 // slower than its load, messages wait in a queue, and retransmissions at a
 // fixed rate would keep that queue full (Jacobson, "Congestion Avoidance and
-// Control", SIGCOMM 1988, section 2: exponential backoff). The answer to a
-// message that was sent only once shows the real delay of the link, and ends
-// the backoff (Karn and Partridge, "Improving Round-Trip Time Estimates",
-// SIGCOMM 1987).
+// Control", SIGCOMM 1988, section 2). Each heartbeat with an acknowledgement
+// reduces the timeout by one again.
 #ifndef WR_ENGINE_REPLICATION_RETRANSMISSION_H_
 #define WR_ENGINE_REPLICATION_RETRANSMISSION_H_
 
@@ -25,26 +26,40 @@ class Retransmission {
   bool Due(std::uint64_t acknowledged, bool complete) {
     const bool moved = acknowledged != acknowledged_;
     acknowledged_ = acknowledged;
+    if (moved && !retransmitted_) {
+      min_timeout_ = std::max(min_timeout_ - 1, MeasuredTimeout());
+    }
     if (moved || complete) {
       quiet_ = 0;
-      patience_ = std::max(patience_ - 1, 1);
+      retransmitted_ = false;
+      timeout_ = std::max(timeout_ - 1, min_timeout_);
       return false;
     }
-    if (++quiet_ < patience_) return false;
+    if (++quiet_ < timeout_) return false;
     quiet_ = 0;
-    patience_ = std::min(2 * patience_, kMostHeartbeats);
+    retransmitted_ = true;
+    timeout_ = std::min(2 * timeout_, kMaxTimeout);
     return true;
   }
 
-  // Call when a message was answered without a retransmission.
-  void AnsweredAtOnce() { patience_ = std::min(patience_, quiet_ + 2); }
+  // Call when a message was answered without a retransmission. Ends the
+  // backoff.
+  void AnsweredAtOnce() { timeout_ = min_timeout_ = MeasuredTimeout(); }
 
  private:
-  static constexpr int kMostHeartbeats = 64;
+  // The first heartbeat may come immediately after the message was sent.
+  static constexpr int kMinTimeout = 2;
+  static constexpr int kMaxTimeout = 64;
+
+  int MeasuredTimeout() const {
+    return std::min(kMinTimeout + 2 * quiet_, kMaxTimeout);
+  }
 
   std::uint64_t acknowledged_ = 0;
-  int quiet_ = 0;     // heartbeats since the last progress or retransmission
-  int patience_ = 1;  // heartbeats to wait before the next retransmission
+  int quiet_ = 0;  // heartbeats since the last progress or retransmission
+  bool retransmitted_ = false;     // since the last progress
+  int min_timeout_ = kMinTimeout;  // from recent acknowledgements
+  int timeout_ = kMinTimeout;      // including the backoff
 };
 
 }  // namespace wringer::replication

@@ -1,6 +1,7 @@
 #include "engine/replication/shipping.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/base/check.h"
 
@@ -79,6 +80,12 @@ void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
       retransmission.Due(match.value() + snapshot_offset,
                          /*complete=*/!snapshotting && match >= last);
   if (!due && !was_paused) return;
+  if (!snapshotting) {
+    // A follower that is probed leaves the chain, so the next heartbeat asks it
+    // directly whether it has the entries.
+    if (relayed && !std::exchange(probing, true)) asked_upto = {};
+    return;
+  }
   probing = true;
   asked_upto = {};
   flying.clear();
@@ -86,7 +93,7 @@ void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
   if (match.value() > 0) next = match.next();
   // Do not request a part again while it is still being read. Requesting the
   // first part again would even replace the snapshot with a newer one.
-  if (!snapshotting || reading_part) return;
+  if (reading_part) return;
   part_sent_again = true;
   reading_part = true;
   ready.snapshot_reads.push_back(
@@ -95,13 +102,13 @@ void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
 
 void Shipping::OnAccepted(LogIndex accepted, LogIndex durable) {
   unanswered = 0;
-  if (probing && accepted >= next.prev()) {
-    // The follower has the entry before `next`, so the logs agree up to there.
+  if (probing && (accepted >= next.prev() || durable > match)) {
+    // The logs agree, so continue after the probe. If the probe was lost, the
+    // follower rejects the next message.
     probing = false;
     next = std::max(next, asked_upto.next());
   }
   if (durable > match) {
-    probing = false;
     match = durable;
     next = std::max(next, durable.next());
   }

@@ -5,6 +5,12 @@
 // message at a time until the follower confirms that it has `prev`, the entry
 // before those in the message. Streaming: up to a window of messages. Snapshot:
 // the follower is being rebuilt, and no entries are sent.
+//
+// Entries are sent again only if the follower rejects a message. A heartbeat
+// takes the same path as the entries and names the last one sent, so it reveals
+// a loss, however slow the link is. Heartbeats overtake relayed entries, so
+// they name those only after a timeout (retransmission.h). Snapshot parts are
+// sent again after that timeout.
 #ifndef WR_ENGINE_REPLICATION_SHIPPING_H_
 #define WR_ENGINE_REPLICATION_SHIPPING_H_
 
@@ -74,8 +80,8 @@ struct Shipping {
   // there are none, the log has changed since, or the follower now needs other
   // entries or a snapshot.
   bool OnFetched(const LogView& log, const std::vector<LogEntry>& entries);
-  // Called at every heartbeat. If no answer came for long enough, treats all
-  // unanswered messages and snapshot parts as lost.
+  // Called at every heartbeat. If no answer came for long enough, sends the
+  // snapshot part again, or starts to probe a follower that is `relayed`.
   void OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
                    Ready& ready);
 
@@ -122,6 +128,9 @@ struct Shipping {
   bool reading_part = false;  // the replica has not answered a SnapshotRead
   LogPosition snapshot_at;    // 0 until the first part was read
   std::uint64_t snapshot_offset = 0;
+  // True if entries may reach the follower through other nodes, or be held
+  // back until they are durable. Heartbeats then overtake them.
+  bool relayed = false;
   bool without_data = false;  // the follower is a witness
   // True if the current part was retransmitted. Usually an answer with a lower
   // offset is outdated and ignored. After a retransmission it is accepted,

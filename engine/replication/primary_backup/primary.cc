@@ -123,6 +123,7 @@ void PrimaryBackup::OnFetched(const Fetched& fetched, Ready& ready) {
 
 void PrimaryBackup::OnHeartbeat(Ready& ready) {
   for (auto& [node, progress] : progress_) {
+    progress.relayed = pb_.ship != ShipRule::kStar;
     progress.OnHeartbeat(node, log_.last().index, pb_.max_batch, ready);
     Ship(node, progress, /*probe=*/true, ready);
   }

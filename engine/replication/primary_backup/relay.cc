@@ -10,8 +10,8 @@
 // without relaying (ShipRule::kStar).
 //
 // If a backup stops, the backups after it in the chain get nothing. After some
-// heartbeats without an answer the primary treats the entries as lost, and
-// sends them to each of these backups directly until they have caught up.
+// heartbeats without an answer the primary asks each of these backups directly,
+// and sends it the entries that it lacks.
 #include <algorithm>
 #include <utility>
 

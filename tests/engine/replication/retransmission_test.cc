@@ -16,7 +16,7 @@ int Waits(Retransmission* r, std::uint64_t acknowledged) {
 
 TEST(Retransmission, TheDelayDoublesWithoutAcknowledgements) {
   Retransmission r;
-  for (const int expected : {1, 2, 4, 8, 16, 32, 64, 64}) {
+  for (const int expected : {2, 4, 8, 16, 32, 64, 64}) {
     EXPECT_EQ(Waits(&r, 0), expected);
   }
 }
@@ -24,7 +24,7 @@ TEST(Retransmission, TheDelayDoublesWithoutAcknowledgements) {
 TEST(Retransmission, EachHeartbeatWithProgressReducesTheDelay) {
   Retransmission r;
   // The delay is now eight heartbeats.
-  for (int i = 0; i < 3; ++i) Waits(&r, 0);
+  for (int i = 0; i < 2; ++i) Waits(&r, 0);
   EXPECT_FALSE(r.Due(5, false));  // then seven
   EXPECT_FALSE(r.Due(6, false));  // then six
   EXPECT_EQ(Waits(&r, 6), 6);
@@ -33,7 +33,20 @@ TEST(Retransmission, EachHeartbeatWithProgressReducesTheDelay) {
 TEST(Retransmission, NothingIsDueWhereAllIsAcknowledged) {
   Retransmission r;
   for (int i = 0; i < 200; ++i) EXPECT_FALSE(r.Due(0, /*complete=*/true));
-  EXPECT_EQ(Waits(&r, 0), 1);
+  EXPECT_EQ(Waits(&r, 0), 2);
+}
+
+TEST(Retransmission, StopsRetransmittingOnASlowLink) {
+  Retransmission r;
+  for (std::uint64_t message = 0; message < 50; ++message) {
+    // Each acknowledgement takes six heartbeats. Then the link is idle.
+    int retransmissions = 0;
+    for (int i = 0; i < 6; ++i) retransmissions += r.Due(message, false);
+    for (int i = 0; i < (message < 5 ? 1 : 20); ++i) r.Due(message + 1, true);
+    if (message >= 5) {
+      EXPECT_EQ(retransmissions, 0) << message;
+    }
+  }
 }
 
 }  // namespace

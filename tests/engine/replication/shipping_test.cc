@@ -102,15 +102,42 @@ TEST_F(ShippingTest, AFollowerThatLacksAcknowledgedEntriesHasLostThem) {
   EXPECT_EQ(shipping_.next, Index(1));
 }
 
-TEST_F(ShippingTest, WithoutAnswersSendingRestartsAfterTheDurableEntries) {
+TEST_F(ShippingTest, EntriesAreSentAgainOnlyAfterARejection) {
+  const LogView log = LogOf(9);
+  shipping_.OnAccepted(Index(3), Index(3));
+  EXPECT_EQ(Ship(log), Ends({6, 9}));
+  for (int i = 0; i < 100; ++i) {
+    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+    ASSERT_EQ(Ship(log), Ends());
+  }
+  EXPECT_EQ(Ship(log, /*probe=*/true), Ends({9}));  // without entries
+  EXPECT_TRUE(shipping_.OnRejected(Index(9), {Term(1), Index(3)}, log));
+  EXPECT_EQ(Ship(log), Ends({6}));
+}
+
+TEST_F(ShippingTest, HeartbeatsRevealALostProbe) {
+  const LogView log = LogOf(9);
+  shipping_.next = Index(4);
+  EXPECT_EQ(Ship(log), Ends({6}));
+  shipping_.OnAccepted(Index(2), Index(2));  // a late acknowledgement
+  EXPECT_EQ(shipping_.next, Index(7));
+  EXPECT_TRUE(shipping_.OnRejected(Index(6), {Term(1), Index(3)}, log));
+  EXPECT_EQ(Ship(log), Ends({6}));
+}
+
+TEST_F(ShippingTest, ARelayedFollowerIsProbedAfterATimeout) {
+  shipping_.relayed = true;
   const LogView log = LogOf(9);
   shipping_.OnAccepted(Index(3), Index(3));
   EXPECT_EQ(Ship(log), Ends({6, 9}));
   // There was progress since the last heartbeat.
   shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
   EXPECT_EQ(Ship(log), Ends());
-  shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
-  EXPECT_EQ(shipping_.next, Index(4));
+  for (int i = 0; i < 2; ++i)
+    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+  EXPECT_TRUE(shipping_.probing);
+  EXPECT_EQ(Ship(log, /*probe=*/true), Ends({9}));  // without entries
+  EXPECT_TRUE(shipping_.OnRejected(Index(9), {Term(1), Index(3)}, log));
   EXPECT_EQ(Ship(log), Ends({6}));
   EXPECT_TRUE(ready_.snapshot_reads.empty());
 }
