@@ -71,7 +71,8 @@ Admission::Decision Admission::Decide(const Request& request) {
   const Nanos target = queue.Target(TimeLeft(request));
   const bool store_late = request.store_delay > target;
   if (store_late) store_.Note(now);
-  if (queue.open < kAlwaysAdmitted && !request.redirected) {
+  if (queue.open < kAlwaysAdmitted && request.store_backlog < kAlwaysAdmitted &&
+      !request.redirected) {
     return Decision::kAdmit;
   }
   if ((cpu_late && cpu_.Lasts(now)) || (store_late && store_.Lasts(now))) {

@@ -13,8 +13,9 @@
 //     it would make it late too. By Little's law, they need their number
 //     divided by the rate of answers. This covers every queue behind the CPU:
 //     the log, the network, other replicas and the storage engine.
-//  4. A leaderless write is refused while this node's own store is late. Rule 3
-//     cannot see that queue once the coordinator times out all writes.
+//  4. A write is refused while this node's storage engine is behind. Rule 3
+//     cannot see that queue if responses are rare, if a leaderless coordinator
+//     times out all writes, or if a new leader has inherited the queue.
 //
 // Only a delay that has lasted for some time counts, because a burst or a pause
 // leaves a queue that soon drains (Nichols and Jacobson, "Controlling Queue
@@ -46,7 +47,10 @@ class Admission {
     Nanos waited = 0;   // for the CPU, since it reached this machine
     // The model gives up on a request after this time; 0: never.
     Nanos model_timeout = 0;
-    Nanos store_delay = 0;    // for rule 4
+    // For rule 4: how long a write waits for the storage engine, and the number
+    // of committed log entries that wait for it.
+    Nanos store_delay = 0;
+    std::uint64_t store_backlog = 0;
     bool redirected = false;  // this replica would only name the leader
   };
 

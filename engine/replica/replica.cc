@@ -351,6 +351,10 @@ Admission::Request Replica::ForAdmission(wire::OpKind kind,
   if (parts_.has_log()) {
     const NodeId leader = parts_.replicator->status().leader;
     work.redirected = !leads() && (!read || leader == kNoNode);
+    if (!read && leads() && parts_.applier != nullptr) {
+      work.store_delay = parts_.applier->delay();
+      work.store_backlog = parts_.applier->backlog();
+    }
   } else {
     work.model_timeout = parts_.options.replication.quorum.request_timeout;
     if (!read) work.store_delay = parts_.merge_applier->delay();

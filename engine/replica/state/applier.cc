@@ -52,6 +52,11 @@ absl::Status ReplaceUsers(Slice value, storage::StorageEngine* engine,
   return absl::OkStatus();
 }
 
+// The applier reports progress at least this often, if it makes any.
+constexpr Nanos kMaxSliceTime = 100 * kMillisecond;
+// The approximate number of entries in the moving average `entry_time_`.
+constexpr Nanos kAveragedEntries = 16;
+
 }  // namespace
 
 Applier::Applier(const ReplicaOptions& options, env::Env* env,
@@ -175,15 +180,23 @@ absl::Status Applier::ApplyPage() {
     return read;
   }
   std::size_t slice = 0;
+  Nanos slice_began = env_->clock->Monotonic();
+  Nanos entry_began = slice_began;
   for (const LogEntry& entry : page_) {
     if (stopped_ || install_.has_value()) return absl::OkStatus();
     WR_CHECK(entry.index == applied_.index.next());
     WR_RETURN_IF_ERROR(ApplyEntry(entry));
-    if (++slice % options_.limits.apply_slice_entries == 0) {
+    const Nanos now = env_->clock->Monotonic();
+    entry_time_ += (now - entry_began - entry_time_) / kAveragedEntries;
+    entry_began = now;
+    if (++slice == options_.limits.apply_slice_entries ||
+        now - slice_began >= kMaxSliceTime) {
       // Executing all of `page_` may take long. Report progress, or the model
       // would conclude that the disk hangs.
       host_->OnAppliedUpTo(applied_);
       env_->fibers->Sleep(0);
+      slice = 0;
+      slice_began = entry_began = env_->clock->Monotonic();
     }
   }
   page_.clear();  // now, while the entries are in the CPU cache

@@ -70,6 +70,13 @@ class Applier {
   }
 
   LogPosition applied() const { return applied_; }
+  // The number of committed entries that are not yet executed.
+  std::uint64_t backlog() const {
+    return commit_ > applied_.index ? commit_.value() - applied_.index.value()
+                                    : 0;
+  }
+  // The time that the backlog will take at the recent speed.
+  Nanos delay() const { return Nanos(backlog()) * entry_time_; }
   // 0 if the replica keeps no digest.
   std::uint64_t state_digest() const { return digest_.value(); }
   // Payload of the last executed kConfig entry, which lists the group's
@@ -192,6 +199,7 @@ class Applier {
   // Sequence number = 2 * index + offset, wrapping.
   std::uint64_t sequence_offset_ = 0;
   std::uint64_t bytes_applied_ = 0;
+  Nanos entry_time_ = 0;  // moving average of the time to execute an entry
   std::int64_t first_end_ = 0;
   std::uint64_t ends_written_ = 0;
   LogIndex last_tombstone_;

@@ -100,6 +100,15 @@ TEST_F(AdmissionTest, ALastingWaitForTheCpuLeavesRoomForAFewRequests) {
   EXPECT_GT(later.in_time, 0);
 }
 
+TEST_F(AdmissionTest, ANewLeaderWithABacklogRefusesWritesUntilItDrains) {
+  request_.store_delay = 10 * kTimeout;
+  request_.store_backlog = 40;
+  Second(kMicrosecond);
+  EXPECT_EQ(Second(kMicrosecond).refused, 1000);
+  request_.store_backlog = 1;
+  EXPECT_EQ(Second(kMicrosecond).refused, 0);
+}
+
 TEST_F(AdmissionTest, RequestsThatAreNeverAnsweredKeepNoOthersOut) {
   request_.store_delay = kTimeout;
   const Counts counts = Second(kMicrosecond, 3600 * kSecond);
