@@ -170,7 +170,7 @@ void Client::Submit(Operation operation) {
       operation.called != 0 ? operation.called : env_->clock->Monotonic();
   Queued next{.operation = std::move(operation), .called = called};
   const bool first = queued_.empty() || !registered_;
-  if (first && MayLaunch(next.operation)) {
+  if ((first && MayLaunch(next.operation)) || MayOvertake(next.operation)) {
     return Launch(std::move(next), /*pause=*/0);
   }
   queued_.push_back(std::move(next));
@@ -184,6 +184,23 @@ bool Client::MayLaunch(const Operation& operation) const {
       (options_.reads_before_session && generation_ > 0 &&
        wire::IsRead(operation.kind) && router_.AnyNodeAnswers(operation));
   return ready && pending_.size() < options_.max_outstanding;
+}
+
+// Requests that wait for a lock must not keep out the requests of its holder.
+// Otherwise the lock would stay until a leader ends the transaction, and even
+// more requests would wait.
+bool Client::MayOvertake(const Operation& operation) const {
+  if (!registered_) return false;
+  const bool may_hold_locks =
+      operation.kind == OpKind::kTxn || operation.kind == OpKind::kQuery;
+  const std::size_t waiting = may_hold_locks ? LockWaiters() : 0;
+  return waiting > 0 &&
+         pending_.size() - waiting <= options_.max_outstanding / 2;
+}
+
+std::size_t Client::LockWaiters() const {
+  return static_cast<std::size_t>(absl::c_count_if(
+      pending_, [](const auto& one) { return one.second.locked > 0; }));
 }
 
 void Client::LaunchQueued() {
@@ -532,8 +549,7 @@ void Client::AwaitUnlock(Requests::iterator it) {
       request.locked == kQueryWaits) {
     return GiveUp(it);
   }
-  const auto waits = [](const auto& one) { return one.second.locked > 0; };
-  const Nanos crowd = 1 + absl::c_count_if(pending_, waits) / kFewWaiting;
+  const Nanos crowd = 1 + Nanos(LockWaiters()) / kFewWaiting;
   const Nanos bound =
       Doubled(kUnlockPause, request.locked, crowd * options_.backoff_max);
   ++request.locked;

@@ -116,6 +116,10 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // Returns true if `operation` can be sent now. Most operations must wait for
   // the session, which only a leader can open; some reads need no session.
   bool MayLaunch(const Operation& operation) const;
+  // Returns true if `operation` may bypass the queue and max_outstanding.
+  bool MayOvertake(const Operation& operation) const;
+  // The number of pending requests that have met a lock.
+  std::size_t LockWaiters() const;
   void LaunchQueued();
   // Launches the queued reads that do not need an open session.
   void LaunchEarlyReads();

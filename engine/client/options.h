@@ -79,7 +79,8 @@ struct ClientOptions {
   std::uint32_t prompt_redirects = 3;
   // Limit of operations sent and not yet answered. Further operations wait in
   // the client's queue; with overload_protection, for at most half of
-  // `deadline`.
+  // `deadline`. Transaction steps and queries may exceed the limit while most
+  // of these operations wait for locks.
   std::size_t max_outstanding = 256;
 };
 

@@ -213,7 +213,11 @@ void TxnClient::OnStep(std::uint64_t id, Run& run, GroupId group,
   if (run.coordinator->done()) {
     absl::AnyInvocable<void()> ended = std::move(run.ended);
     if (run.timer.value() != 0) env_->fibers->CancelTimer(run.timer);
+    const bool got_through =
+        run.conflicts > 0 && run.result.reason == Outcome::kOk;
+    const Nanos took = env_->clock->Monotonic() - run.attempt_began;
     runs_.erase(id);
+    ShortenNextPause(got_through, took);
     if (ended) ended();
     return;
   }
@@ -324,11 +328,38 @@ void TxnClient::BeginAnew(std::uint64_t id, Run& run, Outcome reason) {
            .began = run.began,
            .result = run.result,
            .conflicts = run.conflicts + 1,
-           .begins_anew = true};
+           .begins_anew = true,
+           .restart_at = env_->clock->Monotonic() + pause};
   if (over) runs_.erase(id);
   const std::uint64_t next_id = ++last_run_;
   next.timer = env_->fibers->ArmTimer(pause, this, next_id);
   runs_.emplace(next_id, std::move(next));
+}
+
+// Pauses are chosen for the worst moment of a backlog, and may last seconds.
+// They must not outlast the conflicts. So a restarted transaction that gets a
+// result (`got_through`) ends the pause of the next one, and if no restart is
+// running, the next one begins soon. `took` is the duration of the attempt that
+// has just ended. If it was slow, the groups are congested and the pause stays
+// long.
+void TxnClient::ShortenNextPause(bool got_through, Nanos took) {
+  const auto is_running = [](const auto& one) {
+    const Run& run = one.second;
+    return run.conflicts > 0 && !run.begins_anew &&
+           run.coordinator != nullptr && run.done;
+  };
+  if (!got_through && absl::c_any_of(runs_, is_running)) return;
+  const Nanos now = env_->clock->Monotonic();
+  const auto next = absl::c_find_if(runs_, [now](const auto& one) {
+    return one.second.begins_anew && one.second.restart_at > now;
+  });
+  const Nanos pause = got_through && took < kLongestPause
+                          ? 0
+                          : std::max(kLongestPause, kMostAttemptTimes * took);
+  if (next == runs_.end() || next->second.restart_at <= now + pause) return;
+  env_->fibers->CancelTimer(next->second.timer);
+  next->second.timer = env_->fibers->ArmTimer(pause, this, next->first);
+  next->second.restart_at = now + pause;
 }
 
 void TxnClient::OnTimer(std::uint64_t cookie) {

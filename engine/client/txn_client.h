@@ -107,6 +107,7 @@ class TxnClient final : private env::TimerTarget {
     std::unique_ptr<txn::Coordinator> coordinator{};
     env::TimerId timer{};
     bool begins_anew = false;      // the timer will begin a new attempt
+    Nanos restart_at = 0;          // when it will do so
     std::uint32_t unanswered = 0;  // how often requests got no answer
   };
   using Runs = std::map<std::uint64_t, Run>;
@@ -129,6 +130,7 @@ class TxnClient final : private env::TimerTarget {
   // `left`: the time until the deadline.
   Nanos PauseAfterConflict(const Run& run, Nanos left);
   void BeginAnew(std::uint64_t id, Run& run, wire::Outcome reason);
+  void ShortenNextPause(bool got_through, Nanos took);
   void Answer(Run& run, Fate fate);
   void Collect(Run& run) const;
   void SendForgets();

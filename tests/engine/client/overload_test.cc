@@ -136,5 +136,16 @@ TEST_F(OverloadTest, AFullQueueSendsNothingThatIsAboutToExpire) {
   EXPECT_EQ(done_[0].fate, Fate::kFailed);
 }
 
+TEST_F(OverloadTest, WritesThatWaitForALockDoNotDelayTransactionSteps) {
+  options_.max_outstanding = 2;
+  Start();
+  for (std::uint64_t op = 1; op <= 3; ++op) Submit(op);
+  for (int i = 0; i < 2; ++i) Answer(Take(), wire::Outcome::kLocked);
+  EXPECT_TRUE(sent_.empty());
+  Submit(4, wire::OpKind::kTxn);
+  ASSERT_EQ(sent_.size(), 1u);
+  EXPECT_EQ(Take().request.command.op, OpId{4});
+}
+
 }  // namespace
 }  // namespace wringer::client
