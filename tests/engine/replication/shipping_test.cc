@@ -189,7 +189,7 @@ TEST_F(ShippingTest, ASnapshotInManyPartsSurvivesLosses) {
 }
 
 // The delay has grown while a follower was away. Its first prompt answer
-// resets it, so the next loss costs only two heartbeats.
+// resets it, so the next loss costs only three heartbeats.
 TEST_F(ShippingTest, APromptAnswerEndsTheBackoff) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
   shipping_.snapshot_at = {Term(1), Index(9)};
@@ -201,7 +201,7 @@ TEST_F(ShippingTest, APromptAnswerEndsTheBackoff) {
   // Answers a message that was sent once.
   shipping_.ContinueSnapshot(kPeer, 128, 64, ready_);
   const std::size_t asked = ready_.snapshot_reads.size();
-  for (int i = 0; i < 2; ++i) {
+  for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(ready_.snapshot_reads.size(), asked);
     SnapshotHeartbeat();
   }
@@ -226,8 +226,7 @@ TEST_F(ShippingTest, ASnapshotContinuesAfterTheStoredPart) {
   shipping_.snapshot_at = {Term(1), Index(7)};
   shipping_.ContinueSnapshot(kPeer, 64, 64, ready_);
   EXPECT_FALSE(shipping_.OnRejected(Index(2), {}, LogOf(9)));
-  SnapshotHeartbeat();
-  SnapshotHeartbeat();
+  for (int i = 0; i < 3; ++i) SnapshotHeartbeat();
   ASSERT_EQ(ready_.snapshot_reads.size(), 3u);
   EXPECT_EQ(ready_.snapshot_reads.back().offset, 64u);
   // Repeated answers and old ones.
@@ -238,7 +237,7 @@ TEST_F(ShippingTest, ASnapshotContinuesAfterTheStoredPart) {
   ASSERT_EQ(ready_.snapshot_reads.size(), 4u);
   // A follower that has lost its part of the snapshot reports that when the
   // part is sent again.
-  for (int i = 0; i < 4; ++i) {
+  for (int i = 0; i < 6; ++i) {
     SnapshotHeartbeat();
   }
   const std::size_t reads = ready_.snapshot_reads.size();
