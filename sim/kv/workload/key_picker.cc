@@ -33,6 +33,21 @@ constexpr std::array<std::uint64_t, 33> MakeRoots() {
 }
 constexpr std::array<std::uint64_t, 33> kRoots = MakeRoots();
 
+// The numbers in [0, count), sorted as decimal strings: 0, 1, 10, 11, 2, ...
+std::vector<std::uint64_t> InLexicographicOrder(std::uint64_t count) {
+  std::vector<std::uint64_t> order = {0};
+  for (std::uint64_t next = 1; order.size() < count;) {
+    order.push_back(next);
+    if (next * 10 < count) {
+      next *= 10;
+      continue;
+    }
+    while (next % 10 == 9 || (next > 0 && next + 1 >= count)) next /= 10;
+    ++next;
+  }
+  return order;
+}
+
 }  // namespace
 
 std::uint64_t Log2Fixed32(std::uint64_t n) {
@@ -63,10 +78,11 @@ std::uint64_t Exp2NegFixed62(std::uint64_t x) {
   return result >> whole;
 }
 
-KeyPicker::KeyPicker(const KeysSpec& spec)
-    : count_(spec.count),
-      ascending_(spec.pick.kind == KeyPick::Kind::kAscending) {
+KeyPicker::KeyPicker(const KeysSpec& spec) : count_(spec.count) {
   WR_CHECK(count_ > 0);
+  if (spec.pick.kind == KeyPick::Kind::kAscending) {
+    ascending_ = InLexicographicOrder(count_);
+  }
   if (spec.pick.kind != KeyPick::Kind::kZipf) return;
   // Scale the weights down, so that their sum stays below 2^62.
   const int shift =
@@ -88,7 +104,7 @@ KeyPicker::KeyPicker(const KeysSpec& spec)
 std::uint64_t KeyPicker::Pick(std::uint64_t operation, RandomDraw* draw) const {
   if (cumulative_.empty()) {
     const std::uint64_t drawn = draw->Below(count_);
-    return ascending_ ? operation % count_ : drawn;
+    return ascending_.empty() ? drawn : ascending_[operation % count_];
   }
   const std::uint64_t point = draw->Below(cumulative_.back());
   const auto it = absl::c_upper_bound(cumulative_, point);

@@ -33,7 +33,9 @@ class KeyPicker {
 
  private:
   std::uint64_t count_;
-  bool ascending_;
+  // The key numbers in the order of their names ("k10" sorts before "k9");
+  // empty unless the keys ascend.
+  std::vector<std::uint64_t> ascending_;
   // Zipf: cumulative weights, scaled so that the sum fits; empty if not zipf.
   std::vector<std::uint64_t> cumulative_;
 };

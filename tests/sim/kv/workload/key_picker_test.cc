@@ -1,5 +1,6 @@
 #include "sim/kv/workload/key_picker.h"
 
+#include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -57,6 +58,23 @@ TEST(KeyPicker, AscendingTakesOneKeyAfterTheOther) {
   spec.pick.kind = KeyPick::Kind::kAscending;
   EXPECT_EQ(Histogram(spec, 13),
             (std::vector<int>{2, 2, 2, 1, 1, 1, 1, 1, 1, 1}));
+}
+
+TEST(KeyPicker, AscendingKeysSortByName) {
+  for (const std::uint32_t count : {1u, 2u, 10u, 11u, 100u, 101u, 1234u}) {
+    KeysSpec spec;
+    spec.count = count;
+    spec.pick.kind = KeyPick::Kind::kAscending;
+    const KeyPicker picker(spec);
+    std::string previous;
+    for (std::uint64_t i = 0; i < count; ++i) {
+      RandomDraw draw(1, i);
+      const std::uint64_t key = picker.Pick(i, &draw);
+      ASSERT_LT(key, count);
+      ASSERT_LT(previous, std::to_string(key)) << count;
+      previous = std::to_string(key);
+    }
+  }
 }
 
 TEST(KeyPicker, ZipfFollowsItsLaw) {
