@@ -1,7 +1,9 @@
 #include "reports/compare/measure_history.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "reports/check/facts/index.h"
@@ -14,54 +16,72 @@ namespace {
 constexpr std::int64_t kSecondNs = 1'000'000'000;
 constexpr std::int64_t kAll = 1'000'000;
 
+// Latency percentiles in which all clients have the same weight. A closed-loop
+// client that is 100 times faster makes 100 times as many calls, and would
+// otherwise hide a slow client from the 99th percentile.
+class ClientLatency {
+ public:
+  // A call that never returned has waited until `end_ns`.
+  template <typename Op>
+  void Add(const Op& op, std::int64_t end_ns) {
+    const std::int64_t to = op.return_ns == kNeverNs ? end_ns : op.return_ns;
+    all_[op.client].push_back(to - op.call_ns);
+    if (op.outcome == Outcome::kOk) ok_[op.client].push_back(to - op.call_ns);
+  }
+
+  // Returns kNoValue if no call succeeded. Failed calls can only raise the
+  // result: timeouts count as slow, but quick refusals do not count as fast.
+  std::int64_t Quantile(std::uint32_t per_million) const {
+    if (ok_.empty()) return kNoValue;
+    return std::max(QuantileOf(ok_, per_million),
+                    QuantileOf(all_, per_million));
+  }
+
+ private:
+  using ByClient = std::map<std::uint32_t, std::vector<std::int64_t>>;
+
+  static std::int64_t QuantileOf(const ByClient& clients,
+                                 std::uint32_t per_million) {
+    constexpr std::uint64_t kClientWeight = std::uint64_t{1} << 40;
+    std::vector<std::pair<std::int64_t, std::uint64_t>> weighted;
+    unsigned __int128 total = 0;
+    for (const auto& [client, latencies] : clients) {
+      const std::uint64_t weight = kClientWeight / latencies.size();
+      for (const std::int64_t ns : latencies) weighted.emplace_back(ns, weight);
+      total += weight * latencies.size();
+    }
+    absl::c_sort(weighted);
+    unsigned __int128 sum = 0;
+    for (const auto& [ns, weight] : weighted) {
+      sum += weight;
+      if (sum * kAll >= total * per_million) return ns;
+    }
+    return weighted.back().first;
+  }
+
+  ByClient ok_;
+  ByClient all_;
+};
+
 // The answers to one kind of operation: reads, writes or scans.
 struct Stream {
-  Latency latency;
+  ClientLatency latency;
   std::int64_t answers = 0;
 
   // `op` is an operation, a scan or a transaction.
   template <typename Op>
   void Add(const Op& op, const Interval& steady) {
-    if (op.call_ns >= steady.from_ns) {
-      latency.Add({op.call_ns, op.return_ns, op.outcome}, steady.to_ns);
-    }
+    if (op.call_ns >= steady.from_ns) latency.Add(op, steady.to_ns);
     answers += op.outcome == Outcome::kOk && op.return_ns >= steady.from_ns &&
                op.return_ns < steady.to_ns;
   }
 };
 
-// Clients begin after the first election, and then open their sessions. So the
-// steady state begins with the first answer. But if a fault came before it,
-// and it took more than a tenth of the load, that is an outage, and counts.
-Interval SteadyState(const History& history, const Interval& load) {
-  std::int64_t call = load.to_ns;
-  std::int64_t answer = load.to_ns;
-  const auto note = [&](const auto& calls) {
-    for (const auto& op : calls) {
-      if (op.call_ns < load.from_ns) continue;
-      call = std::min(call, op.call_ns);
-      if (op.outcome == Outcome::kOk) answer = std::min(answer, op.return_ns);
-    }
-  };
-  note(history.ops());
-  note(history.transactions());
-  note(history.scans());
-  const bool soon = answer - call <= (load.to_ns - call) / 10;
-  const bool undisturbed =
-      answer < load.to_ns && absl::c_none_of(
-                                 history.faults(),
-                                 [answer](const FaultWindow& fault) {
-                                   return fault.start_ns < answer;
-                                 });
-  return {soon || undisturbed ? answer : call, load.to_ns};
-}
-
 // Sets `measure` to a quantile of `latency`, or to kNoValue if it is empty.
 // Returns the new value.
-std::int64_t Fill(Measure measure, const Latency& latency,
+std::int64_t Fill(Measure measure, const ClientLatency& latency,
                   std::uint32_t per_million, MeasuredValues* values) {
-  return (*values)[std::size_t(measure)] =
-             latency.count() > 0 ? latency.Quantile(per_million) : kNoValue;
+  return (*values)[std::size_t(measure)] = latency.Quantile(per_million);
 }
 
 void FillStaleness(const History& history, std::int64_t from_ns,
@@ -90,37 +110,59 @@ void FillStaleness(const History& history, std::int64_t from_ns,
 }
 
 // The median latencies of the clients of each region. If a region tried to
-// write and never succeeded, kSlowestRegion is at least `to_ns - from_ns`.
-void FillRegions(const History& history, std::int64_t from_ns,
-                 std::int64_t to_ns, std::size_t regions,
+// write and never succeeded, kSlowestRegion is at least the length of `load`.
+void FillRegions(const History& history, const Interval& load,
+                 std::int64_t steady_from_ns, std::size_t regions,
                  MeasuredValues* values) {
   constexpr std::size_t kMost = 3;
-  Latency latency[2][kMost];  // writes, reads
+  ClientLatency latency[2][kMost];  // writes, reads
   bool wrote[kMost] = {};
   for (const Operation& op : history.ops()) {
     const bool counts =
-        op.call_ns >= from_ns && op.call_ns < to_ns && op.client > 0;
+        op.call_ns >= load.from_ns && op.call_ns < load.to_ns && op.client > 0;
     if (!counts || regions == 0 || regions > kMost) continue;
     const std::size_t region = (op.client - 1) % regions;
     wrote[region] |= !IsRead(op);
-    latency[IsRead(op)][region].Add({op.call_ns, op.return_ns, op.outcome},
-                                    to_ns);
+    if (op.call_ns < steady_from_ns) continue;
+    latency[IsRead(op)][region].Add(op, load.to_ns);
   }
   std::int64_t slowest = kNoValue;
   for (std::size_t i = 0; i < kMost; ++i) {
-    const auto fill = [&](Measure first, const Latency& one) {
+    const auto fill = [&](Measure first, const ClientLatency& one) {
       return Fill(Measure(std::size_t(first) + i), one, 500'000, values);
     };
-    slowest = std::max(slowest, fill(Measure::kWriteRegion1, latency[0][i]));
-    if (wrote[i] && latency[0][i].count() == 0) {
-      slowest = std::max(slowest, to_ns - from_ns);
-    }
+    const std::int64_t median = fill(Measure::kWriteRegion1, latency[0][i]);
+    const bool unserved = wrote[i] && median == kNoValue;
+    slowest = std::max(slowest, unserved ? load.length() : median);
     fill(Measure::kReadRegion1, latency[1][i]);
   }
   (*values)[std::size_t(Measure::kSlowestRegion)] = slowest;
 }
 
 }  // namespace
+
+Interval SteadyState(const History& history, const Interval& load) {
+  std::int64_t call = load.to_ns;
+  std::int64_t answer = load.to_ns;
+  const auto note = [&](const auto& calls) {
+    for (const auto& op : calls) {
+      if (op.call_ns < load.from_ns) continue;
+      call = std::min(call, op.call_ns);
+      if (op.outcome == Outcome::kOk) answer = std::min(answer, op.return_ns);
+    }
+  };
+  note(history.ops());
+  note(history.transactions());
+  note(history.scans());
+  const bool soon = answer - call <= (load.to_ns - call) / 10;
+  const bool undisturbed =
+      answer < load.to_ns && absl::c_none_of(
+                                 history.faults(),
+                                 [answer](const FaultWindow& fault) {
+                                   return fault.start_ns < answer;
+                                 });
+  return {soon || undisturbed ? answer : call, load.to_ns};
+}
 
 void MeasureHistory(const History& history, std::int64_t from_ns,
                     std::int64_t to_ns, std::size_t regions,
@@ -152,8 +194,8 @@ void MeasureHistory(const History& history, std::int64_t from_ns,
   const std::int64_t length = std::max<std::int64_t>(1, steady.length());
   (*values)[std::size_t(Measure::kThroughput)] =
       (reads.answers + writes.answers + scans.answers) * kSecondNs / length;
-  FillRegions(history, from_ns, to_ns, regions, values);
-  FillStaleness(history, from_ns, to_ns, values);
+  FillRegions(history, {from_ns, to_ns}, steady.from_ns, regions, values);
+  FillStaleness(history, steady.from_ns, to_ns, values);
 }
 
 }  // namespace wringer::reports

@@ -7,16 +7,23 @@
 
 #include "reports/compare/measures.h"
 #include "reports/history/history.h"
+#include "reports/stats/availability.h"
 
 namespace wringer::reports {
+
+// Returns the part of `load` after start-up. Clients begin after the first
+// election and then open their sessions, so start-up ends with the first
+// response. Exception: if a fault precedes that response, and the response
+// takes more than a tenth of the load, the wait is an outage and is included.
+Interval SteadyState(const History& history, const Interval& load);
 
 // Uses the operations called in [from_ns, to_ns). Fills in latency, throughput
 // and staleness; leaves the rest of `*values` unchanged. Read (or write)
 // measures are kNoValue if no read (or write) was answered. Without any write,
 // staleness is left unchanged. REQUIRES: the history is sealed.
 //
-// Throughput and latency leave out the start: the time before the first call,
-// and usually the time until the first answer.
+// All measures exclude start-up (SteadyState). In latency percentiles, all
+// clients have the same weight, however many calls they make.
 //
 // Client n is in region (n - 1) % regions. `regions` is 0 if there are none.
 // Regions are measured only if there are at most three.

@@ -48,6 +48,17 @@ def quantile(values, share):
     return sorted(values)[math.ceil(len(values) * share) - 1] if values else None
 
 
+def client_quantile(ops, end, share):
+    """A latency percentile in which all clients have the same weight."""
+    calls = collections.Counter(op["client"] for op in ops)
+    weight = 0
+    for latency, client in sorted((ended(op, end) - op["call"][1], op["client"]) for op in ops):
+        weight += 1 / calls[client]
+        if weight >= share * len(calls):
+            return latency
+    return None
+
+
 def patience(ops, end):
     """A longer wait is an outage, as reports/stats/availability.h defines it."""
     times = collections.defaultdict(list)
@@ -127,9 +138,9 @@ def from_history(path, length):
     for op in ops:
         by_kind[kind_of(op)].append(op)
     for kind, own in by_kind.items():
-        times = [ended(op, length) - op["call"][1] for op in own if op["call"][1] >= start]
-        figures[f"{kind}_p50"] = quantile(times, 0.5)
-        figures[f"{kind}_p99"] = quantile(times, 0.99)
+        steady = [op for op in own if op["call"][1] >= start]
+        figures[f"{kind}_p50"] = client_quantile(steady, length, 0.5)
+        figures[f"{kind}_p99"] = client_quantile(steady, length, 0.99)
         gaps, outage = outages(own, length), patience(own, length)
         figures[f"{kind}_outage"] = max(gaps)
         waits = [min(ended(op, length), length) - op["call"][1] for op in own]

@@ -232,26 +232,45 @@ bool ClientDecides(const sim::RunResult& result,
   });
 }
 
-// Measures availability. With several groups, takes the worst value.
+// The longest wait of `service`, without the part before `from_ns`.
+reports::Interval LongestWaitAfter(const reports::Service& service,
+                                   Nanos from_ns) {
+  reports::Interval longest{from_ns, from_ns};
+  const auto consider = [&](reports::Interval wait) {
+    wait.from_ns = std::max(wait.from_ns, from_ns);
+    if (wait.length() > longest.length()) longest = wait;
+  };
+  consider(service.longest_wait());
+  absl::c_for_each(service.outages(), consider);
+  return longest;
+}
+
+// Measures availability after start-up. With several groups, takes the worst
+// value.
 void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
                     Nanos timeout, ComparedRun* run) {
+  const Nanos steady_from =
+      reports::SteadyState(result.history, {0, streams.end()}).from_ns;
   for (const reports::ServedStream& stream : streams.all()) {
     const reports::Service& service = stream.service;
     std::int64_t& served = run->values[std::size_t(
         stream.reads ? Measure::kCanRead : Measure::kCanWrite)];
     std::int64_t& outage = run->values[std::size_t(
         stream.reads ? Measure::kReadOutage : Measure::kWriteOutage)];
+    reports::Interval asked = service.asked();
+    if (steady_from < asked.to_ns) {
+      asked.from_ns = std::max(asked.from_ns, steady_from);
+    }
     const std::int64_t share =
-        service.Available(service.asked())
-            .value_or(service.TimeServed(service.asked()));
+        service.Available(asked).value_or(service.TimeServed(asked));
     served = served == kNoValue ? share : std::min(served, share);
     run->ends_in_outage |=
         !stream.reads && sim::OutageUntil(service, streams.end());
-    if (service.longest_wait().length() <= outage) continue;
-    outage = service.longest_wait().length();
+    const reports::Interval wait = LongestWaitAfter(service, steady_from);
+    if (wait.length() <= outage) continue;
+    outage = wait.length();
     if (!stream.reads) {
-      run->client_decides =
-          ClientDecides(result, service.longest_wait(), timeout);
+      run->client_decides = ClientDecides(result, wait, timeout);
     }
   }
 }
