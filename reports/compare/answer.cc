@@ -169,30 +169,26 @@ std::string RisksOf(const Comparison& comparison,
   return text;
 }
 
-// Returns the answer for the case that no design is clearly the best. A few
-// designs may still be better than the rest.
-Advice AlikeAdvice(const Comparison& comparison) {
-  constexpr std::size_t kNamed = 3;
-  const std::vector<std::size_t> front = Front(comparison);
-  const std::size_t all = SafestCells(comparison).size();
+// The answer if the measures leave several designs.
+std::string TieText(const Comparison& comparison,
+                    const std::vector<std::size_t>& tied) {
+  constexpr std::size_t kMaxNamed = 3;
   std::vector<std::string> names;
-  for (const std::size_t i : front) names.push_back(comparison.cells[i].name);
+  for (const std::size_t i : tied) names.push_back(comparison.cells[i].name);
   const std::string risks = RisksOf(comparison, names);
-  if (front.size() > 1 && (front.size() == all || front.size() > kNamed)) {
-    const std::vector<Choice> choices = Choose(comparison);
-    const bool hidden = absl::c_any_of(choices, [&](const Choice& choice) {
-      return ClientDecides(comparison, choice);
-    });
-    return {absl::StrCat(
-        "No clear difference between the best designs",
-        hidden ? ", but a time limit of the clients may hide one: see below."
-               : ".",
-        risks)};
+  if (tied.size() < SafestCells(comparison).size() &&
+      tied.size() <= kMaxNamed) {
+    return absl::StrCat("Take ", absl::StrJoin(names, ", or "),
+                        ": they are equally good.", risks);
   }
-  return {
-      absl::StrCat("Take ", absl::StrJoin(names, ", or "),
-                   front.size() == 1 ? "." : ": they are equally good.", risks),
-      front.size() == 1 ? names[0] : ""};
+  const bool hidden = absl::c_any_of(
+      Choose(comparison),
+      [&](const Choice& choice) { return ClientDecides(comparison, choice); });
+  return absl::StrCat(
+      "No clear difference between the best designs",
+      hidden ? ", but a time limit of the clients may hide one: see below."
+             : ".",
+      risks);
 }
 
 // The answer if only one design may be recommended.
@@ -204,51 +200,18 @@ std::string OnlyText(const Comparison& comparison, const ComparedCell& only,
                       RisksOf(comparison, {only.name}));
 }
 
-// Designs, each with the measures in which it is the best.
-using Wins = std::vector<std::pair<std::string, std::vector<std::string>>>;
-
-void AddWin(const std::string& cell, Measure measure, Wins* wins) {
-  const auto known = absl::c_find_if(
-      *wins, [&cell](const auto& win) { return win.first == cell; });
-  if (known == wins->end()) {
-    wins->push_back({cell, {Info(measure).title}});
-  } else {
-    known->second.push_back(Info(measure).title);
-  }
-}
-
-Wins WinsOf(const Comparison& comparison) {
-  if (comparison.costs_break_ties) {
-    Comparison without = comparison;
-    without.costs_break_ties = false;
-    std::erase_if(without.best, IsCost);
-    if (Wins wins = WinsOf(without); !wins.empty()) return wins;
-  }
-  Wins wins;
-  std::vector<ComparedCell> winners;
-  for (const Choice& choice : Choose(comparison)) {
-    if (choice.next && !choice.difference.clear()) continue;
-    AddWin(comparison.cells[choice.cell].name, choice.measure, &wins);
-    winners.push_back(comparison.cells[choice.cell]);
-  }
-  // If several designs tie for the best value of a measure, the first of them
-  // can still win it. In this measure, it must be clearly better than all
-  // `winners`, and than at least one of the best trade-offs (Front).
-  Comparison front;
-  front.best = comparison.best;
-  for (const std::size_t i : Front(comparison)) {
-    front.cells.push_back(comparison.cells[i]);
-  }
-  for (const Choice& choice : Choose(front)) {
-    const ComparedCell& best = front.cells[choice.cell];
-    const auto worse = [&](const ComparedCell& other) {
-      return DifferenceOf(best, other, choice.measure).clear();
-    };
-    if (absl::c_any_of(front.cells, worse) && absl::c_all_of(winners, worse)) {
-      AddWin(best.name, choice.measure, &wins);
-    }
-  }
-  return wins;
+// The shortest timeout wins every comparison in which no healthy node is ever
+// late. So such a comparison cannot recommend a timeout.
+std::string UntestedTimeoutText(const Comparison& comparison,
+                                const std::vector<std::size_t>& best) {
+  std::vector<std::string> names;
+  for (const std::size_t i : best) names.push_back(comparison.cells[i].name);
+  return absl::StrCat(
+      "No recommendation for ", comparison.untested_timeout,
+      ". No run had a pause or a slow disk, and a pause longer than the "
+      "timeout looks like a failure. Add a \"pause\" fault as long as the "
+      "stalls that you expect. Best without pauses: ",
+      absl::StrJoin(names, "; "), ".");
 }
 
 // Adds a note that names the designs with runs in which `flag` is set, if any.
@@ -362,6 +325,32 @@ std::string PriceOf(const Comparison& comparison, const ComparedCell& taken) {
   return absl::StrCat(" The price: ", absl::StrJoin(prices, "; "), ".");
 }
 
+// A rare outage may appear in too few runs to decide the recommendation. Warns
+// if the worst run of `taken` is far worse than that of the best design.
+std::string UnconfirmedRiskOf(const Comparison& comparison,
+                              const ComparedCell& taken) {
+  constexpr std::int64_t kFarWorse = 2;
+  constexpr std::int64_t kWholeShare = 1'000'000;
+  for (const Choice& choice : Choose(comparison)) {
+    const MeasureInfo& info = Info(choice.measure);
+    const ComparedCell& best = comparison.cells[choice.cell];
+    const Difference d = DifferenceOf(taken, best, choice.measure);
+    if (!info.worst || !d.known || d.blurred || d.clear()) continue;
+    const std::int64_t ours = SpreadOf(taken, choice.measure).figure;
+    const std::int64_t theirs = SpreadOf(best, choice.measure).figure;
+    const bool far_worse =
+        info.more_is_better
+            ? kWholeShare - ours > kFarWorse * (kWholeShare - theirs)
+            : ours > kFarWorse * theirs;
+    if (!far_worse) continue;
+    return absl::StrCat(" More --seeds may change this: its worst run had ",
+                        info.title, " ", ValueText(info.unit, ours),
+                        " instead of ", ValueText(info.unit, theirs), " with ",
+                        best.name, ", but too few runs confirm that.");
+  }
+  return "";
+}
+
 std::string DowntimesOf(const Comparison& comparison) {
   std::vector<std::string> times;
   for (const std::size_t i : EligibleCells(comparison)) {
@@ -405,7 +394,8 @@ std::string Headline(const Comparison& comparison) {
   if (!comparison.loads.empty()) return LoadHeadline(comparison);
   auto [text, only] = Recommendation(comparison);
   for (const ComparedCell& cell : comparison.cells) {
-    if (cell.name == only) text += PriceOf(comparison, cell);
+    if (cell.name != only) continue;
+    text += UnconfirmedRiskOf(comparison, cell) + PriceOf(comparison, cell);
   }
   text += DowntimesOf(comparison);
   if (absl::StartsWith(text, "Take ") && !comparison.not_tried.empty()) {
@@ -429,29 +419,22 @@ Advice Recommendation(const Comparison& comparison) {
                                " can run this scenario.")};
   }
   const std::vector<std::size_t> safest = SafestCells(comparison);
-  if (safest.size() == 1) {
-    const ComparedCell& only = comparison.cells[safest[0]];
-    return {OnlyText(comparison, only, eligible.size()), only.name};
-  }
-  if (!IntervalOfMedian(comparison.cells[0].runs.size())) {
+  if (safest.size() > 1 && !IntervalOfMedian(comparison.cells[0].runs.size())) {
     return {"Too few seeds to recommend a design: use --seeds 6 or more."};
   }
-  const Wins wins = WinsOf(comparison);
-  if (wins.empty()) return AlikeAdvice(comparison);
-  if (wins.size() == 1) {
-    return {absl::StrCat("Take ", wins[0].first, ".",
-                         RisksOf(comparison, {wins[0].first})),
-            wins[0].first};
+  const std::vector<std::size_t> best = BestCells(comparison);
+  const bool decided = safest.size() == 1 || best.size() < safest.size();
+  if (decided && !comparison.untested_timeout.empty()) {
+    return {UntestedTimeoutText(comparison, best)};
   }
-  std::vector<std::string> parts;
-  std::vector<std::string> names;
-  for (const auto& [cell, measures] : wins) {
-    names.push_back(cell);
-    parts.push_back(
-        absl::StrCat(cell, " for ", absl::StrJoin(measures, " and ")));
+  if (best.size() > 1) return {TieText(comparison, best)};
+  const ComparedCell& cell = comparison.cells[best[0]];
+  if (safest.size() == 1) {
+    return {OnlyText(comparison, cell, eligible.size()), cell.name};
   }
-  return {absl::StrCat("Take ", absl::StrJoin(parts, "; "), ".",
-                       RisksOf(comparison, names))};
+  return {
+      absl::StrCat("Take ", cell.name, ".", RisksOf(comparison, {cell.name})),
+      cell.name};
 }
 
 std::string TradeOffs(const Comparison& comparison) {

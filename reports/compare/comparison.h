@@ -115,8 +115,8 @@ struct Comparison {
   std::size_t baseline = 0;
   std::vector<Need> needs;
   std::vector<Measure> best;  // measures to choose by, the most important first
-  // If true, the costs in `best` (IsCost) count only if nothing else decides.
-  bool costs_break_ties = false;
+  // An axis that is a timeout, if no run had a pause or a slow disk to test it.
+  std::string untested_timeout;
 };
 
 // Parses `text` into `*need`. Returns an empty string, or what is wrong with

@@ -42,7 +42,7 @@ std::vector<Comparison> UnderEachLoad(const Comparison& comparison) {
       next.title = cell.load;
       next.needs = comparison.needs;
       next.best = comparison.best;
-      next.costs_break_ties = comparison.costs_break_ties;
+      next.untested_timeout = comparison.untested_timeout;
       next.left_out = comparison.left_out;
       load = loads.insert(loads.end(), std::move(next));
     }

@@ -71,18 +71,52 @@ bool Blurred(const MeasureInfo& info, std::int64_t a, std::int64_t b) {
          static_cast<__int128>(larger) * info.blur;
 }
 
+// The yearly estimate includes the mean failover time of only a few runs, so
+// only a large difference counts.
+bool HasLessDowntime(const ComparedCell& a, const ComparedCell& b) {
+  constexpr double kMargin = 1.5;
+  return a.year && b.year &&
+         kMargin * a.year->outage_seconds < b.year->outage_seconds;
+}
+
 bool Dominates(const ComparedCell& a, const ComparedCell& b,
                const std::vector<Measure>& measures) {
-  bool better = false;
+  if (HasLessDowntime(b, a)) return false;
+  bool better = HasLessDowntime(a, b);
   for (const Measure measure : measures) {
     const std::int64_t cost_a = Cost(a, measure);
     const std::int64_t cost_b = Cost(b, measure);
     const bool known = std::max(cost_a, cost_b) != kNoCost;
     if (known && Blurred(Info(measure), cost_a, cost_b)) continue;
+    const Difference difference = DifferenceOf(a, b, measure);
+    if (difference.has_interval && !difference.clear()) continue;
     if (cost_a > cost_b) return false;
     better = better || cost_a < cost_b;
   }
   return better;
+}
+
+// True if so many runs of `worse` are clearly worse than every run of `better`
+// that chance is an unlikely cause. If both designs were equal, the k worst of
+// 2n runs would all belong to `worse` with the probability
+// n/2n * (n-1)/(2n-1) * ... (Rosenbaum, "Tables for a Nonparametric Test of
+// Location", 1954). That must be at most 1 in 25, which takes 4 or 5 runs.
+bool IsRepeatedlyWorse(const ComparedCell& worse, const ComparedCell& better,
+                       Measure measure) {
+  const MeasureInfo& info = Info(measure);
+  const Spread limit = SpreadOf(better, measure);
+  std::size_t own = SpreadOf(worse, measure).runs;
+  std::size_t all = own + limit.runs;
+  double chance = 1;
+  for (const ComparedRun& run : worse.runs) {
+    const std::int64_t value = ValueOf(run, measure);
+    if (value == kNoValue || Blurred(info, value, limit.figure) ||
+        (value > limit.figure) == info.more_is_better) {
+      continue;
+    }
+    chance *= static_cast<double>(own--) / static_cast<double>(all--);
+  }
+  return chance <= 0.04;
 }
 
 Difference DifferenceOfWorst(const ComparedCell& cell, const ComparedCell& base,
@@ -91,13 +125,42 @@ Difference DifferenceOfWorst(const ComparedCell& cell, const ComparedCell& base,
   const Spread theirs = SpreadOf(base, measure);
   if (ours.runs == 0 || theirs.runs == 0) return {};
   const std::int64_t size = ours.figure - theirs.figure;
+  const bool repeats = IsRepeatedlyWorse(cell, base, measure) ||
+                       IsRepeatedlyWorse(base, cell, measure);
   return {.known = true,
           .blurred = Blurred(Info(measure), ours.figure, theirs.figure),
           .median = size,
           .has_interval =
               IntervalOfMedian(std::min(ours.runs, theirs.runs)).has_value(),
-          .low = size,
-          .high = size};
+          .low = repeats ? size : std::min<std::int64_t>(size, 0),
+          .high = repeats ? size : std::max<std::int64_t>(size, 0)};
+}
+
+// Removes the cells that are clearly worse in `measure` than another one. A
+// cell without a value is worse than any cell with a value.
+void KeepBest(const Comparison& comparison, Measure measure,
+              std::vector<std::size_t>* cells) {
+  const std::vector<std::size_t> rivals = *cells;
+  std::erase_if(*cells, [&](std::size_t i) {
+    const ComparedCell& cell = comparison.cells[i];
+    const std::int64_t cost = Cost(cell, measure);
+    return absl::c_any_of(rivals, [&](std::size_t other) {
+      const ComparedCell& rival = comparison.cells[other];
+      if (Cost(rival, measure) >= cost) return false;
+      return cost == kNoCost || DifferenceOf(rival, cell, measure).clear();
+    });
+  });
+}
+
+// Removes the cells with clearly more downtime in a year than another one.
+void KeepLeastDowntime(const Comparison& comparison,
+                       std::vector<std::size_t>* cells) {
+  const std::vector<std::size_t> rivals = *cells;
+  std::erase_if(*cells, [&](std::size_t i) {
+    return absl::c_any_of(rivals, [&](std::size_t other) {
+      return HasLessDowntime(comparison.cells[other], comparison.cells[i]);
+    });
+  });
 }
 
 }  // namespace
@@ -174,6 +237,18 @@ std::vector<std::size_t> SafestCells(const Comparison& comparison) {
     if (!riskier) safest.push_back(i);
   }
   return safest;
+}
+
+std::vector<std::size_t> BestCells(const Comparison& comparison) {
+  std::vector<std::size_t> cells = SafestCells(comparison);
+  for (const Measure measure : comparison.best) {
+    const bool write_availability =
+        measure == Measure::kCanWrite || measure == Measure::kWriteOutage;
+    if (write_availability) KeepLeastDowntime(comparison, &cells);
+    KeepBest(comparison, measure, &cells);
+  }
+  KeepLeastDowntime(comparison, &cells);
+  return cells;
 }
 
 std::vector<std::size_t> Front(const Comparison& comparison) {

@@ -40,7 +40,8 @@ std::optional<Ranks> IntervalOfMedian(std::size_t n);
 
 // The difference of `cell` from `base`, seed by seed. In per mille of the base
 // for a relative measure, else in the measure's unit. For MeasureInfo::worst,
-// the two worst runs are compared, and `low` and `high` equal `median`.
+// `median` is the difference of the two worst runs. The interval is only that
+// value if several runs confirm it, and otherwise extends to zero.
 struct Difference {
   bool known = false;
   // True if within the error of the simulator's model: MeasureInfo::blur.
@@ -63,9 +64,16 @@ std::vector<std::size_t> EligibleCells(const Comparison& comparison);
 // The eligible cells for which no other eligible cell is safer.
 std::vector<std::size_t> SafestCells(const Comparison& comparison);
 
+// The cells to recommend; several if they tie. Starts with the safest cells.
+// Each measure of `comparison.best`, in order, removes the cells that are
+// clearly worse than another remaining one. The downtime in a year, if known,
+// is applied before write availability and write outages, or else last.
+std::vector<std::size_t> BestCells(const Comparison& comparison);
+
 // The best trade-offs among the safest cells (the Pareto front). A cell beats
 // another if it is at least as good in every measure of `comparison.best`, and
-// better in one. Differences within MeasureInfo::blur do not count. A cell is
+// better in one. The downtime in a year counts as a measure, if it is known.
+// Differences that are blurred or may be chance do not count. A cell is
 // left out if a returned cell beats it, or if it loses against cells that beat
 // each other in a cycle.
 std::vector<std::size_t> Front(const Comparison& comparison);

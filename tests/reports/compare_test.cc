@@ -118,7 +118,7 @@ TEST(Choice, TradeOffsNameTheDesignsThatNoOtherBeats) {
 }
 
 // "lsm" and "memory" are equally fast, and both are faster than "btree".
-TEST(Choice, AMeasureWithTwoBestDesignsStillCounts) {
+TEST(Choice, ALaterMeasureOnlyBreaksTies) {
   Comparison c = TwoEngines();
   c.cells.push_back(c.cells[1]);
   c.cells[2].name = "memory";
@@ -129,7 +129,9 @@ TEST(Choice, AMeasureWithTwoBestDesignsStillCounts) {
           std::int64_t(i + 1) * 100 * 1024 * 1024;
     }
   }
-  EXPECT_EQ(Headline(c), "Take btree for disk space; lsm for write, p99.");
+  EXPECT_EQ(
+      Headline(c),
+      "Take lsm. The price: disk space 200 MiB instead of 100 MiB with btree.");
 }
 
 // Designs "a", "b", ... with these median latencies of writes, reads and scans.
@@ -150,7 +152,7 @@ Comparison WithLatencies(const std::vector<std::vector<std::int64_t>>& cells) {
 
 TEST(Choice, EqualDesignsDoNotHideADifference) {
   EXPECT_EQ(Headline(WithLatencies({{10, 40}, {10, 40}, {40, 10}, {40, 10}})),
-            "Take a for write, median; c for read, median.");
+            "Take a, or b: they are equally good.");
   // "c" and "d" are better only within the error of the model.
   EXPECT_EQ(Headline(WithLatencies({{10, 27}, {10, 27}, {90, 26}, {90, 26}})),
             "Take a, or b: they are equally good.");
@@ -255,7 +257,7 @@ TEST(Advice, OfOutagesTheWorstRunCounts) {
   c.best = {Measure::kWriteOutage};
   c.cells = {Cell("calm", Measure::kWriteOutage, std::vector<std::int64_t>(8)),
              Cell("stops", Measure::kWriteOutage,
-                  {0, 0, stops, 0, stops, 0, 0, stops})};
+                  {0, stops, stops, 0, stops, 0, 0, stops})};
   EXPECT_EQ(Headline(c), "Take calm.");
   EXPECT_EQ(AnswersOf(c)[0].against,
             "300 ms less than stops, by the worst runs");
@@ -264,6 +266,40 @@ TEST(Advice, OfOutagesTheWorstRunCounts) {
     run.values[std::size_t(Measure::kWriteOutage)] /= 10;
   }
   EXPECT_EQ(AnswersOf(c)[0].against, "as good as stops");
+}
+
+TEST(Advice, OneBadRunMayBeChance) {
+  Comparison c = TwoEngines();
+  c.best = {Measure::kCanWrite};
+  std::vector<std::int64_t> shares(6, 960'000);
+  c.cells = {Cell("four", Measure::kCanWrite, shares)};
+  shares[2] = 900'000;
+  c.cells.push_back(Cell("three", Measure::kCanWrite, shares));
+  EXPECT_EQ(Headline(c), "No clear difference between the best designs.");
+  // If a later measure decides, the answer warns of that run.
+  c.best.push_back(Measure::kSyncs);
+  for (std::size_t i = 0; i < shares.size(); ++i) {
+    c.cells[0].runs[i].values[std::size_t(Measure::kSyncs)] = 4'000;
+    c.cells[1].runs[i].values[std::size_t(Measure::kSyncs)] = 3'000;
+  }
+  EXPECT_TRUE(absl::StartsWith(Headline(c), "Take three. More --seeds may"));
+}
+
+TEST(Advice, AgreesWithTheYearlyDowntime) {
+  Comparison c = TwoEngines();
+  c.best = {Measure::kCanWrite, Measure::kWriteP99};
+  c.cells[0].year = Year{.outage_seconds = 4};
+  c.cells[1].year = Year{.outage_seconds = 22};
+  EXPECT_EQ(Recommendation(c).only, "btree");
+  c.cells[1].year->outage_seconds = 5;
+  EXPECT_EQ(Recommendation(c).only, "lsm");
+}
+
+TEST(Advice, ATimeoutIsNotRecommendedWithoutPauses) {
+  Comparison c = TwoEngines();
+  c.untested_timeout = "replication.raft.election";
+  EXPECT_TRUE(absl::StartsWith(Headline(c), "No recommendation for "));
+  EXPECT_TRUE(absl::EndsWith(Headline(c), "Best without pauses: lsm."));
 }
 
 TEST(Advice, WhatTheModelCannotTellIsNoDifference) {

@@ -55,6 +55,17 @@ function blurred(measure: Measure, a: number, b: number): boolean {
   return (outage && larger < 50e6) || Math.abs(a - b) * 1000 <= larger * measure.blur;
 }
 
+// True if several runs of `worse` are clearly worse than every run of `better`,
+// as in IsRepeatedlyWorse of statistics.cc.
+function repeatedlyWorse(worse: Design, better: Design, measure: Measure): boolean {
+  const runs = (design: Design) => design.values[measure.id].filter((v) => v !== null);
+  const limit = spread(better, measure)!.figure;
+  const own = runs(worse).length;
+  const all = own + runs(better).length;
+  const beyond = runs(worse).filter((v) => !blurred(measure, v, limit) && (v > limit) !== measure.more);
+  return beyond.reduce((chance, _, i) => chance * (own - i) / (all - i), 1) <= 0.04;
+}
+
 export interface Difference { median: number; low: number; high: number; clear: boolean }
 export function difference(doc: Comparison, design: Design, base: Design, measure: Measure): Difference | null {
   const [one, other] = [spread(design, measure), spread(base, measure)];
@@ -62,7 +73,8 @@ export function difference(doc: Comparison, design: Design, base: Design, measur
   const same = blurred(measure, one.figure, other.figure);
   if (measure.worst) {
     const size = one.figure - other.figure;
-    return { median: size, low: size, high: size, clear: !same && !!doc.ranks };
+    const repeats = repeatedlyWorse(design, base, measure) || repeatedlyWorse(base, design, measure);
+    return { median: size, low: size, high: size, clear: !same && repeats && !!doc.ranks };
   }
   const theirs = base.values[measure.id];
   const all = design.values[measure.id].flatMap((ours, i) => {

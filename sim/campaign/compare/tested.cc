@@ -83,7 +83,33 @@ bool IsPartlyIgnored(const sim::ExpectSpec& expect) {
          expect.lost_acks > 0u;
 }
 
+// True if a healthy node was late in some run.
+bool HadStall(std::uint64_t kinds_fired) {
+  using enum sim::FaultKind;
+  return (kinds_fired & (BitOf(kPause) | BitOf(kSlowDisk))) != 0;
+}
+
+// True if the key sets how long a node may be silent before it counts as
+// failed.
+bool IsTimeout(Slice key) {
+  const Slice name = key.substr(key.rfind('.') + 1);
+  return absl::StrContains(name, "timeout") || name == "election" ||
+         name == "phi" || name == "degrade_after" || name == "replace_after";
+}
+
 }  // namespace
+
+std::string UntestedTimeout(const DesignMatrix& matrix,
+                            std::uint64_t kinds_fired) {
+  if (HadStall(kinds_fired)) return "";
+  for (std::size_t axis = 0; axis < matrix.axes.size(); ++axis) {
+    const bool varies = absl::c_any_of(matrix.cells, [&](const auto& cell) {
+      return cell.values[axis] != matrix.cells[0].values[axis];
+    });
+    if (varies && IsTimeout(matrix.axes[axis])) return matrix.axes[axis];
+  }
+  return "";
+}
 
 std::string NotTried(std::uint64_t kinds_fired) {
   using enum sim::FaultKind;
@@ -99,6 +125,7 @@ std::string NotTried(std::uint64_t kinds_fired) {
     });
     if (!tried) missing.push_back(sim::TextOf(sim::InfoOf(named[0]).breaks));
   }
+  if (!HadStall(kinds_fired)) missing.push_back("a pause or a slow disk");
   return absl::StrJoin(missing, ", ");
 }
 

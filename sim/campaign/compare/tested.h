@@ -37,6 +37,11 @@ std::string NotTried(std::uint64_t kinds_fired);
 std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
                                        std::uint64_t kinds_fired);
 
+// Returns the first axis that varies a timeout, unless a pause or a slow disk
+// is among `kinds_fired`. Returns "" if there is no such axis.
+std::string UntestedTimeout(const DesignMatrix& matrix,
+                            std::uint64_t kinds_fired);
+
 }  // namespace wringer::cli
 
 #endif  // WR_SIM_CAMPAIGN_COMPARE_TESTED_H_

@@ -44,7 +44,8 @@ using reports::ComparedRun;
 using reports::Comparison;
 using reports::Measure;
 
-// The measures that decide the best design unless --best is given.
+// The measures that decide the best design unless --best is given, the most
+// important first.
 constexpr Measure kUsualBest[] = {
     Measure::kLostAcks,          Measure::kCanWrite, Measure::kThroughput,
     Measure::kWriteP50,          Measure::kWriteP99, Measure::kReadP99,
@@ -163,6 +164,7 @@ class Compare {
     c_.tested = WhatWasTested(matrix_.cells, KindsFired(c_));
     if (!options_.rates.empty()) AddYears();
     c_.not_tried = NotTried(KindsFired(c_));
+    c_.untested_timeout = UntestedTimeout(matrix_, KindsFired(c_));
     reports::AddRiskRanks(&c_);
     if (text) {
       Out(reports::ComparisonText(c_, StyleFor(common_, 1)));
@@ -300,7 +302,6 @@ class Compare {
     }
     if (c_.best.empty()) {
       c_.best.assign(std::begin(kUsualBest), std::end(kUsualBest));
-      c_.costs_break_ties = true;
     }
     return kHeld;
   }

@@ -471,7 +471,26 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
         # Clients that ask again soon show the election.
         _, data = compare(path, "--set", "workload.timeout=50ms",
                           "--set", "workload.retries=30")
+        self.assertRegex(data["head"], r"^No recommendation .* without pauses: election 150ms..300ms")
+        _, data = compare(path, "--set", "workload.timeout=50ms", "--set", "workload.retries=30", "--set",
+                          'faults.timeline.p={at="2500ms",do="pause",node="leader",for="50ms"}')
         self.assertRegex(data["head"], r"^Take election 150ms..300ms\. Not tried")
+
+    def test_four_raft_nodes_are_not_recommended(self):
+        args = [self.write("nodes.toml", FAILOVER), "--axis", "cluster.nodes=3,4,5",
+                "--best", "can_write,syncs", "--set", "workload.timeout=200ms",
+                "--set", "workload.pace=closed 20ms"]
+        for seed in ("1", "101"):
+            self.assertRegex(compare(*args, "--first-seed", seed)[1]["head"], r"^Take nodes 3\.")
+        self.assertRegex(compare(*args, "--a-year", RATES)[1]["head"], r"^Take nodes 5\.")
+
+    def test_fast_clients_do_not_hide_a_slow_one(self):
+        _, data = compare(
+            self.tiny, "--seeds", "1", "--axis", "storage.engine=memory", "--set", "run.length=3s",
+            "--set", "workload.clients=4", "--set", "workload.pace=closed 1ms", "--set",
+            'faults.timeline.s={at="0s",do="link",from="c1",to="all",delay="150ms",for="3s"}')
+        self.assertGreater(median(data["cells"][0], "write_p99"), 150e6)
+        self.assertLess(median(data["cells"][0], "write_p50"), 20e6)
 
     def test_clients_are_fastest_in_the_region_of_the_leader(self):
         _, data = compare("scenarios/questions/leader-region.toml", "--seeds", "1",
