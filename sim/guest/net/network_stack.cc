@@ -1,5 +1,7 @@
 #include "sim/guest/net/network_stack.h"
 
+#include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -10,21 +12,33 @@ namespace {
 constexpr std::uint16_t kFirstEphemeralPort = 32768;
 constexpr std::uint16_t kLastEphemeralPort = 60999;
 
-// Who is bound to `to`, or to its port on all addresses; null if nobody is.
-template <typename Owner>
-const Owner* OwnerOf(const std::map<Endpoint, Owner>& bound, Endpoint to) {
+constexpr Nanos kTimeWait = 60 * kSecond;
+
+// The handler that gets a packet from `from` to `to`; null if there is none.
+template <typename Handler>
+const Handler* OwnerOf(
+    const std::map<Endpoint, std::map<std::uint64_t, Handler>>& bound,
+    Endpoint to, Endpoint from) {
   auto found = bound.find(to);
   if (found == bound.end()) found = bound.find({kAnyAddress, to.port});
-  return found == bound.end() ? nullptr : &found->second;
+  if (found == bound.end()) return nullptr;
+  const auto& owners = found->second;
+  const std::size_t index = (from.address + from.port) % owners.size();
+  return &std::next(owners.begin(), std::ptrdiff_t(index))->second;
 }
 
-template <typename Owner>
-bool InUse(const std::map<Endpoint, Owner>& bound, Endpoint wanted) {
-  if (wanted.address != kAnyAddress) return OwnerOf(bound, wanted) != nullptr;
-  for (const auto& [endpoint, owner] : bound) {
-    if (endpoint.port == wanted.port) return true;
-  }
-  return false;
+template <typename Bindings>
+bool InUse(const Bindings& bound, Endpoint wanted) {
+  return std::any_of(bound.begin(), bound.end(), [&](const auto& binding) {
+    return Overlap(binding.first, wanted);
+  });
+}
+
+template <typename Bindings>
+void Unbind(Endpoint local, std::uint64_t owner, Bindings* bound) {
+  auto& owners = (*bound)[local];
+  owners.erase(owner);
+  if (owners.empty()) bound->erase(local);
 }
 
 }  // namespace
@@ -74,22 +88,56 @@ bool NetworkStack::IsListening(Endpoint local) const {
   return InUse(acceptors_, local);
 }
 
-bool NetworkStack::Listen(Endpoint local, Acceptor acceptor) {
-  if (IsListening(local)) return false;
-  acceptors_[local] = std::move(acceptor);
+bool NetworkStack::Listen(Endpoint local, Acceptor acceptor,
+                          std::uint64_t owner) {
+  if (owner == 0 && IsListening(local)) return false;
+  acceptors_[local][owner] = std::move(acceptor);
   return true;
 }
 
+void NetworkStack::StopListening(Endpoint local, std::uint64_t owner) {
+  Unbind(local, owner, &acceptors_);
+}
+
 bool NetworkStack::Accept(std::shared_ptr<TcpConnection> connection) {
-  const Acceptor* acceptor = OwnerOf(acceptors_, connection->local());
+  const Acceptor* acceptor =
+      OwnerOf(acceptors_, connection->local(), connection->remote());
   if (acceptor != nullptr) (*acceptor)(std::move(connection));
   return acceptor != nullptr;
 }
 
-bool NetworkStack::Receive(Endpoint local, DatagramReceiver receiver) {
-  if (InUse(receivers_, local)) return false;
-  receivers_[local] = std::move(receiver);
+bool NetworkStack::IsReceiving(Endpoint local) const {
+  return InUse(receivers_, local);
+}
+
+bool NetworkStack::Receive(Endpoint local, DatagramReceiver receiver,
+                           std::uint64_t owner) {
+  if (owner == 0 && IsReceiving(local)) return false;
+  receivers_[local][owner] = std::move(receiver);
   return true;
+}
+
+void NetworkStack::StopReceiving(Endpoint local, std::uint64_t owner) {
+  Unbind(local, owner, &receivers_);
+}
+
+void NetworkStack::EnterTimeWait(const TcpConnection& connection) {
+  time_wait_[{connection.local(), connection.reuses_address()}] =
+      runtime_->Monotonic() + kTimeWait;
+}
+
+bool NetworkStack::IsHeldByConnection(Endpoint local, bool reuses) const {
+  const auto holds = [&](Endpoint other, bool other_reuses) {
+    return Overlap(other, local) && !(reuses && other_reuses);
+  };
+  for (const auto& [id, connection] : connections_) {
+    if (holds(connection->local(), connection->reuses_address())) return true;
+  }
+  for (const auto& [key, end] : time_wait_) {
+    if (holds(key.first, key.second) && runtime_->Monotonic() < end)
+      return true;
+  }
+  return false;
 }
 
 void NetworkStack::SendDatagram(Endpoint from, Endpoint to, Slice data) {
@@ -123,7 +171,8 @@ void NetworkStack::OnMessage(NodeId, Slice bytes) {
   const std::optional<Packet> packet = DecodePacket(bytes);
   if (!packet) return;
   if (packet->kind == Kind::kDatagram) {
-    const DatagramReceiver* receiver = OwnerOf(receivers_, packet->to);
+    const DatagramReceiver* receiver =
+        OwnerOf(receivers_, packet->to, packet->from);
     if (receiver != nullptr) (*receiver)(packet->from, packet->data);
     return;
   }
@@ -132,7 +181,7 @@ void NetworkStack::OnMessage(NodeId, Slice bytes) {
     const std::shared_ptr<TcpConnection> connection = known->second;
     connection->OnPacket(*packet);
   } else if (packet->kind == Kind::kSyn &&
-             OwnerOf(acceptors_, packet->to) != nullptr) {
+             OwnerOf(acceptors_, packet->to, packet->from) != nullptr) {
     Add(packet->connection, packet->to, packet->from,
         TcpConnection::State::kAccepting);
   } else if (packet->kind != Kind::kReset) {

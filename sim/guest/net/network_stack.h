@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "sim/guest/net/packet.h"
 #include "sim/guest/net/tcp_connection.h"
@@ -43,12 +44,21 @@ class NetworkStack final : private env::MessageReceiver {
   // no node never answers.
   std::shared_ptr<TcpConnection> Connect(Endpoint remote, Endpoint local = {});
 
-  // Listen and Receive return false if the endpoint is in use.
+  // Several listeners or receivers can share an endpoint, as with SO_REUSEPORT.
+  // Each passes a different `owner` above 0, and checks for conflicts itself.
+  // The sender's endpoint then decides which of them gets a connection or
+  // datagram. With `owner` 0, Listen and Receive return false if the endpoint
+  // is in use.
+  bool Listen(Endpoint local, Acceptor acceptor, std::uint64_t owner = 0);
+  void StopListening(Endpoint local, std::uint64_t owner = 0);
   bool IsListening(Endpoint local) const;
-  bool Listen(Endpoint local, Acceptor acceptor);
-  void StopListening(Endpoint local) { acceptors_.erase(local); }
-  bool Receive(Endpoint local, DatagramReceiver receiver);
-  void StopReceiving(Endpoint local) { receivers_.erase(local); }
+  bool Receive(Endpoint local, DatagramReceiver receiver,
+               std::uint64_t owner = 0);
+  void StopReceiving(Endpoint local, std::uint64_t owner = 0);
+  bool IsReceiving(Endpoint local) const;
+  // True if a connection, or one in TIME_WAIT, keeps a socket from binding to
+  // `local`. `reuses`: that socket has SO_REUSEADDR.
+  bool IsHeldByConnection(Endpoint local, bool reuses) const;
   void SendDatagram(Endpoint from, Endpoint to, Slice data);
 
   // Aborts all connections with other machines, and returns their number.
@@ -67,6 +77,10 @@ class NetworkStack final : private env::MessageReceiver {
   // Returns false if nobody listens any more.
   bool Accept(std::shared_ptr<TcpConnection> connection);
   void Forget(std::uint64_t id) { connections_.erase(id); }
+  void EnterTimeWait(const TcpConnection& connection);
+
+  template <typename Handler>
+  using Bindings = std::map<Endpoint, std::map<std::uint64_t, Handler>>;
 
   NodeRuntime* const runtime_;
   SimBus bus_;
@@ -74,8 +88,10 @@ class NetworkStack final : private env::MessageReceiver {
   std::uint64_t last_id_;
   std::uint16_t last_port_ = 0;
   std::map<std::uint64_t, std::shared_ptr<TcpConnection>> connections_;
-  std::map<Endpoint, Acceptor> acceptors_;
-  std::map<Endpoint, DatagramReceiver> receivers_;
+  Bindings<Acceptor> acceptors_;
+  Bindings<DatagramReceiver> receivers_;
+  // When TIME_WAIT ends, by local endpoint and TcpConnection::reuses_address.
+  std::map<std::pair<Endpoint, bool>, Nanos> time_wait_;
 };
 
 }  // namespace wringer::sim::guest

@@ -30,6 +30,13 @@ struct Endpoint {
   auto operator<=>(const Endpoint&) const = default;
 };
 
+// True if sockets that are bound to `a` and `b` compete for packets.
+inline bool Overlap(Endpoint a, Endpoint b) {
+  return a.port == b.port &&
+         (a.address == b.address || a.address == kAnyAddress ||
+          b.address == kAnyAddress);
+}
+
 // Reads "10.0.0.1:6379".
 std::optional<Endpoint> ParseEndpoint(Slice text);
 

@@ -61,6 +61,7 @@ void TcpConnection::CloseSend() {
   if (state_ != State::kOpen || fin_queued_) return;
   const bool was_idle = acknowledged_ == queued_end();
   fin_queued_ = true;
+  closed_first_ = !fin_received_;
   Transmit();
   if (was_idle) RestartAlarm();
 }
@@ -124,8 +125,8 @@ void TcpConnection::Transmit() {
 void TcpConnection::OnPacket(const Packet& packet) {
   using Kind = Packet::Kind;
   if (packet.kind == Kind::kReset) {
-    // There is no TIME_WAIT, so a peer that has ended answers a repeated FIN
-    // with a RST.
+    // TIME_WAIT only holds the port, so a peer that has ended answers a
+    // repeated FIN with a RST.
     return End(state_ == State::kConnecting   ? TcpError::kRefused
                : fin_received_ && fin_queued_ ? TcpError::kNone
                                               : TcpError::kReset);
@@ -230,6 +231,7 @@ void TcpConnection::End(TcpError error) {
   error_ = error;
   unacknowledged_ = {};
   alarm_.Cancel();
+  if (error == TcpError::kNone && closed_first_) stack_->EnterTimeWait(*this);
   stack_->Forget(id_);
   Notify();
 }

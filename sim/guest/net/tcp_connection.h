@@ -48,11 +48,19 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   // functions below return.
   void set_on_change(std::function<void()> f) { on_change_ = std::move(f); }
   void set_timeouts(const TcpTimeouts& timeouts);
+  // SO_REUSEADDR; see NetworkStack::IsHeldByConnection.
+  void set_reuses_address(bool reuses) { reuses_address_ = reuses; }
+  bool reuses_address() const { return reuses_address_; }
 
   State state() const { return state_; }
   TcpError error() const { return error_; }
   const Endpoint& local() const { return local_; }
   const Endpoint& remote() const { return remote_; }
+
+  // For TCP_INFO and SIOCOUTQ.
+  Nanos round_trip() const { return round_trip_; }
+  int retries() const { return retries_; }
+  std::size_t unacknowledged_bytes() const { return unacknowledged_.size(); }
 
   // Bytes that Send takes now; 0 unless the connection is open for sending.
   std::size_t room() const;
@@ -107,6 +115,8 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   State state_;
   TcpError error_ = TcpError::kNone;
   bool closed_ = false;
+  bool closed_first_ = false;  // our FIN came before the peer's
+  bool reuses_address_ = true;
   std::function<void()> on_change_;
 
   std::string unacknowledged_;    // the last bytes before sent_bytes_
