@@ -26,6 +26,8 @@ target_link_libraries(sim_guest_elsewhere PRIVATE wringer_options ${front_deps})
 wringer_library(
   sim_guest_host
   SOURCES
+    host/elf_file.cc
+    host/memory_map.cc
     host/random_device.cc
     host/root_plan.cc
     host/sandbox.cc
@@ -44,11 +46,13 @@ wringer_library(
     kernel/call_names.cc
     kernel/call_table.cc
     kernel/commands.cc
+    kernel/compatibility_page.cc
     kernel/guest_clock.cc
     kernel/kernel.cc
     kernel/processes.cc
     kernel/scheduler.cc
     kernel/signal_delivery.cc
+    kernel/start_log.cc
     kernel/thread.cc
     kernel/transfer.cc
     kernel/virtual_file.cc
@@ -59,21 +63,29 @@ wringer_library(
 wringer_library(
   sim_guest
   SOURCES
+    calls/aio_calls.cc
     calls/call_data.cc
+    calls/calls.cc
     calls/file_calls.cc
     calls/futex_calls.cc
     calls/internet_socket.cc
+    calls/ioctl_calls.cc
     calls/machine_calls.cc
+    calls/netlink_socket.cc
+    calls/network_interfaces.cc
     calls/poll_calls.cc
+    calls/privileged_calls.cc
+    calls/proc_files.cc
     calls/process_calls.cc
     calls/signal_calls.cc
+    calls/socket.cc
     calls/socket_calls.cc
     calls/stat_calls.cc
+    calls/system_files.cc
     calls/tcp_socket.cc
     calls/time_calls.cc
     calls/transfer_calls.cc
     calls/udp_socket.cc
     supervisor/supervisor.cc
-  HEADERS calls/calls.h
   DEPS sim_guest_kernel
-  PRIVATE_DEPS absl::strings)
+  PRIVATE_DEPS absl::str_format absl::strings)

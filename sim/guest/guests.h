@@ -126,6 +126,18 @@ struct Unsupported {
   bool operator==(const Unsupported&) const = default;
 };
 
+// A request of a guest that failed because of the simulation or the sandbox.
+// Programs often have a fallback, so a refusal alone does not fail a run.
+struct Refusal {
+  std::string program{};  // "mongod"
+  std::string what{};     // "io_uring_setup", "write to /var/lib/mongodb"
+  int error = 0;          // the errno that the program got
+  std::uint64_t count = 0;
+};
+
+// In an error message, this introduces the final line, which says what to do.
+inline constexpr char kAdvicePrefix[] = "\n  = help: ";
+
 struct GuestStats {
   std::uint64_t calls = 0;
   // How often a thread was put to sleep in a loop that waits for another
@@ -172,6 +184,10 @@ class Guests {
     PowerOff(node, [&](SimDisk& disk) { report = disk.PowerLoss(options); });
     return report;
   }
+  // Makes everything that the node's guests have written so far durable, as if
+  // the node had been installed long ago. Takes no simulated time, and does
+  // nothing if the node is down or has no disk.
+  virtual void SyncDisk(NodeId node) = 0;
   // Like SIGSTOP and SIGCONT for all processes: clocks and TCP go on. REQUIRES:
   // Up.
   virtual void Pause(NodeId node) = 0;
@@ -199,6 +215,18 @@ class Guests {
 
   // ---- what the run has done so far ----
   virtual std::vector<Unsupported> unsupported() const = 0;  // sorted
+  // What was refused on the node since its last Start, the most recent first.
+  virtual std::vector<Refusal> refusals(NodeId node) const = 0;
+  // Returns text to append to the message that a node has not started: the
+  // head of a crash in its output, a fatal signal, the refusals, and advice
+  // after kAdvicePrefix if there is any. Each line begins with a newline and is
+  // indented. It covers the time since the last Start, and works after a Kill.
+  virtual std::string ExplainFailedStart(NodeId node) const = 0;
+  // Names the running process that has used the most real CPU time: "n1 server
+  // (process 2) has computed for 4 s". Returns "" if there is none. Computing
+  // takes no simulated time, so this explains a run that hits its wall limit.
+  // The text depends on the host.
+  virtual std::string DescribeBusiestProcess() const = 0;
   virtual GuestStats stats() const = 0;
   virtual const Audit& audit() const = 0;
 };

@@ -5,15 +5,12 @@
 #include <sys/syscall.h>
 
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "sim/crashcheck/tracer/host_io.h"
 #include "sim/guest/calls/calls.h"
+#include "sim/guest/calls/proc_files.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -29,10 +26,16 @@ std::optional<std::string> PathOnDisk(Slice path) {
 }
 
 Outcome ChangeName(Thread& thread, const std::string& guest_path) {
-  return RunOnDisk(thread, [&](DataFolder& data, const TracedCall& call) {
-    const std::optional<std::string> path = PathOnDisk(guest_path);
-    return path ? data.AdmitName(call, *path) : nullptr;
-  });
+  const Outcome outcome =
+      RunOnDisk(thread, [&](DataFolder& data, const TracedCall& call) {
+        const std::optional<std::string> path = PathOnDisk(guest_path);
+        return path ? data.AdmitName(call, *path) : nullptr;
+      });
+  if (outcome.blocks()) return outcome;
+  const std::int64_t result = outcome.kind == Outcome::Kind::kPass
+                                  ? thread.tracee.Run()
+                                  : outcome.result;
+  return NotePathError(thread, guest_path, result);
 }
 
 // CallReader follows symbolic links from the root of the host. So it would miss
@@ -66,46 +69,6 @@ Outcome ChangeNamesIn(Thread& thread) {
 
 // --------------------------------------------------------------------- open
 
-// /proc/self/maps, without devices and inodes.
-std::string InventedMaps(const Tracee& tracee) {
-  const std::string real = ReadText(tracee.ProcPath("maps"));
-  std::string maps;
-  for (const Slice line : absl::StrSplit(real, '\n', absl::SkipEmpty())) {
-    std::vector<Slice> fields = absl::StrSplit(line, absl::MaxSplits(' ', 5));
-    fields.resize(6);
-    absl::StrAppend(&maps, fields[0], " ", fields[1], " ", fields[2],
-                    " 00:00 0 ", absl::StripLeadingAsciiWhitespace(fields[5]),
-                    "\n");
-  }
-  return maps;
-}
-
-bool IsInProcfs(Slice path) {
-  if (absl::StartsWith(path, kRealProcFolder)) return true;
-  return absl::ConsumePrefix(&path, "/proc/") &&
-         (path.find_first_of("123456789") == 0 ||
-          absl::StartsWith(path, "self") ||
-          absl::StartsWith(path, "thread-self"));
-}
-
-// Most files there tell real times and sizes, so they do not exist for guests.
-Outcome OpenInProcfs(Thread& thread, Slice path) {
-  if (absl::EndsWith(path, "/maps")) {
-    const std::string invented = absl::StrCat(kExchangeFolder, "/maps");
-    const Sandbox& sandbox = thread.kernel.sandbox();
-    ::unlink(sandbox.HostPath(invented).c_str());
-    WriteText(sandbox.HostPath(invented), InventedMaps(thread.tracee))
-        .IgnoreError();
-    std::strcpy(sandbox.page().scratch, invented.c_str());
-    return thread.tracee.RunAs(SYS_open, {kScratchAddress, O_CLOEXEC});
-  }
-  for (const char* name :
-       {"/exe", "/cmdline", "/environ", "/comm", "/fd", "/task"}) {
-    if (absl::EndsWith(path, name)) return Outcome::Pass();
-  }
-  return absl::StrContains(path, "/fd/") ? RunOnDisk(thread) : -ENOENT;
-}
-
 bool IsFileOfHost(const Thread& thread, const struct stat& status) {
   const Sandbox& sandbox = thread.kernel.sandbox();
   return S_ISREG(status.st_mode) && status.st_nlink > 0 &&
@@ -116,15 +79,19 @@ Outcome Open(Thread& thread) {
   if (thread.call.begun) return RunOnDisk(thread);
   const long number = thread.call.number;
   const std::size_t at = number == SYS_openat ? 1 : 0;
-  const int flags = number == SYS_creat ? O_TRUNC : thread.int_arg(at + 1);
+  const int flags =
+      number == SYS_creat ? O_WRONLY | O_TRUNC : thread.int_arg(at + 1);
   const std::string path =
       GuestPath(thread, at == 1 ? thread.int_arg(0) : AT_FDCWD, thread.arg(at));
-  if (IsInProcfs(path)) return OpenInProcfs(thread, path);
+  if (const std::optional<Outcome> outcome =
+          OpenProcFile(thread, path, flags)) {
+    return *outcome;
+  }
   if ((flags & O_TRUNC) != 0 || (flags & O_TMPFILE) == O_TMPFILE ||
       ((flags & O_CREAT) != 0 && !thread.kernel.sandbox().Stat(path))) {
     return ChangeName(thread, path);
   }
-  const std::int64_t result = thread.tracee.Run();
+  const std::int64_t result = NotePathError(thread, path, thread.tracee.Run());
   if (result >= 0 &&
       IsFileOfHost(thread, OpenFile(thread, int(result)).status)) {
     thread.kernel.run().audit.AddHostFile(GuestPath(thread, int(result), ""));
@@ -160,6 +127,13 @@ Outcome SetTimes(Thread& thread) {
                                ? thread.kernel.clocks().Read(CLOCK_REALTIME)
                                : ToNanos(modified));
   return 0;
+}
+
+Outcome ChangeOwner(Thread& thread) {
+  const Outcome outcome = RunOnDisk(thread);
+  return DenyOtherIds(thread, outcome.kind == Outcome::Kind::kPass
+                                  ? thread.tracee.Run()
+                                  : outcome);
 }
 
 // The real calls would sync the disks of the host.
@@ -247,6 +221,24 @@ std::string GuestPath(const Thread& thread, int folder, std::uint64_t path) {
   return GuestPath(thread, folder, thread.tracee.ReadPath(path));
 }
 
+std::int64_t NotePathError(Thread& thread, const std::string& path,
+                           std::int64_t result) {
+  if (result == -EROFS) thread.Refuse(absl::StrCat("write to ", path), EROFS);
+  if (result == -ENOENT) {
+    thread.kernel.log().AddMissingPath(thread.process.program, path);
+  }
+  return result;
+}
+
+std::int64_t RunOnPath(Thread& thread, bool has_folder) {
+  const std::int64_t result = thread.tracee.Run();
+  if (result != -ENOENT && result != -EROFS) return result;
+  const int folder = has_folder ? thread.int_arg(0) : AT_FDCWD;
+  return NotePathError(
+      thread, GuestPath(thread, folder, thread.arg(has_folder ? 1 : 0)),
+      result);
+}
+
 void NoteCode(Thread& thread, const CodeMapping& mapping) {
   const std::optional<struct stat> status =
       thread.kernel.sandbox().Stat(mapping.path);
@@ -254,6 +246,18 @@ void NoteCode(Thread& thread, const CodeMapping& mapping) {
   RunState& run = thread.kernel.run();
   run.audit.AddHostFile(mapping.path);
   run.random_devices.Patch(thread.tracee, mapping);
+}
+
+std::shared_ptr<DiskRequest> EndOnDisk(Thread& thread, const TracedCall& call,
+                                       std::int64_t result) {
+  DataFolder& data = *thread.kernel.data();
+  std::shared_ptr<DiskRequest> request = data.End(call, result);
+  if (const std::string problem = data.Problem(); !problem.empty()) {
+    thread.kernel.Report(
+        thread.process,
+        "a change that the simulated disk does not follow: " + problem);
+  }
+  return request;
 }
 
 Outcome RunOnDisk(Thread& thread, Admission admit) {
@@ -271,13 +275,8 @@ Outcome RunOnDisk(Thread& thread, Admission admit) {
     if (call.disk != nullptr && call.disk->error != 0) return -call.disk->error;
     call.begun = true;
     call.result = thread.tracee.Run();
-    call.disk = call.result < 0 ? nullptr : data->End(traced, call.result);
-    if (const std::string problem = data->Problem(); !problem.empty()) {
-      thread.kernel.Report(thread.process,
-                           "a change that the simulated disk "
-                           "does not follow: " +
-                               problem);
-    }
+    call.disk =
+        call.result < 0 ? nullptr : EndOnDisk(thread, traced, call.result);
   }
   if (call.disk == nullptr) return call.result;
   if (!call.disk->done) return thread.WaitForDisk();
@@ -292,7 +291,8 @@ Outcome RunOnDisk(Thread& thread) {
 
 void AddFileCalls(CallTable* table) {
   const CallTable::Handler on_disk = RunOnDisk;
-  table->Handle({SYS_open, SYS_openat, SYS_creat}, Open);
+  table->Handle({SYS_open, SYS_openat, SYS_creat}, Open,
+                Partial("Waiting for the other end of a FIFO is unsupported."));
   table->Handle({SYS_mkdir, SYS_rmdir, SYS_unlink, SYS_mknod, SYS_truncate},
                 ChangeNamesIn<false, 0>);
   table->Handle({SYS_link, SYS_symlink}, ChangeNamesIn<false, 1>);
@@ -303,48 +303,44 @@ void AddFileCalls(CallTable* table) {
   table->Handle({SYS_linkat}, ChangeNamesIn<true, 3>);
   table->Handle({SYS_renameat, SYS_renameat2}, ChangeNamesIn<true, 1, 3>);
   table->Handle({SYS_ftruncate, SYS_fallocate}, Resize);
-  table->Handle({SYS_fsync, SYS_fdatasync, SYS_msync, SYS_chmod, SYS_fchmod,
-                 SYS_fchmodat, kFchmodat2, SYS_chown, SYS_fchown, SYS_lchown,
-                 SYS_fchownat, SYS_setxattr, SYS_lsetxattr, SYS_fsetxattr,
-                 SYS_removexattr, SYS_lremovexattr, SYS_fremovexattr},
-                on_disk);
+  table->Handle(
+      {SYS_fsync, SYS_fdatasync, SYS_msync, SYS_chmod, SYS_fchmod, SYS_fchmodat,
+       kFchmodat2, SYS_setxattr, SYS_lsetxattr, SYS_fsetxattr, SYS_removexattr,
+       SYS_lremovexattr, SYS_fremovexattr},
+      on_disk);
+  table->Handle({SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat}, ChangeOwner);
   table->Handle({SYS_utimensat}, SetTimes);
-  table->Handle({SYS_sync, SYS_syncfs}, SyncEverything);
+  table->Handle({SYS_sync, SYS_syncfs}, SyncEverything,
+                Partial("Takes no simulated time, and never fails."));
   table->Handle({SYS_close, SYS_close_range, SYS_dup2, SYS_dup3}, Close);
   table->Handle({SYS_flock}, LockWholeFile);
-  table->Handle({SYS_fcntl}, ControlFile);
+  table->Handle(
+      {SYS_fcntl}, ControlFile,
+      Partial("`F_SETLEASE`, `F_NOTIFY` and `O_ASYNC` are unsupported."));
   table->HandleIf(
       SYS_mmap,
       {{3, MAP_SHARED | MAP_ANONYMOUS, MAP_SHARED}, {2, PROT_EXEC, PROT_EXEC}},
-      Map);
+      Map,
+      Partial("Reads through a mapping bypass the simulated disk. Writes reach "
+              "it at the next sync, rename or crash."));
   // It may make a shared mapping of a file writable.
   table->HandleIf(SYS_mprotect, {{2, PROT_WRITE, PROT_WRITE}}, on_disk);
-  // These promise nothing.
-  table->Handle({SYS_sync_file_range, SYS_fadvise64, SYS_readahead},
-                [](Thread&) { return Outcome(0); });
+  table->Ignore({SYS_sync_file_range, SYS_fadvise64, SYS_readahead},
+                "It is a hint, and guarantees nothing about durability.");
   table->LeaveFree({SYS_lseek, SYS_getcwd});
-  table->Pass({SYS_dup,
-               SYS_ioctl,
-               SYS_chdir,
-               SYS_fchdir,
-               SYS_access,
-               SYS_faccessat,
-               SYS_faccessat2,
-               SYS_getxattr,
-               SYS_lgetxattr,
-               SYS_fgetxattr,
-               SYS_listxattr,
-               SYS_llistxattr,
-               SYS_flistxattr,
-               SYS_utime,
-               SYS_utimes,
-               SYS_futimesat,
-               SYS_memfd_create,
-               SYS_inotify_init,
-               SYS_inotify_init1,
-               SYS_inotify_add_watch,
+  table->Handle({SYS_access, SYS_chdir}, [](Thread& thread) {
+    return Outcome(RunOnPath(thread, /*has_folder=*/false));
+  });
+  table->Handle({SYS_faccessat, SYS_faccessat2}, [](Thread& thread) {
+    return Outcome(RunOnPath(thread, /*has_folder=*/true));
+  });
+  table->Pass({SYS_dup, SYS_fchdir, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr,
+               SYS_listxattr, SYS_llistxattr, SYS_flistxattr, SYS_memfd_create,
+               SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch,
                SYS_inotify_rm_watch});
-  table->Refuse({SYS_openat2, SYS_name_to_handle_at});
+  table->Pass({SYS_utime, SYS_utimes, SYS_futimesat},
+              Ignored("glibc uses `utimensat`, which is supported."));
+  table->Refuse({SYS_openat2, SYS_name_to_handle_at}, kHasOlderAlternative);
 }
 
 }  // namespace wringer::sim::guest

@@ -66,6 +66,10 @@ Outcome Futex(Thread& thread) {
 
 }  // namespace
 
-void AddFutexCalls(CallTable* table) { table->Handle({SYS_futex}, Futex); }
+void AddFutexCalls(CallTable* table) {
+  table->Handle(
+      {SYS_futex}, Futex,
+      Partial("Priority inheritance and `FUTEX_WAKE_OP` are unsupported."));
+}
 
 }  // namespace wringer::sim::guest

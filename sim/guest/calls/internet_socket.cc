@@ -1,17 +1,12 @@
 #include "sim/guest/calls/internet_socket.h"
 
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <cerrno>
 
 namespace wringer::sim::guest {
-namespace {
-
-constexpr std::size_t kLongestOption = 256;
-
-}  // namespace
 
 std::optional<Endpoint> ReadEndpoint(const Thread& thread,
                                      std::uint64_t address) {
@@ -21,75 +16,57 @@ std::optional<Endpoint> ReadEndpoint(const Thread& thread,
 }
 
 std::string SocketAddress(const Endpoint& endpoint) {
-  const sockaddr_in address{
-      AF_INET, htons(endpoint.port), {htonl(endpoint.address)}, {}};
-  return {reinterpret_cast<const char*>(&address), sizeof address};
+  return BytesOf(sockaddr_in{
+      AF_INET, htons(endpoint.port), {htonl(endpoint.address)}, {}});
 }
+
+std::vector<SocketSummary> ListSockets(Kernel& kernel, int type) {
+  kernel.files().RemoveClosed();
+  std::vector<SocketSummary> all;
+  for (const InternetSocket* socket : kernel.files().All<InternetSocket>()) {
+    if (socket->type() != type || socket->local().port == 0 ||
+        (type == SOCK_STREAM && socket->state() == TCP_CLOSE)) {
+      continue;
+    }
+    all.push_back({socket->local(), socket->peer().value_or(Endpoint{}),
+                   socket->state(), kernel.InodeNumber(socket->key())});
+  }
+  return all;
+}
+
+InternetSocket::InternetSocket(Kernel* kernel, int type)
+    : Socket(kernel, AF_INET, type,
+             type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP) {}
 
 Outcome InternetSocket::Bind(Thread& thread) {
-  std::optional<Endpoint> wanted = ReadEndpoint(thread, thread.arg(1));
+  const std::optional<Endpoint> wanted = ReadEndpoint(thread, thread.arg(1));
   if (!wanted) return -EAFNOSUPPORT;
   if (local_.port != 0) return -EINVAL;
-  if (!kernel_.network().IsLocal(wanted->address)) return -EADDRNOTAVAIL;
-  if (wanted->port == 0) wanted->port = kernel_.network().NextPort();
-  if (!Claim(*wanted)) return -EADDRINUSE;
-  local_ = *wanted;
-  return 0;
+  if (!kernel_.network().IsLocal(wanted->address) &&
+      Option(IPPROTO_IP, IP_FREEBIND) == 0) {
+    return thread.Refuse("bind to " + AddressText(wanted->address) +
+                             ", which is not the node's address",
+                         EADDRNOTAVAIL);
+  }
+  return BindTo(*wanted) ? 0 : -EADDRINUSE;
 }
 
-Outcome InternetSocket::Listen(const OpenFile&) { return -EOPNOTSUPP; }
-
-Outcome InternetSocket::Accept(Thread&, OpenFile&) { return -EOPNOTSUPP; }
-
-Outcome InternetSocket::Shutdown(int) { return peer() ? 0 : -ENOTCONN; }
-
-int InternetSocket::Option(int level, int name, int otherwise) const {
-  const auto found = options_.find({level, name});
-  if (found == options_.end()) return otherwise;
-  int value = 0;
-  found->second.copy(reinterpret_cast<char*>(&value), sizeof value);
-  return value;
+bool InternetSocket::BindTo(Endpoint wanted) {
+  constexpr int kMaxPortAttempts = 30'000;
+  const bool chooses = wanted.port == 0;
+  for (int i = 0; i < (chooses ? kMaxPortAttempts : 1); ++i) {
+    if (chooses) wanted.port = kernel_.network().NextPort();
+    if (IsTaken(wanted)) continue;
+    local_ = bound_ = wanted;
+    OnBound();
+    return true;
+  }
+  return false;
 }
 
-Outcome InternetSocket::SetOption(Thread& thread) {
-  const int level = thread.int_arg(1);
-  const int name = thread.int_arg(2);
-  if (level == IPPROTO_IP && name == IP_ADD_MEMBERSHIP) {
-    return thread.Unsupported("multicast", ENODEV);
-  }
-  options_[{level, name}] = thread.tracee.ReadBytes(
-      thread.arg(3),
-      std::min<std::size_t>(socklen_t(thread.arg(4)), kLongestOption));
-  OnOptionSet();
-  return 0;
-}
-
-Outcome InternetSocket::GetOption(Thread& thread, const OpenFile& file) {
-  const int level = thread.int_arg(1);
-  const int name = thread.int_arg(2);
-  std::optional<int> number;
-  if (level == SOL_SOCKET) {
-    if (name == SO_ERROR) number = TakeError(file);
-    if (name == SO_TYPE) number = type_;
-    if (name == SO_DOMAIN) number = AF_INET;
-    if (name == SO_PROTOCOL) {
-      number = type_ == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
-    }
-    if (name == SO_SNDBUF || name == SO_RCVBUF) {
-      number = int{TcpConnection::kBufferBytes};
-    }
-  }
-  const std::size_t room = std::min<std::size_t>(
-      thread.tracee.Read<socklen_t>(thread.arg(4)), kLongestOption);
-  std::string value(room, '\0');
-  if (number) {
-    value.assign(reinterpret_cast<const char*>(&*number), sizeof *number);
-  } else if (const auto set = options_.find({level, name});
-             set != options_.end()) {
-    value = set->second;
-  }
-  WriteSized(thread, thread.arg(3), thread.arg(4), value.substr(0, room));
-  return 0;
+bool InternetSocket::BothHave(int option, const InternetSocket& other) const {
+  return Option(SOL_SOCKET, option) != 0 &&
+         other.Option(SOL_SOCKET, option) != 0;
 }
 
 }  // namespace wringer::sim::guest

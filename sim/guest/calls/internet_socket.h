@@ -3,13 +3,11 @@
 #define WR_SIM_GUEST_CALLS_INTERNET_SOCKET_H_
 
 #include <cstdint>
-#include <map>
-#include <memory>
 #include <optional>
 #include <string>
-#include <utility>
+#include <vector>
 
-#include "sim/guest/kernel/kernel.h"
+#include "sim/guest/calls/socket.h"
 
 namespace wringer::sim::guest {
 
@@ -19,43 +17,46 @@ std::optional<Endpoint> ReadEndpoint(const Thread& thread,
 // The bytes of a sockaddr_in.
 std::string SocketAddress(const Endpoint& endpoint);
 
-// The functions are the handlers of the calls of the same names.
-class InternetSocket : public VirtualFile {
+// A socket as /proc/net/tcp and `ss` show it.
+struct SocketSummary {
+  Endpoint local{};
+  Endpoint remote{};
+  int state = 0;  // TCP_LISTEN and the like; UDP uses two of them
+  std::uint64_t inode = 0;
+};
+
+// The node's bound sockets of `type`, SOCK_STREAM or SOCK_DGRAM, the oldest
+// first.
+std::vector<SocketSummary> ListSockets(Kernel& kernel, int type);
+
+class InternetSocket : public Socket {
  public:
-  Outcome Bind(Thread& thread);
-  virtual Outcome Connect(Thread& thread, OpenFile& file, Endpoint to) = 0;
-  virtual Outcome Listen(const OpenFile& file);
-  virtual Outcome Accept(Thread& thread, OpenFile& file);
-  virtual Outcome Shutdown(int how);
-  Outcome SetOption(Thread& thread);
-  Outcome GetOption(Thread& thread, const OpenFile& file);
+  Outcome Bind(Thread& thread) final;
+  std::string LocalName() const final { return SocketAddress(local_); }
+  std::string PeerName() const final {
+    return peer() ? SocketAddress(*peer()) : "";
+  }
 
   const Endpoint& local() const { return local_; }
   virtual std::optional<Endpoint> peer() const = 0;
+  virtual int state() const = 0;  // see SocketSummary
 
  protected:
   // `type`: SOCK_STREAM or SOCK_DGRAM.
-  InternetSocket(Kernel* kernel, int type) : kernel_(*kernel), type_(type) {}
+  InternetSocket(Kernel* kernel, int type);
 
-  // Returns false if another socket has the endpoint.
-  virtual bool Claim(Endpoint wanted) = 0;
-  virtual void OnOptionSet() {}
-  // Returns and clears the pending error (SO_ERROR).
-  virtual int TakeError(const OpenFile&) { return 0; }
-  // The first int of the option; `otherwise` if it was never set.
-  int Option(int level, int name, int otherwise = 0) const;
+  // True if another socket or a connection keeps this one from `wanted`.
+  virtual bool IsTaken(Endpoint wanted) const = 0;
+  virtual void OnBound() {}
+  // Binds to `wanted`, or to a free port if it has none. Returns false if the
+  // endpoint is taken.
+  bool BindTo(Endpoint wanted);
+  // True if both sockets have set this option of SOL_SOCKET.
+  bool BothHave(int option, const InternetSocket& other) const;
 
-  Kernel& kernel_;
   Endpoint local_;
-  // As the guest has set them, by level and name. Most have no effect.
-  std::map<std::pair<int, int>, std::string> options_;
-
- private:
-  const int type_;
+  Endpoint bound_;  // like `local_`, but connect does not change it
 };
-
-std::unique_ptr<InternetSocket> MakeTcpSocket(Kernel* kernel);
-std::unique_ptr<InternetSocket> MakeUdpSocket(Kernel* kernel);
 
 }  // namespace wringer::sim::guest
 

@@ -188,7 +188,10 @@ void AddPollCalls(CallTable* table) {
   table->Handle({SYS_epoll_wait, SYS_epoll_pwait}, WaitOnEpoll);
   table->Pass({SYS_epoll_create, SYS_epoll_create1, SYS_epoll_ctl, SYS_eventfd,
                SYS_eventfd2});
-  table->Refuse({SYS_epoll_pwait2, SYS_io_uring_setup, SYS_io_setup});
+  table->Refuse({SYS_epoll_pwait2}, kHasOlderAlternative);
+  table->Refuse({SYS_io_uring_setup, SYS_io_uring_enter, SYS_io_uring_register},
+                "There is no io_uring. Most programs fall back to epoll, AIO "
+                "or threads.");
 }
 
 }  // namespace wringer::sim::guest

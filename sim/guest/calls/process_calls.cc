@@ -6,14 +6,12 @@
 #include <sys/wait.h>
 
 #include <cerrno>
-#include <cstdlib>
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
-#include "absl/strings/str_split.h"
 #include "sim/crashcheck/tracer/host_io.h"
 #include "sim/guest/calls/calls.h"
+#include "sim/guest/host/memory_map.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -46,18 +44,15 @@ Outcome Clone(Thread& thread) {
 
 // The kernel has mapped the program and its dynamic loader.
 void NoteCodeOfProgram(Thread& thread) {
-  const std::string maps = ReadText(thread.tracee.ProcPath("maps"));
-  for (const Slice line : absl::StrSplit(maps, '\n')) {
-    // "7f00-7f10 r-xp 00002000 fe:00 1234  /path"
-    const std::size_t path = line.find('/');
-    if (path == Slice::npos || !absl::StrContains(line, " r-xp ")) continue;
-    char* rest = nullptr;
-    const std::uint64_t low = std::strtoull(line.data(), &rest, 16);
-    const std::uint64_t high = std::strtoull(rest + 1, &rest, 16);
-    NoteCode(thread, {.path = std::string(line.substr(path)),
-                      .address = low,
-                      .size = high - low,
-                      .offset = std::strtoull(rest + 6, nullptr, 16)});
+  for (const Mapping& mapping :
+       ParseMemoryMap(ReadText(thread.tracee.ProcPath("maps")))) {
+    if (!mapping.path.starts_with('/') || mapping.permissions != "r-xp") {
+      continue;
+    }
+    NoteCode(thread, {.path = mapping.path,
+                      .address = mapping.low,
+                      .size = mapping.high - mapping.low,
+                      .offset = mapping.offset});
   }
 }
 
@@ -69,7 +64,12 @@ Outcome Execute(Thread& thread) {
     if (other.get() != &thread) others.push_back(&other->tracee);
   }
   const std::int64_t result = thread.tracee.RunExec(others);
-  if (result != 0) return result;
+  if (result != 0) {
+    return thread.call.number == SYS_execve
+               ? NotePathError(
+                     thread, GuestPath(thread, AT_FDCWD, thread.arg(0)), result)
+               : result;
+  }
   while (process.threads.size() > 1) {
     const bool is_first = process.threads.front().get() == &thread;
     kernel.Retire(*process.threads[is_first ? 1 : 0]);
@@ -77,6 +77,7 @@ Outcome Execute(Thread& thread) {
   thread.id = process.id;
   thread.clear_child_tid = 0;
   process.timers.clear();
+  process.aio_contexts.clear();
   process.segv_action.reset();
   process.program = std::string(
       absl::StripAsciiWhitespace(ReadText(thread.tracee.ProcPath("comm"))));
@@ -112,6 +113,7 @@ Outcome ExitThread(Thread& thread) {
   thread.tracee.Run();
   thread.tracee.Reap();
   kernel.Retire(thread);
+  kernel.WakeWaitersOfDeadOwners();
   if (process.threads.size() == 1 && first.call.number == SYS_exit) {
     kernel.Wake(first);
   }
@@ -137,6 +139,7 @@ Outcome WaitForChild(Thread& thread) {
 }
 
 Outcome ControlProcess(Thread& thread) {
+  constexpr int kGetAuxv = 0x41555856;
   switch (thread.int_arg(0)) {
     case PR_SET_PDEATHSIG:
       if (thread.arg(1) >= NSIG) return -EINVAL;
@@ -149,7 +152,9 @@ Outcome ControlProcess(Thread& thread) {
     case PR_SET_TSC:
       return 0;
     case PR_SET_SECCOMP:
-      return thread.Unsupported("prctl(PR_SET_SECCOMP)", EINVAL);
+      return thread.Refuse("prctl(PR_SET_SECCOMP)", EINVAL);
+    case kGetAuxv:  // it would lead the program to the host's vDSO
+      return thread.Refuse("prctl(PR_GET_AUXV)", EINVAL);
     case PR_SET_CHILD_SUBREAPER:
       return thread.Unsupported("prctl(PR_SET_CHILD_SUBREAPER)", EINVAL);
     default:
@@ -160,11 +165,16 @@ Outcome ControlProcess(Thread& thread) {
 }  // namespace
 
 void AddProcessCalls(CallTable* table) {
-  table->Handle({SYS_clone, SYS_fork, SYS_vfork}, Clone);
+  table->Handle({SYS_fork, SYS_vfork}, Clone);
+  table->Handle({SYS_clone}, Clone,
+                Partial("New namespaces and `CLONE_PARENT` are unsupported."));
   table->Handle({SYS_execve, SYS_execveat}, Execute);
   table->Handle({SYS_exit}, ExitThread);
   table->Handle({SYS_wait4, SYS_waitid}, WaitForChild);
-  table->Handle({SYS_prctl}, ControlProcess);
+  table->Handle({SYS_prctl}, ControlProcess,
+                Partial("`PR_SET_DUMPABLE` and `PR_SET_TSC` are ignored. "
+                        "`PR_SET_SECCOMP` and `PR_GET_AUXV` are refused. "
+                        "`PR_SET_CHILD_SUBREAPER` is unsupported."));
   table->Handle({SYS_set_tid_address}, [](Thread& thread) {
     thread.clear_child_tid = thread.arg(0);
     return Outcome::Pass();
@@ -172,13 +182,19 @@ void AddProcessCalls(CallTable* table) {
   table->LeaveFree({SYS_getpid, SYS_gettid, SYS_getuid, SYS_geteuid, SYS_getgid,
                     SYS_getegid, SYS_arch_prctl, SYS_set_robust_list,
                     SYS_umask});
-  table->Pass({SYS_exit_group, SYS_getppid,   SYS_setsid,         SYS_getsid,
-               SYS_setpgid,    SYS_getpgid,   SYS_getpgrp,        SYS_getresuid,
-               SYS_getresgid,  SYS_setuid,    SYS_setgid,         SYS_setreuid,
-               SYS_setregid,   SYS_setresuid, SYS_setresgid,      SYS_setfsuid,
-               SYS_setfsgid,   SYS_setgroups, SYS_capget,         SYS_getrlimit,
-               SYS_setrlimit,  SYS_prlimit64, SYS_get_robust_list});
-  table->Refuse({SYS_clone3, SYS_rseq, SYS_pidfd_open, SYS_pidfd_send_signal});
+  table->Pass({SYS_exit_group, SYS_getppid, SYS_setsid, SYS_getsid, SYS_setpgid,
+               SYS_getpgid, SYS_getpgrp, SYS_getresuid, SYS_getresgid,
+               SYS_get_robust_list});
+  table->Pass({SYS_getrlimit, SYS_setrlimit, SYS_prlimit64},
+              Partial("The limits on stack, open files and core dumps are "
+                      "fixed. The others are inherited from the host."));
+  table->Refuse(
+      {SYS_clone3, SYS_pidfd_open, SYS_pidfd_send_signal, SYS_pidfd_getfd},
+      kHasOlderAlternative);
+  table->Refuse({SYS_rseq}, "It would expose the host's scheduling.");
+  table->MarkUnsupported({SYS_ptrace, SYS_process_vm_readv,
+                          SYS_process_vm_writev, SYS_personality},
+                         "It would interfere with the supervisor.");
 }
 
 }  // namespace wringer::sim::guest

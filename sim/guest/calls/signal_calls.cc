@@ -187,7 +187,8 @@ Outcome SetSegvAction(Thread& thread) {
 void AddSignalCalls(CallTable* table) {
   table->Handle({SYS_kill, SYS_tkill, SYS_tgkill, SYS_rt_sigqueueinfo,
                  SYS_rt_tgsigqueueinfo},
-                SendSignal);
+                SendSignal,
+                Partial("Signals that stop a process are unsupported."));
   table->Handle({SYS_pause, SYS_rt_sigsuspend}, Suspend);
   table->Handle({SYS_rt_sigtimedwait}, WaitForSignalOfSet);
   table->Handle({SYS_signalfd, SYS_signalfd4}, OpenSignalFile);

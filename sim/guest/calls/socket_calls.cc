@@ -1,6 +1,7 @@
-// System calls on sockets, except sending and receiving. IPv4 sockets are
-// simulated. Unix sockets are real, and stay within their node.
+// System calls on sockets, except sending and receiving. IPv4 and netlink
+// sockets are simulated. Unix sockets are real, and stay within their node.
 #include <fcntl.h>
+#include <linux/netlink.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -10,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/guest/calls/calls.h"
-#include "sim/guest/calls/internet_socket.h"
+#include "sim/guest/calls/socket.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -19,22 +20,42 @@ Outcome OpenSocket(Thread& thread) {
   const int family = thread.int_arg(0);
   const int type = thread.int_arg(1) & ~(SOCK_NONBLOCK | SOCK_CLOEXEC);
   if (family == AF_UNIX) return Outcome::Pass();
-  // Programs expect kernels without these.
-  if (family == AF_INET6 || family == AF_NETLINK) return -EAFNOSUPPORT;
-  if (family != AF_INET || (type != SOCK_STREAM && type != SOCK_DGRAM)) {
-    return thread.Unsupported(
-        absl::StrCat("socket of family ", family, " and type ", type),
-        EAFNOSUPPORT);
-  }
   const int protocol = thread.int_arg(2);
-  if (protocol != 0 &&
-      protocol != (type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP)) {
-    return -EPROTONOSUPPORT;
-  }
   Kernel& kernel = thread.kernel;
-  return kernel.files().Open(
-      thread, (type == SOCK_STREAM ? MakeTcpSocket : MakeUdpSocket)(&kernel),
-      thread.int_arg(1));
+  const auto refuse = [&](int error) {
+    return thread.Refuse(absl::StrCat("socket of family ", family, ", type ",
+                                      type, " and protocol ", protocol),
+                         error);
+  };
+  std::unique_ptr<Socket> socket;
+  if (family == AF_INET6) {
+    return thread.Refuse("IPv6 socket", EAFNOSUPPORT);
+  } else if (family == AF_PACKET || (family == AF_INET && type == SOCK_RAW)) {
+    return thread.Refuse("raw socket, which needs privileges", EPERM);
+  } else if (family == AF_NETLINK) {
+    if (protocol != NETLINK_ROUTE && protocol != NETLINK_SOCK_DIAG) {
+      return refuse(EPROTONOSUPPORT);
+    }
+    socket = MakeNetlinkSocket(&kernel, type, protocol);
+  } else if (family != AF_INET) {
+    return refuse(EAFNOSUPPORT);
+  } else if (type == SOCK_STREAM &&
+             (protocol == 0 || protocol == IPPROTO_TCP)) {
+    socket = MakeTcpSocket(&kernel);
+  } else if (type == SOCK_DGRAM && (protocol == 0 || protocol == IPPROTO_UDP)) {
+    socket = MakeUdpSocket(&kernel);
+  } else {
+    return refuse(EPROTONOSUPPORT);
+  }
+  return kernel.files().Open(thread, std::move(socket), thread.int_arg(1));
+}
+
+// These would make the real kernel tell the host's time.
+bool IsTimestampOption(const Thread& thread) {
+  const int name = thread.int_arg(2);
+  return thread.int_arg(1) == SOL_SOCKET &&
+         (name == SO_TIMESTAMP || name == SO_TIMESTAMPNS ||
+          name == SO_TIMESTAMPING);
 }
 
 Outcome UseUnixSocket(Thread& thread, OpenFile& file) {
@@ -46,24 +67,24 @@ Outcome UseUnixSocket(Thread& thread, OpenFile& file) {
       if (!S_ISSOCK(file.status.st_mode) || file.copy.Poll(POLLIN) != 0) break;
       return file.Wait(thread, POLLIN);
     case SYS_connect:
-      if (NamesSocketOfHost(thread, thread.arg(1))) return -ECONNREFUSED;
+      if (NamesSocketOfHost(thread, thread.arg(1))) {
+        return thread.Refuse("connect to a Unix socket of the host",
+                             ECONNREFUSED);
+      }
       break;
+    case SYS_setsockopt:
+      if (!IsTimestampOption(thread)) break;
+      return thread.Refuse("timestamps on a Unix socket", ENOPROTOOPT);
     default:
       break;
   }
   return Outcome::Pass();
 }
 
-Outcome GetSocketName(Thread& thread, const std::optional<Endpoint>& name) {
-  if (!name) return -ENOTCONN;
-  WriteSized(thread, thread.arg(1), thread.arg(2), SocketAddress(*name));
+Outcome GetSocketName(Thread& thread, const std::string& name) {
+  if (name.empty()) return -ENOTCONN;
+  WriteSized(thread, thread.arg(1), thread.arg(2), name);
   return 0;
-}
-
-// OpenFile::Wait reads these options from the real socket.
-bool IsTimeoutOption(const Thread& thread) {
-  return thread.int_arg(1) == SOL_SOCKET &&
-         (thread.int_arg(2) == SO_RCVTIMEO || thread.int_arg(2) == SO_SNDTIMEO);
 }
 
 Outcome UseSocket(Thread& thread) {
@@ -74,29 +95,25 @@ Outcome UseSocket(Thread& thread) {
   }
   OpenFile file(thread, thread.int_arg(0));
   if (file.simulated == nullptr) return UseUnixSocket(thread, file);
-  InternetSocket* socket = file.As<InternetSocket>();
+  Socket* socket = file.As<Socket>();
   if (socket == nullptr) return -ENOTSOCK;
   switch (number) {
     case SYS_bind:
       return socket->Bind(thread);
     case SYS_listen:
       return socket->Listen(file);
-    case SYS_connect: {
-      const std::optional<Endpoint> to = ReadEndpoint(thread, thread.arg(1));
-      return to ? socket->Connect(thread, file, *to) : -EAFNOSUPPORT;
-    }
+    case SYS_connect:
+      return socket->Connect(thread, file);
     case SYS_shutdown:
       return socket->Shutdown(thread.int_arg(1));
     case SYS_getsockname:
-      return GetSocketName(thread, socket->local());
+      return GetSocketName(thread, socket->LocalName());
     case SYS_getpeername:
-      return GetSocketName(thread, socket->peer());
+      return GetSocketName(thread, socket->PeerName());
     case SYS_setsockopt:
-      return IsTimeoutOption(thread) ? Outcome::Pass()
-                                     : socket->SetOption(thread);
+      return socket->SetOption(thread);
     case SYS_getsockopt:
-      return IsTimeoutOption(thread) ? Outcome::Pass()
-                                     : socket->GetOption(thread, file);
+      return socket->GetOption(thread, file);
     default:
       return socket->Accept(thread, file);
   }
@@ -116,12 +133,22 @@ bool NamesSocketOfHost(const Thread& thread, std::uint64_t address) {
 }
 
 void AddSocketCalls(CallTable* table) {
-  table->Handle({SYS_socket}, OpenSocket);
-  table->Handle(
-      {SYS_bind, SYS_listen, SYS_accept, SYS_accept4, SYS_connect, SYS_shutdown,
-       SYS_getsockname, SYS_getpeername, SYS_setsockopt, SYS_getsockopt},
-      UseSocket);
+  table->Handle({SYS_socket}, OpenSocket,
+                Partial("Unix sockets, TCP and UDP over IPv4, `NETLINK_ROUTE` "
+                        "and `NETLINK_SOCK_DIAG` (without Unix sockets). Other "
+                        "kinds, such as IPv6, are refused."));
+  table->Handle({SYS_bind, SYS_accept, SYS_accept4, SYS_shutdown,
+                 SYS_getsockname, SYS_getpeername},
+                UseSocket);
+  table->Handle({SYS_listen}, UseSocket,
+                Partial("The accept queue of a TCP socket has no limit."));
+  table->Handle({SYS_connect}, UseSocket,
+                Partial("A TCP socket that is connected again after a failure "
+                        "leaves its epoll sets and duplicates."));
+  table->Handle({SYS_setsockopt, SYS_getsockopt}, UseSocket,
+                Partial("See [socket options](#socket-options)."));
   table->Pass({SYS_socketpair});
+  AddSocketFeatures(table);
 }
 
 }  // namespace wringer::sim::guest

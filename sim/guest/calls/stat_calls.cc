@@ -7,12 +7,14 @@
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/guest/calls/calls.h"
+#include "sim/guest/calls/proc_files.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -61,7 +63,9 @@ FileIdentity IdentityOf(Kernel& kernel, const struct stat& status) {
 }
 
 Outcome Stat(Thread& thread) {
-  const std::int64_t result = thread.tracee.Run();
+  // fstat never fails because of a path.
+  const std::int64_t result =
+      RunOnPath(thread, thread.call.number == SYS_newfstatat);
   if (result != 0) return result;
   const std::uint64_t at =
       thread.arg(thread.call.number == SYS_newfstatat ? 2 : 1);
@@ -77,7 +81,7 @@ Outcome Stat(Thread& thread) {
 }
 
 Outcome StatExtended(Thread& thread) {
-  const std::int64_t result = thread.tracee.Run();
+  const std::int64_t result = RunOnPath(thread, /*has_folder=*/true);
   if (result != 0) return result;
   auto extended = thread.tracee.Read<struct statx>(thread.arg(4));
   struct stat status{};
@@ -145,24 +149,32 @@ Outcome ListFolder(Thread& thread) {
   return size;
 }
 
-// A link in /proc/self/fd may be "pipe:[1234]", with a real inode number.
+// A link in /proc/PID/fd may be "pipe:[1234]", with a real inode number. Its
+// length depends on the host, so the guest's buffer is restored first.
 Outcome ReadLink(Thread& thread) {
-  const std::int64_t size = thread.tracee.Run();
+  const bool has_folder = thread.call.number == SYS_readlinkat;
+  const std::uint64_t at = thread.arg(has_folder ? 2 : 1);
+  constexpr std::size_t kMaxTargetBytes = 32;
+  const std::string before = thread.tracee.ReadBytes(
+      at, std::min<std::size_t>(kMaxTargetBytes,
+                                std::uint32_t(thread.arg(has_folder ? 3 : 2))));
+  const std::int64_t size = RunOnPath(thread, has_folder);
   if (size <= 0) return size;
-  const std::uint64_t at =
-      thread.arg(thread.call.number == SYS_readlinkat ? 2 : 1);
   const std::string target = thread.tracee.ReadBytes(at, std::size_t(size));
-  for (const Slice cleaned : {"pipe:[1]", "socket:[1]"}) {
-    if (!absl::StartsWith(target, cleaned.substr(0, cleaned.size() - 2)) ||
-        target.size() < cleaned.size()) {
-      continue;
-    }
-    std::string bytes(cleaned);
-    bytes.resize(target.size());
-    thread.tracee.WriteBytes(at, bytes);
-    return std::int64_t(cleaned.size());
+  if (!absl::StartsWith(target, "pipe:[") &&
+      !absl::StartsWith(target, "socket:[")) {
+    return size;
   }
-  return size;
+  const std::optional<struct stat> status = StatOfDescriptorLink(
+      thread, GuestPath(thread, has_folder ? thread.int_arg(0) : AT_FDCWD,
+                        thread.arg(has_folder ? 1 : 0)));
+  if (!status) return size;
+  const std::string replaced =
+      absl::StrCat(target.substr(0, target.find('[') + 1),
+                   thread.kernel.InodeNumber(KeyOf(*status)), "]")
+          .substr(0, before.size());
+  thread.tracee.WriteBytes(at, replaced + before.substr(replaced.size()));
+  return std::int64_t(replaced.size());
 }
 
 }  // namespace
@@ -170,7 +182,10 @@ Outcome ReadLink(Thread& thread) {
 void AddStatCalls(CallTable* table) {
   table->Handle({SYS_stat, SYS_lstat, SYS_fstat, SYS_newfstatat}, Stat);
   table->Handle({SYS_statx}, StatExtended);
-  table->Handle({SYS_statfs, SYS_fstatfs}, StatFileSystem);
+  table->Handle(
+      {SYS_statfs, SYS_fstatfs}, StatFileSystem,
+      Partial("Every file system looks like the node's disk, with ext4."));
+  table->MarkUnsupported({SYS_getdents}, kNotImplemented);
   table->Handle({SYS_getdents64}, ListFolder);
   table->Handle({SYS_readlink, SYS_readlinkat}, ReadLink);
 }

@@ -1,8 +1,11 @@
 // A guest's TCP socket. Received bytes are written to our end of its Unix
 // socket, and sent bytes are copied from the guest's memory.
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -23,7 +26,7 @@ class TcpSocket final : public InternetSocket {
     if (connection_ != nullptr) connection_->Close();
   }
 
-  Outcome Connect(Thread& thread, OpenFile& file, Endpoint to) override;
+  Outcome Connect(Thread& thread, OpenFile& file) override;
   Outcome Listen(const OpenFile& file) override;
   Outcome Accept(Thread& thread, OpenFile& file) override;
   Outcome Shutdown(int how) override;
@@ -35,15 +38,29 @@ class TcpSocket final : public InternetSocket {
     if (!Is(State::kOpen)) return std::nullopt;
     return connection_->remote();
   }
+  int state() const override;
+  std::size_t BytesToRead(const OpenFile& file) const override;
+  std::size_t BytesUnacknowledged() const override {
+    return connection_ == nullptr ? 0 : connection_->unacknowledged_bytes();
+  }
 
  private:
   using State = TcpConnection::State;
 
-  bool Claim(Endpoint wanted) override {
-    return !kernel_.network().IsListening(wanted);
+  bool IsTaken(Endpoint wanted) const override;
+  // True if another socket is bound to `wanted`, and does not share it.
+  bool ConflictsWithSocket(Endpoint wanted) const;
+  bool ReusesAddress() const {
+    return Option(SOL_SOCKET, SO_REUSEADDR) != 0 ||
+           Option(SOL_SOCKET, SO_REUSEPORT) != 0;
   }
   void OnOptionSet() override;
-  int TakeError(const OpenFile& file) override;
+  std::optional<std::string> StateOption(int level, int name,
+                                         const OpenFile& file) override;
+  // Returns and clears the pending error (SO_ERROR).
+  int TakeError(const OpenFile& file);
+  std::string Info() const;
+  Outcome ConnectAgain(Thread& thread, const OpenFile& file);
 
   bool Is(State state) const {
     return connection_ != nullptr && connection_->state() == state;
@@ -55,7 +72,8 @@ class TcpSocket final : public InternetSocket {
 
   std::shared_ptr<TcpConnection> connection_;
   bool connect_reported_ = false;
-  bool read_closed_ = false;  // by shutdown
+  bool connect_failed_ = false;  // and connect has returned the error
+  bool read_closed_ = false;     // by shutdown
   int error_ = 0;
   bool listening_ = false;
   std::deque<std::shared_ptr<TcpConnection>> backlog_;
@@ -104,28 +122,118 @@ int TcpSocket::TakeError(const OpenFile& file) {
   return std::exchange(error_, 0);
 }
 
-void TcpSocket::OnOptionSet() {
-  if (connection_ == nullptr) return;
-  const auto duration = [this](int name, Nanos unit, Nanos otherwise) {
-    const int value = Option(IPPROTO_TCP, name);
-    return value > 0 ? value * unit : otherwise;
-  };
-  const TcpTimeouts usual;
-  connection_->set_timeouts(
-      {.keepalive = Option(SOL_SOCKET, SO_KEEPALIVE) != 0,
-       .keepalive_idle = duration(TCP_KEEPIDLE, kSecond, usual.keepalive_idle),
-       .keepalive_interval =
-           duration(TCP_KEEPINTVL, kSecond, usual.keepalive_interval),
-       .keepalive_probes =
-           Option(IPPROTO_TCP, TCP_KEEPCNT, usual.keepalive_probes),
-       .unacknowledged = duration(TCP_USER_TIMEOUT, kMillisecond, 0)});
+int TcpSocket::state() const {
+  if (listening_) return TCP_LISTEN;
+  if (Is(State::kConnecting)) return TCP_SYN_SENT;
+  if (!Is(State::kOpen)) return TCP_CLOSE;
+  if (connection_->receive_closed()) {
+    return connection_->send_closed() ? TCP_LAST_ACK : TCP_CLOSE_WAIT;
+  }
+  return connection_->send_closed() ? TCP_FIN_WAIT2 : TCP_ESTABLISHED;
 }
 
-Outcome TcpSocket::Connect(Thread& thread, OpenFile& file, Endpoint to) {
+std::size_t TcpSocket::BytesToRead(const OpenFile& file) const {
+  if (connection_ == nullptr) return 0;
+  int delivered = 0;
+  ::ioctl(file.copy.get(), FIONREAD, &delivered);
+  return std::size_t(delivered) + connection_->received().size();
+}
+
+std::string TcpSocket::Info() const {
+  tcp_info info{};
+  info.tcpi_state = std::uint8_t(state());
+  info.tcpi_snd_mss = info.tcpi_rcv_mss = info.tcpi_advmss =
+      std::uint32_t(Option(IPPROTO_TCP, TCP_MAXSEG));
+  info.tcpi_pmtu = std::uint32_t(Option(IPPROTO_IP, IP_MTU));
+  info.tcpi_snd_cwnd = 10;
+  if (connection_ != nullptr) {
+    info.tcpi_retransmits = std::uint8_t(connection_->retries());
+    info.tcpi_rtt = std::uint32_t(connection_->round_trip() / kMicrosecond);
+  }
+  // The struct of Linux 5.12 is longer than that of glibc.
+  constexpr std::size_t kKernelInfoBytes = 232;
+  std::string bytes = BytesOf(info);
+  bytes.resize(kKernelInfoBytes);
+  return bytes;
+}
+
+std::optional<std::string> TcpSocket::StateOption(int level, int name,
+                                                  const OpenFile& file) {
+  if (level == SOL_SOCKET && name == SO_ERROR) return BytesOf(TakeError(file));
+  if (level == SOL_SOCKET && name == SO_ACCEPTCONN) {
+    return BytesOf(int{listening_});
+  }
+  if (level == IPPROTO_TCP && name == TCP_INFO) return Info();
+  return Socket::StateOption(level, name, file);
+}
+
+void TcpSocket::OnOptionSet() {
+  if (connection_ == nullptr) return;
+  const auto option = [this](int name) {
+    return std::max(Option(IPPROTO_TCP, name), 1);
+  };
+  connection_->set_reuses_address(ReusesAddress());
+  connection_->set_timeouts(
+      {.keepalive = Option(SOL_SOCKET, SO_KEEPALIVE) != 0,
+       .keepalive_idle = option(TCP_KEEPIDLE) * kSecond,
+       .keepalive_interval = option(TCP_KEEPINTVL) * kSecond,
+       .keepalive_probes = option(TCP_KEEPCNT),
+       .unacknowledged = Option(IPPROTO_TCP, TCP_USER_TIMEOUT) * kMillisecond});
+}
+
+bool TcpSocket::ConflictsWithSocket(Endpoint wanted) const {
+  for (const TcpSocket* other : kernel_.files().All<TcpSocket>()) {
+    // The network stack knows the connections.
+    if (other == this || other->connection_ != nullptr ||
+        !Overlap(other->bound_, wanted) || BothHave(SO_REUSEPORT, *other)) {
+      continue;
+    }
+    if (other->listening_ || !BothHave(SO_REUSEADDR, *other)) return true;
+  }
+  return false;
+}
+
+bool TcpSocket::IsTaken(Endpoint wanted) const {
+  return ConflictsWithSocket(wanted) ||
+         kernel_.network().IsHeldByConnection(wanted, ReusesAddress());
+}
+
+// The failed attempt has hung up the guest's Unix socket for good. So its
+// descriptor gets a new socket with the same settings.
+Outcome TcpSocket::ConnectAgain(Thread& thread, const OpenFile& file) {
+  auto fresh = std::make_unique<TcpSocket>(&kernel_);
+  fresh->options_ = options_;
+  fresh->local_ = fresh->bound_ = bound_;
+  const std::int64_t opened = kernel_.files().Open(
+      thread, std::move(fresh), file.IsBlocking() ? 0 : O_NONBLOCK);
+  if (opened < 0) return opened;
+  Tracee& tracee = thread.tracee;
+  const std::uint64_t number = thread.arg(0);
+  const bool closes_on_exec =
+      tracee.Inject(kSyscallInstruction, SYS_fcntl, {number, F_GETFD}) != 0;
+  tracee.Inject(
+      kSyscallInstruction, SYS_dup3,
+      {std::uint64_t(opened), number, closes_on_exec ? O_CLOEXEC : 0u});
+  tracee.Inject(kSyscallInstruction, SYS_close, {std::uint64_t(opened)});
+  tracee.Reenter();
+  OpenFile replaced(thread, int(number));
+  for (const int name : {SO_RCVTIMEO, SO_SNDTIMEO}) {
+    timeval limit{};
+    socklen_t size = sizeof limit;
+    ::getsockopt(file.copy.get(), SOL_SOCKET, name, &limit, &size);
+    ::setsockopt(replaced.copy.get(), SOL_SOCKET, name, &limit, size);
+  }
+  return replaced.As<TcpSocket>()->Connect(thread, replaced);
+}
+
+Outcome TcpSocket::Connect(Thread& thread, OpenFile& file) {
+  const std::optional<Endpoint> to = ReadEndpoint(thread, thread.arg(1));
+  if (!to) return -EAFNOSUPPORT;
   if (listening_) return -EISCONN;
+  if (connect_failed_) return ConnectAgain(thread, file);
   if (connection_ == nullptr) {
     MakeUnwritable(file);
-    Adopt(kernel_.network().Connect(to, local_));
+    Adopt(kernel_.network().Connect(*to, local_));
     thread.call.begun = true;
   }
   if (Is(State::kConnecting)) {
@@ -133,7 +241,8 @@ Outcome TcpSocket::Connect(Thread& thread, OpenFile& file, Endpoint to) {
     if (outcome.result != -EAGAIN) return outcome;
     return thread.call.begun ? -EINPROGRESS : -EALREADY;
   }
-  if (connection_->error() != TcpError::kNone) {
+  if (connection_->error() != TcpError::kNone && !connect_reported_) {
+    connect_failed_ = true;
     return error_ != 0 ? -TakeError(file) : -ECONNABORTED;
   }
   return std::exchange(connect_reported_, true) ? -EISCONN : 0;
@@ -142,22 +251,24 @@ Outcome TcpSocket::Connect(Thread& thread, OpenFile& file, Endpoint to) {
 Outcome TcpSocket::Listen(const OpenFile& file) {
   if (connection_ != nullptr) return -EINVAL;
   if (listening_) return 0;
-  if (local_.port == 0) local_.port = kernel_.network().NextPort();
+  if (local_.port == 0 ? !BindTo(local_) : ConflictsWithSocket(local_)) {
+    return -EADDRINUSE;
+  }
   listening_ = kernel_.network().Listen(
-      local_, [this](std::shared_ptr<TcpConnection> connection) {
+      local_,
+      [this](std::shared_ptr<TcpConnection> connection) {
         backlog_.push_back(std::move(connection));
         MakeReadable();
         kernel_.ScheduleTurn();
-      });
-  if (!listening_) return -EADDRINUSE;
-  options_[{SOL_SOCKET, SO_ACCEPTCONN}] = std::string("\1\0\0\0", 4);
+      },
+      serial());
   MakeUnwritable(file);
   return 0;
 }
 
 void TcpSocket::StopListening() {
   if (!std::exchange(listening_, false)) return;
-  kernel_.network().StopListening(local_);
+  kernel_.network().StopListening(local_, serial());
   for (const auto& waiting : std::exchange(backlog_, {})) waiting->Abort();
 }
 
@@ -173,7 +284,6 @@ Outcome TcpSocket::Accept(Thread& thread, OpenFile& file) {
   WriteSized(thread, thread.arg(1), thread.arg(2),
              SocketAddress(backlog_.front()->remote()));
   accepted.options_ = options_;
-  accepted.options_.erase({SOL_SOCKET, SO_ACCEPTCONN});
   accepted.connect_reported_ = true;
   accepted.Adopt(std::move(backlog_.front()));
   backlog_.pop_front();
@@ -209,7 +319,9 @@ Outcome TcpSocket::Read(Thread& thread, OpenFile& file, const Transfer& into) {
     if (n < 0 && errno == EAGAIN) return file.Wait(thread, POLLIN, into.flags);
     if (n <= 0 && done == 0 && error_ != EPIPE) return -TakeError(file);
     if (n <= 0) break;
-    if (!into.Scatter(thread, done, {buffer.get(), std::size_t(n)})) {
+    const bool discards = (into.flags & MSG_TRUNC) != 0;
+    if (!discards &&
+        !into.Scatter(thread, done, {buffer.get(), std::size_t(n)})) {
       return -EFAULT;
     }
     done += std::uint64_t(n);
@@ -252,7 +364,7 @@ void TcpSocket::OnClosed(bool unread) {
 
 }  // namespace
 
-std::unique_ptr<InternetSocket> MakeTcpSocket(Kernel* kernel) {
+std::unique_ptr<Socket> MakeTcpSocket(Kernel* kernel) {
   return std::make_unique<TcpSocket>(kernel);
 }
 

@@ -4,7 +4,9 @@
 #include <sys/timerfd.h>
 #include <sys/times.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <optional>
 #include <utility>
 
 #include "sim/guest/calls/calls.h"
@@ -12,17 +14,45 @@
 namespace wringer::sim::guest {
 namespace {
 
+bool IsCpuClock(int clock) {
+  return clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID ||
+         clock == CLOCK_THREAD_CPUTIME_ID;
+}
+
+// Returns nothing if there is no such clock.
+std::optional<Nanos> TimeOfClock(const Thread& thread, int clock) {
+  if (!IsCpuClock(clock)) {
+    constexpr int kRemovedClock = 10;
+    if (clock > CLOCK_TAI || clock == kRemovedClock) return std::nullopt;
+    return thread.kernel.clocks().Read(clock);
+  }
+  // A negative clock encodes the id of a thread or process; 0 is the caller.
+  constexpr int kPerThread = 4;
+  const int id = clock < 0 ? ~(clock >> 3) : 0;
+  const bool of_thread =
+      clock < 0 ? (clock & kPerThread) != 0 : clock == CLOCK_THREAD_CPUTIME_ID;
+  if (id == 0) return of_thread ? thread.cpu_time : thread.process.cpu_time;
+  for (const auto& other : thread.process.threads) {
+    if (of_thread && other->id == id) return other->cpu_time;
+  }
+  for (const auto& process : thread.kernel.processes()) {
+    if (!of_thread && process->id == id) return process->cpu_time;
+  }
+  return std::nullopt;
+}
+
 Outcome ReadClock(Thread& thread) {
   GuestClock& clock = thread.kernel.clocks();
   Tracee& tracee = thread.tracee;
   thread.call.idle = true;
   switch (thread.call.number) {
-    case SYS_clock_gettime:
-      return tracee.Write(thread.arg(1),
-                          ToTimespec(clock.Read(thread.int_arg(0))))
-                 ? 0
-                 : -EFAULT;
+    case SYS_clock_gettime: {
+      const std::optional<Nanos> time = TimeOfClock(thread, thread.int_arg(0));
+      if (!time) return -EINVAL;
+      return tracee.Write(thread.arg(1), ToTimespec(*time)) ? 0 : -EFAULT;
+    }
     case SYS_clock_getres:
+      if (!TimeOfClock(thread, thread.int_arg(0))) return -EINVAL;
       tracee.Write(thread.arg(1), ToTimespec(1));
       return 0;
     case SYS_gettimeofday:
@@ -30,8 +60,10 @@ Outcome ReadClock(Thread& thread) {
       tracee.Write(thread.arg(1), std::uint64_t{0});  // struct timezone
       return 0;
     case SYS_times:
-      tracee.Write(thread.arg(0), tms{});
-      return clock.Monotonic() / (10 * kMillisecond);
+      tracee.Write(thread.arg(0),
+                   tms{thread.process.cpu_time / kClockTick, 0,
+                       thread.process.children_cpu_time / kClockTick, 0});
+      return clock.Monotonic() / kClockTick;
     default:
       const time_t seconds = clock.Read(CLOCK_REALTIME) / kSecond;
       tracee.Write(thread.arg(0), seconds);
@@ -45,6 +77,9 @@ Outcome Sleep(Thread& thread) {
   const auto wanted = thread.tracee.Read<timespec>(thread.arg(plain ? 0 : 2));
   if (wanted.tv_sec < 0 || wanted.tv_nsec < 0 || wanted.tv_nsec >= kSecond) {
     return -EINVAL;
+  }
+  if (!plain && IsCpuClock(thread.int_arg(0))) {
+    return thread.Refuse("a sleep on a clock of CPU time", EINVAL);
   }
   if (absolute) {
     thread.SetDeadline(
@@ -101,18 +136,40 @@ Outcome SetAlarm(Thread& thread) {
   return left == 0 ? 0 : std::max<Nanos>((left + kSecond / 2) / kSecond, 1);
 }
 
-// Computing takes no time, so timers of CPU time never expire.
+itimerspec SettingOf(const Process& process, const Process::CpuTimer& timer) {
+  const Nanos left =
+      timer.deadline == kNever
+          ? 0
+          : std::max(timer.deadline - process.cpu_time, kMicrosecond);
+  return {ToTimespec(timer.interval), ToTimespec(left)};
+}
+
 Outcome UseIntervalTimer(Thread& thread) {
+  const int which = thread.int_arg(0);
+  if (which < ITIMER_REAL || which > ITIMER_PROF) return -EINVAL;
   const bool sets = thread.call.number == SYS_setitimer;
-  const bool real = thread.int_arg(0) == ITIMER_REAL;
   const auto wanted = thread.tracee.Read<itimerval>(thread.arg(1));
-  const itimerspec old = real ? RealTimerOf(thread).Get() : itimerspec{};
+  if (sets && (wanted.it_value.tv_sec < 0 || wanted.it_value.tv_usec < 0)) {
+    return -EINVAL;
+  }
+  Process& process = thread.process;
+  Process::CpuTimer* cpu_timer =
+      which == ITIMER_REAL ? nullptr
+                           : &process.cpu_timers[std::size_t(which - 1)];
+  const itimerspec old = cpu_timer == nullptr ? RealTimerOf(thread).Get()
+                                              : SettingOf(process, *cpu_timer);
   thread.tracee.Write(thread.arg(sets ? 2 : 1),
                       itimerval{ToTimeval(ToNanos(old.it_interval)),
                                 ToTimeval(ToNanos(old.it_value))});
-  if (sets && real) {
-    RealTimerOf(thread).Set({ToTimespec(ToNanos(wanted.it_interval)),
-                             ToTimespec(ToNanos(wanted.it_value))});
+  if (!sets) return 0;
+  const Nanos value = ToNanos(wanted.it_value);
+  const Nanos interval = ToNanos(wanted.it_interval);
+  if (cpu_timer == nullptr) {
+    RealTimerOf(thread).Set({ToTimespec(interval), ToTimespec(value)});
+  } else {
+    cpu_timer->deadline =
+        value == 0 || value == kNever ? kNever : process.cpu_time + value;
+    cpu_timer->interval = interval == kNever ? 0 : interval;
   }
   return 0;
 }
@@ -148,6 +205,7 @@ Outcome CreateTimer(Thread& thread) {
     event.sigev_signo = SIGALRM;
     event.sigev_value.sival_int = id;
   }
+  if (IsCpuClock(thread.int_arg(0))) event.sigev_notify = SIGEV_NONE;
   process.timers[id] = {
       thread.int_arg(0),
       MakeTimer(thread.kernel,
@@ -233,14 +291,20 @@ Outcome UseTimerFile(Thread& thread) {
 }  // namespace
 
 void AddTimeCalls(CallTable* table) {
-  table->Handle({SYS_clock_gettime, SYS_clock_getres, SYS_gettimeofday,
-                 SYS_time, SYS_times},
-                ReadClock);
-  table->Handle({SYS_nanosleep, SYS_clock_nanosleep}, Sleep);
+  table->Handle({SYS_clock_getres, SYS_gettimeofday, SYS_time}, ReadClock);
+  table->Handle({SYS_clock_gettime, SYS_times}, ReadClock,
+                Partial("CPU time counts system calls (1 µs) and clock "
+                        "readings (40 ns). Computing takes no time."));
+  table->Handle({SYS_nanosleep}, Sleep);
+  table->Handle({SYS_clock_nanosleep}, Sleep,
+                Partial("Clocks of CPU time are refused. A sleep does not "
+                        "notice if a fault sets the wall clock."));
   table->Handle({SYS_sched_yield}, Yield);
   table->Handle({SYS_alarm}, SetAlarm);
   table->Handle({SYS_setitimer, SYS_getitimer}, UseIntervalTimer);
-  table->Handle({SYS_timer_create}, CreateTimer);
+  table->Handle({SYS_timer_create}, CreateTimer,
+                Partial("A timer on a clock of CPU time sends no signals. "
+                        "Overruns are not counted."));
   table->Handle({SYS_timer_settime, SYS_timer_gettime, SYS_timer_getoverrun,
                  SYS_timer_delete},
                 UseTimer);

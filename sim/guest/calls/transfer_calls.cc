@@ -8,6 +8,7 @@
 #include <cerrno>
 
 #include "sim/guest/calls/calls.h"
+#include "sim/guest/calls/socket.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -84,6 +85,7 @@ Outcome ReadFromDisk(Thread& thread, const OpenFile& file,
   const auto version = std::int64_t(
       Mix64(Mix64(Mix64(mirrored.number) ^ mirrored.changes) ^ position));
   if (call.disk == nullptr) {
+    if (IsMisalignedDirectIo(file, into, position)) return -EINVAL;
     call.disk = thread.kernel.data()->Read(mirrored, position, into.size);
     call.result = version;
   }
@@ -102,7 +104,10 @@ Outcome Read(Thread& thread) {
   if (!file.valid()) return Outcome::Pass();
   const Transfer into = Transfer::Of(thread);
   if (file.simulated != nullptr) {
-    return into.offset ? -ESPIPE : file.simulated->Read(thread, file, into);
+    if (into.offset) return -ESPIPE;
+    Socket* socket = file.As<Socket>();
+    return socket != nullptr ? socket->Receive(thread, file, into)
+                             : file.simulated->Read(thread, file, into);
   }
   if (MayBlock(file.status)) return TransferOnStream(thread, file, into, false);
   if (IsRandomDevice(file.status)) {
@@ -122,10 +127,15 @@ Outcome Read(Thread& thread) {
 
 Outcome WriteToDisk(Thread& thread, const OpenFile& file,
                     const Transfer& from) {
+  const bool appends = (::fcntl(file.copy.get(), F_GETFL) & O_APPEND) != 0;
+  const std::uint64_t position =
+      appends ? std::uint64_t(file.status.st_size) : PositionOf(file, from);
+  const DataFolder* folder = thread.kernel.data();
+  if (folder != nullptr && folder->Find(file.status) != nullptr &&
+      IsMisalignedDirectIo(file, from, position)) {
+    return -EINVAL;
+  }
   return RunOnDisk(thread, [&](DataFolder& data, const TracedCall& call) {
-    const bool appends = (::fcntl(file.copy.get(), F_GETFL) & O_APPEND) != 0;
-    const std::uint64_t position =
-        appends ? call.file->bytes.size() : PositionOf(file, from);
     return data.AdmitWrite(*call.file, position + from.size);
   });
 }
@@ -137,7 +147,10 @@ Outcome Write(Thread& thread) {
   if (!file.valid()) return Outcome::Pass();
   const Transfer from = Transfer::Of(thread);
   if (file.simulated != nullptr) {
-    return from.offset ? -ESPIPE : file.simulated->Write(thread, file, from);
+    if (from.offset) return -ESPIPE;
+    Socket* socket = file.As<Socket>();
+    return socket != nullptr ? socket->Send(thread, file, from)
+                             : file.simulated->Write(thread, file, from);
   }
   if (from.peer != 0 && NamesSocketOfHost(thread, from.peer))
     return -ECONNREFUSED;
@@ -145,6 +158,54 @@ Outcome Write(Thread& thread) {
   const bool sends =
       thread.call.number == SYS_sendto || thread.call.number == SYS_sendmsg;
   return sends ? -ENOTSOCK : WriteToDisk(thread, file, from);
+}
+
+// On a real socket, the call transfers the messages that need no waiting.
+Outcome TransferRealMessages(Thread& thread, OpenFile& file, bool writes) {
+  Arguments arguments = thread.call.arguments;
+  arguments[3] |= MSG_DONTWAIT;
+  arguments[4] = 0;
+  const std::int64_t n = thread.tracee.RunAs(thread.call.number, arguments);
+  if (n != -EAGAIN) return n;
+  thread.tracee.Reenter();
+  return file.Wait(thread, writes ? POLLOUT : POLLIN, thread.int_arg(3));
+}
+
+// sendmmsg and recvmmsg.
+Outcome TransferMessages(Thread& thread) {
+  constexpr std::uint32_t kMaxMessages = 1024;  // UIO_MAXIOV
+  Call& call = thread.call;
+  const bool writes = call.number == SYS_sendmmsg;
+  OpenFile file(thread, thread.int_arg(0));
+  if (file.simulated == nullptr) {
+    return TransferRealMessages(thread, file, writes);
+  }
+  Socket* socket = file.As<Socket>();
+  if (socket == nullptr) return -ENOTSOCK;
+  const std::uint32_t count =
+      std::min(std::uint32_t(thread.arg(2)), kMaxMessages);
+  while (call.items_done < count) {
+    // Linux checks the timeout only after a message, so it ends no wait.
+    const bool is_last_wait = (thread.arg(3) & MSG_WAITFORONE) != 0 ||
+                              (!writes && thread.arg(4) != 0);
+    const std::uint64_t at = thread.arg(1) + call.items_done * sizeof(mmsghdr);
+    const Transfer message = Transfer::OfMessage(
+        thread, at,
+        thread.int_arg(3) |
+            (is_last_wait && call.items_done > 0 ? MSG_DONTWAIT : 0));
+    const Outcome outcome = writes ? socket->Send(thread, file, message)
+                                   : socket->Receive(thread, file, message);
+    if (outcome.blocks() || (outcome.result < 0 && call.items_done == 0)) {
+      return outcome;
+    }
+    if (outcome.result < 0) break;
+    thread.tracee.Write(at + offsetof(mmsghdr, msg_len),
+                        std::uint32_t(outcome.result));
+    ++call.items_done;
+    call.bytes_done = 0;
+    if (writes && std::uint64_t(outcome.result) < message.size) break;
+  }
+  return std::int64_t(call.items_done);
 }
 
 // How many bytes the source has is not known, so ask the disk for one more.
@@ -182,6 +243,17 @@ Outcome SendFile(Thread& thread) {
 
 }  // namespace
 
+bool IsMisalignedDirectIo(const OpenFile& file, const Transfer& transfer,
+                          std::uint64_t position) {
+  constexpr std::uint64_t kSectorBytes = 512;
+  std::uint64_t bits = position;
+  for (const Transfer::Span& span : transfer.spans) {
+    bits |= span.address | span.size;
+  }
+  return bits % kSectorBytes != 0 && transfer.size > 0 &&
+         (::fcntl(file.copy.get(), F_GETFL) & O_DIRECT) != 0;
+}
+
 void AddTransferCalls(CallTable* table) {
   table->Handle({SYS_read, SYS_readv, SYS_pread64, SYS_preadv, SYS_preadv2,
                  SYS_recvfrom, SYS_recvmsg},
@@ -189,10 +261,19 @@ void AddTransferCalls(CallTable* table) {
   table->Handle({SYS_write, SYS_writev, SYS_pwrite64, SYS_pwritev, SYS_pwritev2,
                  SYS_sendto, SYS_sendmsg},
                 Write);
-  table->Handle({SYS_sendfile}, SendFile);
-  table->Handle({SYS_copy_file_range}, CopyToFile);
-  // After EINVAL, programs copy the bytes themselves.
-  table->Handle({SYS_splice}, [](Thread&) { return Outcome(-EINVAL); });
+  table->Handle({SYS_sendmmsg, SYS_recvmmsg}, TransferMessages,
+                Partial("On a Unix socket, or with a timeout, it waits only "
+                        "for the first message."));
+  constexpr Support kBypassesDisk =
+      Partial("Reading the source bypasses the simulated disk.");
+  table->Handle({SYS_sendfile}, SendFile, kBypassesDisk);
+  table->Handle({SYS_copy_file_range}, CopyToFile, kBypassesDisk);
+  table->Handle(
+      {SYS_splice, SYS_tee, SYS_vmsplice},
+      [](Thread& thread) {
+        return thread.Refuse(CallName(thread.call.number), EINVAL);
+      },
+      Refused("After `EINVAL`, programs copy the bytes themselves."));
   table->Pass({SYS_pipe, SYS_pipe2});
 }
 

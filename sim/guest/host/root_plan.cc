@@ -16,6 +16,8 @@ namespace wringer::sim::guest {
 namespace {
 
 constexpr char kHostRoot[] = "/.host";
+constexpr const char* kSystemFolders[] = {"/usr", "/bin",   "/sbin",
+                                          "/lib", "/lib64", "/opt"};
 
 class RootPlanner {
  public:
@@ -24,6 +26,7 @@ class RootPlanner {
   void Add(Kind kind, const std::string& path, std::string from = "") {
     for (std::size_t slash = path.find('/', 1); slash != std::string::npos;
          slash = path.find('/', slash + 1)) {
+      if (!folders_.insert(path.substr(0, slash)).second) continue;
       steps_.push_back({Kind::kFolder, path.substr(0, slash)});
     }
     steps_.push_back({kind, path, std::move(from)});
@@ -31,6 +34,7 @@ class RootPlanner {
   void Mount(Kind kind, const std::string& path, std::string from = "") {
     Add(Kind::kFolder, path);
     steps_.push_back({kind, path, std::move(from)});
+    folders_.clear();  // the mount may hide some
   }
   // Shows a folder of the host, if it exists.
   void Show(const std::string& path) {
@@ -43,14 +47,11 @@ class RootPlanner {
     const std::string target = std::filesystem::read_symlink(path, error);
     error ? Show(path) : Add(Kind::kLink, path, target);
   }
-  void Cover(const std::string& path, std::string text) {
-    Add(Kind::kFile, "/.wringer" + path, std::move(text));
-    steps_.push_back({Kind::kCover, path, "/.wringer" + path});
-  }
   std::vector<RootStep> Take() { return std::move(steps_); }
 
  private:
   std::vector<RootStep> steps_;
+  StringSet folders_;  // for which there is a step
 };
 
 void PlanDevices(RootPlanner* plan) {
@@ -66,35 +67,58 @@ void PlanDevices(RootPlanner* plan) {
   plan->Add(Kind::kLink, "/dev/stderr", "/proc/self/fd/2");
 }
 
-void PlanMachineFacts(RootPlanner* plan) {
+void PlanProc(RootPlanner* plan) {
   using Kind = RootStep::Kind;
   plan->Mount(Kind::kProcfs, kRealProcFolder);
-  // The supervisor adds a link for each process.
-  plan->Mount(Kind::kTmpfs, "/proc", "size=1m");
-  for (const std::string name : {"/self", "/thread-self"}) {
+  // The supervisor adds a link for each further process.
+  plan->Mount(Kind::kTmpfs, "/proc", "size=16m");
+  for (const std::string name : {"/self", "/thread-self", "/1"}) {
     plan->Add(Kind::kLink, "/proc" + name, kRealProcFolder + name);
-  }
-  constexpr std::uint64_t kKibibytes = kGuestMemoryBytes >> 10;
-  plan->Add(
-      Kind::kFile, "/proc/meminfo",
-      absl::StrCat("MemTotal: ", kKibibytes, " kB\nMemFree: ", kKibibytes / 2,
-                   " kB\nMemAvailable: ", kKibibytes / 2, " kB\n"));
-  plan->Add(Kind::kFile, "/proc/sys/net/core/somaxconn", "4096\n");
-  plan->Add(Kind::kFile, "/proc/sys/vm/overcommit_memory", "1\n");
-  for (const std::string name : {"online", "possible", "present"}) {
-    plan->Add(Kind::kFile, "/sys/devices/system/cpu/" + name, "0\n");
   }
 }
 
-void PlanNames(const std::string& hosts, RootPlanner* plan) {
-  plan->Cover("/etc/hosts", hosts);
-  plan->Cover("/etc/nsswitch.conf",
-              "hosts: files\npasswd: files\ngroup: files\nservices: files\n");
-  plan->Cover("/etc/resolv.conf", "");
-  plan->Cover("/etc/hostname", "");
-  plan->Cover("/etc/passwd", absl::StrCat("guest:x:", kGuestUser, ":",
-                                          kGuestUser, "::/tmp:/bin/sh\n"));
-  plan->Cover("/etc/group", absl::StrCat("guest:x:", kGuestUser, ":\n"));
+// Shows each entry of the host's /etc that `files` does not replace.
+void ShowEtcByEntry(const StringMap<std::string>& files, RootPlanner* plan) {
+  using Kind = RootStep::Kind;
+  std::error_code error;
+  StringSet paths;  // sorted, because the order decides the inode numbers
+  for (const auto& entry : std::filesystem::directory_iterator("/etc", error)) {
+    if (!files.contains(entry.path().string())) paths.insert(entry.path());
+  }
+  for (const std::string& path : paths) {
+    const auto status = std::filesystem::symlink_status(path, error);
+    if (std::filesystem::is_regular_file(status)) {
+      plan->Add(Kind::kFile, path);
+      plan->Add(Kind::kBind, path, kHostRoot + path);
+    } else if (std::filesystem::is_directory(status) ||
+               std::filesystem::is_symlink(status)) {
+      plan->ShowSystemFolder(path);
+    }
+  }
+}
+
+// A file can be mounted only over an existing one. If the host lacks a file
+// that guests need, /etc is rebuilt entry by entry, which takes longer.
+void PlanEtc(const StringMap<std::string>& files, RootPlanner* plan) {
+  using Kind = RootStep::Kind;
+  const auto is_on_host = [](const std::string& path) {
+    std::error_code error;
+    return std::filesystem::is_regular_file(
+        std::filesystem::symlink_status(path, error));
+  };
+  const bool covers = is_on_host("/etc/hosts") && is_on_host("/etc/passwd") &&
+                      is_on_host("/etc/group") &&
+                      is_on_host("/etc/nsswitch.conf");
+  covers ? plan->Show("/etc") : ShowEtcByEntry(files, plan);
+  for (const auto& [path, text] : files) {
+    if (!path.starts_with("/etc/")) continue;
+    if (!covers) {
+      plan->Add(Kind::kFile, path, text);
+    } else if (is_on_host(path)) {
+      plan->Add(Kind::kFile, "/.wringer" + path, text);
+      plan->Add(Kind::kBind, path, "/.wringer" + path);
+    }
+  }
 }
 
 bool MakeReadOnly(const char* path, unsigned flags) {
@@ -127,8 +151,16 @@ bool CreateWith(const char* path, const std::string& text) {
 
 }  // namespace
 
+std::vector<std::string> VisibleFolders(
+    const std::vector<std::string>& host_folders) {
+  std::vector<std::string> folders = host_folders;
+  for (const char* path : kSystemFolders) folders.emplace_back(path);
+  folders.emplace_back("/etc");
+  return folders;
+}
+
 std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_folders,
-                               const std::string& hosts,
+                               const StringMap<std::string>& files,
                                const std::string& data_folder) {
   using Kind = RootStep::Kind;
   RootPlanner plan;
@@ -139,14 +171,14 @@ std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_folders,
   }
   plan.Add(Kind::kLink, "/var/tmp", "/tmp");
   plan.Add(Kind::kLink, "/var/run", "/run");
-  for (const char* path :
-       {"/usr", "/bin", "/sbin", "/lib", "/lib64", "/etc", "/opt"}) {
-    plan.ShowSystemFolder(path);
-  }
+  for (const char* path : kSystemFolders) plan.ShowSystemFolder(path);
+  PlanEtc(files, &plan);
   for (const std::string& path : host_folders) plan.Show(path);
   PlanDevices(&plan);
-  PlanMachineFacts(&plan);
-  PlanNames(hosts, &plan);
+  PlanProc(&plan);
+  for (const auto& [path, text] : files) {
+    if (!path.starts_with("/etc/")) plan.Add(Kind::kFile, path, text);
+  }
   plan.Add(Kind::kSeal, kHostRoot);
   return plan.Take();
 }
@@ -167,8 +199,6 @@ bool CarryOut(const RootStep& step) {
       return ::mount("none", path, "tmpfs", MS_NOATIME, from) == 0;
     case RootStep::Kind::kBind:
       return BindReadOnly(from, path);
-    case RootStep::Kind::kCover:
-      return BindReadOnly(from, path) || errno == ENOENT;
     case RootStep::Kind::kProcfs:
       return ::mount("proc", path, "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
                      "subset=pid") == 0;

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/slice.h"
+
 namespace wringer::sim::guest {
 
 // A folder that the supervisor and the guests of a node can both write.
@@ -27,7 +29,6 @@ struct RootStep {
     kLink,   // to `from`
     kTmpfs,  // with the options `from`
     kBind,   // `from`, read-only
-    kCover,  // like kBind, but only if `path` exists
     kProcfs,
     kSeal,  // unmounts the host's root at `path`, and makes ours read-only
   };
@@ -36,9 +37,15 @@ struct RootStep {
   std::string from{};
 };
 
-// `host_folders` are absolute. `hosts` is the text of /etc/hosts.
+// The directories of the host that guests see: the system's, and
+// `host_folders`.
+std::vector<std::string> VisibleFolders(
+    const std::vector<std::string>& host_folders);
+
+// `host_folders` are absolute. `files` has the texts of read-only files, by
+// absolute path. Those in /etc replace the host's.
 std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_folders,
-                               const std::string& hosts,
+                               const StringMap<std::string>& files,
                                const std::string& data_folder);
 
 // Async-signal-safe. Returns false and sets errno on failure. REQUIRES: the

@@ -16,6 +16,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
@@ -42,10 +43,10 @@ constexpr char kPtraceRemedy[] =
 constexpr char kKernelRemedy[] =
     "Guests need Linux 5.12 or later, with seccomp";
 
-absl::Status Refusal(Slice action, int error, const char* remedy) {
+absl::Status StartError(Slice action, int error, const char* remedy) {
   return absl::FailedPreconditionError(
-      absl::StrCat("cannot ", action, ": ", std::strerror(error), ". ",
-                   error == ENOSYS ? kKernelRemedy : remedy));
+      absl::StrCat("cannot ", action, ": ", std::strerror(error),
+                   "\n  = help: ", error == ENOSYS ? kKernelRemedy : remedy));
 }
 
 // What process 1 tells the supervisor if it cannot start.
@@ -73,11 +74,27 @@ void ForgetSupervisor() {
   ::signal(SIGCHLD, SIG_IGN);
 }
 
+// Makes the next process id of the caller's namespace `last` + 1. The sysctl
+// needs CONFIG_CHECKPOINT_RESTORE; without it, the ids are used up one by one.
+void SkipProcessIds(int last) {
+  if (last <= 1) return;
+  char text[16];
+  const auto size = std::to_chars(text, text + sizeof text, last).ptr - text;
+  const Descriptor file(::open("/proc/sys/kernel/ns_last_pid", O_WRONLY));
+  if (::write(file.get(), text, std::size_t(size)) == size) return;
+  for (long id = 0; id >= 0 && id < last;) {
+    id = ::syscall(SYS_clone, CLONE_UNTRACED, 0, 0, 0, 0);
+    if (id == 0) ::_exit(0);
+    ::waitpid(pid_t(id), nullptr, __WALL);
+  }
+}
+
 // Process 1, until its execve. `channel` leads to the supervisor.
 [[noreturn]] void BecomeInit(const SandboxPlan& plan, int channel) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   char go = 0;
   if (::read(channel, &go, 1) != 1) ::_exit(1);
+  SkipProcessIds(plan.last_pid);
   ::umask(022);
   StartFailure failure;
   while (failure.step < plan.root.size() && CarryOut(plan.root[failure.step])) {
@@ -108,16 +125,16 @@ absl::Status MapUser(pid_t init) {
       put("gid_map", absl::StrCat(kGuestUser, " ", ::getegid(), " 1"))) {
     return absl::OkStatus();
   }
-  return Refusal("map the user of the guests", errno, kNamespaceRemedy);
+  return StartError("map the user of the guests", errno, kNamespaceRemedy);
 }
 
 absl::Status WhyInitEnded(const SandboxPlan& plan, const Descriptor& channel) {
   StartFailure failure{plan.root.size(), ESRCH};
   ::recv(channel.get(), &failure, sizeof failure, MSG_DONTWAIT);
   if (failure.step == plan.root.size()) {
-    return Refusal("start a traced process", failure.error, kKernelRemedy);
+    return StartError("start a traced process", failure.error, kKernelRemedy);
   }
-  return Refusal(
+  return StartError(
       absl::StrCat("make ", plan.root[failure.step].path, " for the guests"),
       failure.error, kNamespaceRemedy);
 }
@@ -126,21 +143,21 @@ absl::Status WhyInitEnded(const SandboxPlan& plan, const Descriptor& channel) {
 absl::StatusOr<Tracee> ForkInit(const SandboxPlan& plan) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-    return Refusal("make a socket", errno, "Raise `ulimit -n`");
+    return StartError("make a socket", errno, "Raise `ulimit -n`");
   }
   const Descriptor channel(ends[0]);
   const Descriptor other_end(ends[1]);
   constexpr long kFlags = CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS |
                           CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC | SIGCHLD;
   const pid_t id = pid_t(::syscall(SYS_clone, kFlags, 0, 0, 0, 0));
-  if (id < 0) return Refusal("make namespaces", errno, kNamespaceRemedy);
+  if (id < 0) return StartError("make namespaces", errno, kNamespaceRemedy);
   if (id == 0) {
     ::close(channel.get());
     BecomeInit(plan, other_end.get());
   }
   absl::Status status = MapUser(id);
   if (status.ok() && !Tracee::Seize(id)) {
-    status = Refusal("trace a child", errno, kPtraceRemedy);
+    status = StartError("trace a child", errno, kPtraceRemedy);
   }
   if (!status.ok()) {
     ::kill(id, SIGKILL);
@@ -217,14 +234,15 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Start(
 
 absl::Status Sandbox::Furnish(const SandboxPlan& plan) {
   if (const std::int64_t result = init_.RunExec({}); result != 0) {
-    return Refusal("execute /bin/sh", int(-result), "Install a shell");
+    return StartError("execute /bin/sh", int(-result), "Install a shell");
   }
   WR_RETURN_IF_ERROR(WriteText(HostPath(kSharedFile), MakeSharedImage()));
   const Descriptor file(
       ::open(HostPath(kSharedFile).c_str(), O_RDWR | O_CLOEXEC));
   void* const shared = ::mmap(nullptr, kSharedBytes, PROT_READ | PROT_WRITE,
                               MAP_SHARED, file.get(), 0);
-  if (shared == MAP_FAILED) return Refusal("map a file", errno, kKernelRemedy);
+  if (shared == MAP_FAILED)
+    return StartError("map a file", errno, kKernelRemedy);
   shared_ = static_cast<char*>(shared);
   page_ = static_cast<SharedPage*>(static_cast<void*>(shared_ + kVdsoBytes));
   PrepareProgram(init_, "");
@@ -235,7 +253,7 @@ absl::Status Sandbox::Furnish(const SandboxPlan& plan) {
       ::bind(hub_.get(), reinterpret_cast<const sockaddr*>(&kHubAddress),
              sizeof kHubAddress) != 0 ||
       ::listen(hub_.get(), 1) != 0) {
-    return Refusal("copy a socket of a child", errno, kPtraceRemedy);
+    return StartError("copy a socket of a child", errno, kPtraceRemedy);
   }
   CallIn(init_, SYS_close, {std::uint64_t(hub)});
 
@@ -247,7 +265,7 @@ absl::Status Sandbox::Furnish(const SandboxPlan& plan) {
   mounts.push_back(kRealProcFolder);
   for (const std::string& path : mounts) {
     const std::optional<struct stat> folder = Stat(path);
-    if (!folder) return Refusal("look at " + path, errno, kNamespaceRemedy);
+    if (!folder) return StartError("look at " + path, errno, kNamespaceRemedy);
     devices_.push_back(folder->st_dev);
   }
   procfs_ = devices_.back();
@@ -295,7 +313,7 @@ void Sandbox::PrepareProgram(Tracee& tracee, Slice random_bytes) {
 absl::StatusOr<Sandbox::Shell> Sandbox::StartShell(
     const std::string& command, const std::vector<std::string>& environment) {
   if (const std::int64_t result = CallIn(init_, SYS_fork, {}); result < 0) {
-    return Refusal("start a process", int(-result), "Raise `ulimit -u`");
+    return StartError("start a process", int(-result), "Raise `ulimit -u`");
   }
   Shell shell{Tracee(init_.child())};
   Tracee& tracee = shell.tracee;
@@ -310,7 +328,7 @@ absl::StatusOr<Sandbox::Shell> Sandbox::StartShell(
   if (!shell.errors.valid()) {
     ::kill(tracee.id(), SIGKILL);
     tracee.Reap();
-    return Refusal("make pipes", EMFILE, "Raise `ulimit -n`");
+    return StartError("make pipes", EMFILE, "Raise `ulimit -n`");
   }
   CallIn(tracee, SYS_setsid, {});
   std::memset(page_->scratch, 0, sizeof page_->scratch);  // SIG_DFL

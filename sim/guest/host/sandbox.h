@@ -29,6 +29,7 @@ struct SandboxPlan {
   std::string working_folder{};
   std::vector<RootStep> root{};
   std::vector<sock_filter> filter{};  // it must trap execve
+  int last_pid = 1;  // the first command gets the process id after this one
 };
 
 // A copy of descriptor `number` of the process `pidfd`; invalid if there is no

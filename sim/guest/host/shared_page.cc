@@ -19,17 +19,23 @@ wringer_vdso_code:
   ud2
 
 # Reads clock %edi into %rax (seconds) and %rdx (nanoseconds), and sets the
-# carry flag if no readings are left. Clocks 0, 5 and 11 show the wall time.
+# carry flag if the supervisor must do it: no readings are left, or the clock is
+# one of CPU time (2, 3 or negative) or invalid (10, or above 11). Clocks 0, 5,
+# 8 and 11 show the wall time.
 .Lwr_read:
+  mov $11, %ecx
+  cmp %edi, %ecx
+  jb 3f
+  mov $0x40c, %ecx
+  bt %edi, %ecx
+  jc 3f
   lea .Lwr_code+2048(%rip), %r8
   cmpq $1, 16(%r8)
   jb 3f
   decq 16(%r8)
   addq $40, (%r8)
   mov (%r8), %rax
-  cmp $11, %edi
-  ja 2f
-  mov $0x821, %ecx
+  mov $0x921, %ecx
   bt %edi, %ecx
   jnc 2f
   add 8(%r8), %rax

@@ -1,5 +1,6 @@
 #include "sim/guest/host/tracee.h"
 
+#include <elf.h>
 #include <linux/limits.h>
 #include <sched.h>
 #include <sys/ptrace.h>
@@ -8,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstdlib>
@@ -179,9 +181,38 @@ Tracee::Stop Tracee::Interrupt() {
   return stop_;
 }
 
+void Tracee::PassBreakpoint() {
+  constexpr std::uint64_t kResumeFlag = 1 << 16;
+  if ((registers_.eflags & kResumeFlag) != 0) return;
+  registers_.eflags |= kResumeFlag;
+  SetRegisters(registers_);
+}
+
 Tracee::Stop Tracee::Step() {
+  PassBreakpoint();
   Resume(PTRACE_SINGLESTEP);
   return AwaitStop();
+}
+
+Tracee::Stop Tracee::ContinueWithoutCalls() {
+  PassBreakpoint();
+  Resume(PTRACE_SYSCALL);
+  return Await();
+}
+
+void Tracee::PostponeCall() {
+  LoadRegisters();
+  RunAs(SYS_getpid, {});
+  Prepare(registers_.rip - kSyscallBytes, call(), arguments());
+}
+
+bool Tracee::SetBreakpoint(std::uint64_t address) {
+  const auto set = [this](std::size_t number, std::uint64_t value) {
+    return Ptrace(PTRACE_POKEUSER, id_,
+                  offsetof(struct user, u_debugreg) + 8 * number, value) == 0;
+  };
+  // Register 7 enables register 0 as an instruction breakpoint.
+  return address == 0 ? set(7, 0) : set(0, address) && set(7, 1);
 }
 
 siginfo_t Tracee::SignalInfo() const {
@@ -313,6 +344,20 @@ void Tracee::LoadRegisters() { Ptrace(PTRACE_GETREGS, id_, 0L, &registers_); }
 void Tracee::SetRegisters(const user_regs_struct& registers) {
   registers_ = registers;
   Ptrace(PTRACE_SETREGS, id_, 0L, &registers_);
+}
+
+std::string Tracee::VectorRegisters() const {
+  std::string area(16 << 10, '\0');  // the layout of XSAVE
+  iovec buffer{area.data(), area.size()};
+  if (Ptrace(PTRACE_GETREGSET, id_, long{NT_X86_XSTATE}, &buffer) != 0) {
+    Ptrace(PTRACE_GETREGSET, id_, long{NT_PRFPREG}, &buffer);
+  }
+  // Context switches change the address of the last x87 instruction, and the
+  // header that says which parts are in use.
+  std::fill(area.begin() + 6, area.begin() + 24, '\0');
+  std::fill(area.begin() + 416, area.begin() + 576, '\0');
+  area.resize(buffer.iov_len);
+  return area;
 }
 
 SignalSet Tracee::SignalMask() const {

@@ -88,6 +88,15 @@ class Tracee {
   Stop Interrupt();
   // Executes one instruction. The stop is then kSignal with SIGTRAP.
   Stop Step();
+  // Like Continue, but stops with kExit before any system call, even one that
+  // the filter does not trap. PostponeCall must follow such a stop.
+  Stop ContinueWithoutCalls();
+  // Skips the call, and lets the thread make it again when it is resumed.
+  void PostponeCall();
+  // Sets the hardware breakpoint, or removes it if `address` is 0. It stops the
+  // thread with SIGTRAP. Step and ContinueWithoutCalls execute the instruction
+  // at which they start, even if it has the breakpoint.
+  bool SetBreakpoint(std::uint64_t address);
   int signal() const { return signal_; }
   siginfo_t SignalInfo() const;
   void SetSignalInfo(const siginfo_t& info);
@@ -130,6 +139,8 @@ class Tracee {
   const user_regs_struct& registers() const { return registers_; }
   void SetRegisters(const user_regs_struct& registers);
   void LoadRegisters();
+  // The floating-point and vector registers, in a form that can be compared.
+  std::string VectorRegisters() const;
   SignalSet SignalMask() const;
   void SetSignalMask(SignalSet mask);
   ThreadStatus Status() const;
@@ -159,6 +170,7 @@ class Tracee {
  private:
   Stop Resume(int request, int signal = 0);
   Stop AwaitStop();
+  void PassBreakpoint();
   // Takes the thread's next stop, if it has one.
   bool Collect();
   void KillIfAsleep();

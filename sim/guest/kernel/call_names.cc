@@ -81,6 +81,15 @@ std::vector<std::string> NamesByNumber() {
 
 }  // namespace
 
+std::vector<long> KnownCalls() {
+  const std::vector<std::string> names = NamesByNumber();
+  std::vector<long> numbers;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (!names[i].empty()) numbers.push_back(long(i));
+  }
+  return numbers;
+}
+
 const char* CallName(long number) {
   static const std::vector<std::string> names = NamesByNumber();
   const auto index = std::size_t(number);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "engine/base/check.h"
+#include "sim/guest/kernel/thread.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -24,31 +25,52 @@ sock_filter FilterSkipUnless(std::uint32_t value, std::size_t instructions) {
 
 }  // namespace
 
-CallTable::Row& CallTable::Add(long number) {
+CallTable::Row& CallTable::Add(long number, Support support) {
   Row& row = rows_[std::size_t(number)];
-  WR_CHECK_MSG(row.handler == nullptr && !row.free, CallName(number));
+  WR_CHECK_MSG(!row.support, CallName(number));
+  row.support = support;
   return row;
 }
 
 void CallTable::LeaveFree(std::initializer_list<long> numbers) {
-  for (const long number : numbers) Add(number).free = true;
+  for (const long number : numbers) Add(number, {}).free = true;
 }
 
-void CallTable::Handle(std::initializer_list<long> numbers, Handler handler) {
-  for (const long number : numbers) Add(number).handler = handler;
+void CallTable::Handle(std::initializer_list<long> numbers, Handler handler,
+                       Support support) {
+  for (const long number : numbers) Add(number, support).handler = handler;
 }
 
 void CallTable::HandleIf(long number, std::vector<Condition> conditions,
-                         Handler handler) {
-  Add(number) = {handler, true, std::move(conditions)};
+                         Handler handler, Support support) {
+  Add(number, support) = {handler, true, std::move(conditions), support};
 }
 
-void CallTable::Pass(std::initializer_list<long> numbers) {
-  Handle(numbers, [](Thread&) { return Outcome::Pass(); });
+void CallTable::Pass(std::initializer_list<long> numbers, Support support) {
+  Handle(numbers, [](Thread&) { return Outcome::Pass(); }, support);
 }
 
-void CallTable::Refuse(std::initializer_list<long> numbers) {
-  Handle(numbers, [](Thread&) { return Outcome(-ENOSYS); });
+void CallTable::Ignore(std::initializer_list<long> numbers,
+                       const char* reason) {
+  Handle(numbers, [](Thread&) { return Outcome(0); }, Ignored(reason));
+}
+
+void CallTable::Refuse(std::initializer_list<long> numbers,
+                       const char* reason) {
+  const Handler refuse = [](Thread& thread) {
+    return thread.Refuse(CallName(thread.call.number), ENOSYS);
+  };
+  Handle(numbers, refuse, Refused(reason));
+}
+
+void CallTable::MarkUnsupported(std::initializer_list<long> numbers,
+                                const char* reason) {
+  Handle(numbers, nullptr, {Support::Level::kUnsupported, reason});
+}
+
+std::optional<Support> CallTable::SupportOf(long number) const {
+  const auto index = std::size_t(number);
+  return index < rows_.size() ? rows_[index].support : std::nullopt;
 }
 
 bool CallTable::IsFree(long number, const Arguments& arguments) const {

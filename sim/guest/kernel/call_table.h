@@ -1,5 +1,5 @@
-// How each system call is treated. sim/guest/calls fills the table, and the
-// seccomp filter is derived from it.
+// How each system call is treated. sim/guest/calls fills the table. The seccomp
+// filter and the compatibility page are both derived from it.
 #ifndef WR_SIM_GUEST_KERNEL_CALL_TABLE_H_
 #define WR_SIM_GUEST_KERNEL_CALL_TABLE_H_
 
@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,31 @@ struct Outcome {
 
 // "openat".
 const char* CallName(long number);
+// The numbers of all x86-64 system calls that CallName knows, ascending.
+std::vector<long> KnownCalls();
+
+// How closely a system call, socket option, message flag or ioctl matches
+// Linux. Every level except kSupported needs a note.
+struct Support {
+  enum class Level : std::uint8_t {
+    kSupported,    // behaves as it does for an unprivileged user on Linux
+    kPartial,      // works, except as the note says
+    kIgnored,      // succeeds without an effect
+    kRefused,      // fails and is recorded; the run still gets a verdict
+    kUnsupported,  // fails and is recorded; the run gets no verdict
+  };
+  Level level = Level::kSupported;
+  const char* note = "";
+};
+constexpr Support Partial(const char* note) {
+  return {Support::Level::kPartial, note};
+}
+constexpr Support Ignored(const char* reason) {
+  return {Support::Level::kIgnored, reason};
+}
+constexpr Support Refused(const char* reason) {
+  return {Support::Level::kRefused, reason};
+}
 
 class CallTable {
  public:
@@ -51,18 +77,36 @@ class CallTable {
     std::uint32_t equals = 0;
   };
 
+  // A value of a system call's argument that has its own row on the
+  // compatibility page, such as a socket option.
+  struct Feature {
+    enum class Kind : std::uint8_t { kSocketOption, kMessageFlag, kIoctl };
+    Kind kind = Kind::kSocketOption;
+    const char* name = "";
+    Support support{};
+  };
+
   // These calls never stop the guest, except in an audit.
   void LeaveFree(std::initializer_list<long> numbers);
-  void Handle(std::initializer_list<long> numbers, Handler handler);
+  void Handle(std::initializer_list<long> numbers, Handler handler,
+              Support support = {});
   // The call is free unless one of the conditions holds.
-  void HandleIf(long number, std::vector<Condition> conditions,
-                Handler handler);
+  void HandleIf(long number, std::vector<Condition> conditions, Handler handler,
+                Support support = {});
   // Trapped, so that they cost time and can end a turn, but real.
-  void Pass(std::initializer_list<long> numbers);
-  // They fail with ENOSYS, as on an older kernel. Programs have a fallback for
-  // them, so they are not reported as unsupported.
-  void Refuse(std::initializer_list<long> numbers);
+  void Pass(std::initializer_list<long> numbers, Support support = {});
+  // These calls return 0 and do nothing.
+  void Ignore(std::initializer_list<long> numbers, const char* reason);
+  // These calls fail with ENOSYS, as on a kernel that was built without them.
+  void Refuse(std::initializer_list<long> numbers, const char* reason);
+  // These calls fail with ENOSYS too. Programs do not expect that, so a run
+  // that uses one gets no verdict. The same holds for a call without a row.
+  void MarkUnsupported(std::initializer_list<long> numbers, const char* reason);
+  void AddFeature(const Feature& feature) { features_.push_back(feature); }
 
+  // Returns nothing if the call has no row.
+  std::optional<Support> SupportOf(long number) const;
+  const std::vector<Feature>& features() const { return features_; }
   bool IsFree(long number, const Arguments& arguments) const;
   // Null for an unsupported call.
   Handler HandlerOf(long number) const;
@@ -77,11 +121,16 @@ class CallTable {
     Handler handler = nullptr;
     bool free = false;
     std::vector<Condition> trap_if;
+    std::optional<Support> support;
   };
-  Row& Add(long number);
+  Row& Add(long number, Support support);
 
   std::array<Row, 512> rows_;
+  std::vector<Feature> features_;
 };
+
+// Renders the table as Markdown. sim/guest/compatibility.md has the result.
+std::string CompatibilityPage(const CallTable& table);
 
 }  // namespace wringer::sim::guest
 

@@ -36,7 +36,7 @@ Nanos GuestClock::Monotonic() {
 
 Nanos GuestClock::OffsetOf(int clock) const {
   const bool wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ||
-                    clock == CLOCK_TAI;
+                    clock == CLOCK_REALTIME_ALARM || clock == CLOCK_TAI;
   return wall ? runtime_->Wall() - runtime_->Monotonic() : 0;
 }
 
@@ -46,13 +46,13 @@ void GuestClock::Publish() {
   page_->readings_left = kReadingsPerCall;
 }
 
-void GuestClock::Collect() {
+Nanos GuestClock::Collect() {
   // A guest can write to the page, so do not trust it.
   const std::int64_t left =
       std::clamp<std::int64_t>(page_->readings_left, 0, kReadingsPerCall);
   const Nanos used = (kReadingsPerCall - left) * kClockReadingCost;
   latest_ += used;
-  runtime_->Charge(used);
+  return used;
 }
 
 Nanos GuestClock::ReadForGuest() {

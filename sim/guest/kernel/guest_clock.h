@@ -29,8 +29,7 @@ class GuestClock {
       : runtime_(runtime), page_(page) {}
 
   Nanos Monotonic();
-  // `clock` is CLOCK_REALTIME or the like. Clocks of CPU time show the
-  // monotonic time.
+  // `clock` is CLOCK_REALTIME or the like, but not a clock of CPU time.
   Nanos Read(int clock) { return Monotonic() + OffsetOf(clock); }
   // When the monotonic clock will show what `clock` shows at `time`, unless a
   // fault sets the wall clock.
@@ -39,9 +38,9 @@ class GuestClock {
   }
 
   // Publish comes before a guest's code runs, and Collect afterwards. It
-  // charges the readings that the guest has made.
+  // returns the CPU time of the guest's readings, which the caller must charge.
   void Publish();
-  void Collect();
+  Nanos Collect();
   // Between them: one more reading, for rdtsc.
   Nanos ReadForGuest();
   bool HasReadingsLeft() const { return page_->readings_left > 0; }

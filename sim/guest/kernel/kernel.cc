@@ -2,11 +2,12 @@
 
 namespace wringer::sim::guest {
 
-Kernel::Kernel(RunState* run, NetworkStack* network,
+Kernel::Kernel(RunState* run, NetworkStack* network, StartLog* log,
                std::unique_ptr<Sandbox> sandbox,
                std::unique_ptr<DataFolder> data, std::uint64_t key)
     : run_(*run),
       network_(*network),
+      log_(*log),
       sandbox_(std::move(sandbox)),
       data_(std::move(data)),
       clock_(network->runtime(), &sandbox_->page()),

@@ -20,6 +20,7 @@
 #include "sim/guest/guests.h"
 #include "sim/guest/host/random_device.h"
 #include "sim/guest/host/sandbox.h"
+#include "sim/guest/kernel/start_log.h"
 #include "sim/guest/kernel/thread.h"
 #include "sim/guest/kernel/virtual_file.h"
 #include "sim/guest/net/network_stack.h"
@@ -44,10 +45,11 @@ struct RunState {
 
 class Kernel {
  public:
-  // `data` may be null. `key` is that of all random draws. `run` and `network`
-  // must outlive the kernel.
-  Kernel(RunState* run, NetworkStack* network, std::unique_ptr<Sandbox> sandbox,
-         std::unique_ptr<DataFolder> data, std::uint64_t key);
+  // `data` may be null. `key` seeds all random choices. `run`, `network` and
+  // `log` must outlive the kernel.
+  Kernel(RunState* run, NetworkStack* network, StartLog* log,
+         std::unique_ptr<Sandbox> sandbox, std::unique_ptr<DataFolder> data,
+         std::uint64_t key);
   // Kills all processes, and closes their sockets.
   ~Kernel();
   Kernel(const Kernel&) = delete;
@@ -67,11 +69,13 @@ class Kernel {
   RunState& run() const { return run_; }
   NodeRuntime* runtime() const { return network_.runtime(); }
   NetworkStack& network() const { return network_; }
+  StartLog& log() const { return log_; }
   Sandbox& sandbox() const { return *sandbox_; }
   DataFolder* data() const { return data_.get(); }
   GuestClock& clocks() { return clock_; }
   VirtualFiles& files() { return files_; }
   Nanos started_at() const { return started_at_; }  // on the wall clock
+  Nanos cpu_time() const { return cpu_time_; }      // of all processes
   std::string RandomBytes(std::size_t n);
   // A number for a file that is the same in every run.
   std::uint64_t InodeNumber(const FileKey& key);
@@ -89,6 +93,8 @@ class Kernel {
   const std::vector<std::unique_ptr<Process>>& processes() const {
     return processes_;
   }
+  // The id of the latest process or thread; 0 if there was none.
+  int last_pid() const { return last_pid_; }
   Thread& AddProcess(const Tracee& tracee, Process* parent);
   Thread& AddThread(const Tracee& tracee, Process& process);
   // Forgets a thread whose real thread is gone. The object stays valid until
@@ -102,6 +108,9 @@ class Kernel {
   // Wakes up to `most` waiters on `address`, and returns their number.
   int WakeFutex(const Process& process, std::uint64_t address, bool shared,
                 int most, std::uint32_t bits = ~0u);
+  // Call it after a thread has ended. The real kernel marks the robust mutexes
+  // that the thread held, but does not know their waiters.
+  void WakeWaitersOfDeadOwners();
 
  private:
   struct Input {
@@ -114,6 +123,8 @@ class Kernel {
   void TakeTurn();
   void Settle();
   void RunThread(Thread& thread);
+  // Charges CPU time to the node, the thread and its process.
+  void Charge(Thread& thread, Nanos cost);
   // Both return false if the thread's turn is over.
   bool Serve(Thread& thread);
   bool Advance(Thread& thread);
@@ -126,6 +137,7 @@ class Kernel {
 
   RunState& run_;
   NetworkStack& network_;
+  StartLog& log_;
   const std::unique_ptr<Sandbox> sandbox_;
   std::unique_ptr<DataFolder> data_;
   GuestClock clock_;
@@ -140,6 +152,8 @@ class Kernel {
   std::vector<Thread*> runnable_;
   std::vector<std::unique_ptr<Process>> ended_processes_;
   std::vector<std::unique_ptr<Thread>> ended_threads_;
+  Nanos cpu_time_ = 0;
+  int last_pid_ = 0;
   EventId turn_;
   bool in_turn_ = false;
   bool paused_ = false;

@@ -1,5 +1,6 @@
 // The beginning and end of threads and processes, and waking for signals and
 // futexes.
+#include <linux/futex.h>
 #include <signal.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -50,6 +51,7 @@ Thread& Kernel::AddProcess(const Tracee& tracee, Process* parent) {
   process.host_id = tracee.id();
   process.pidfd = OpenProcess(tracee.id());
   process.parent = parent;
+  process.started_at = clock_.Monotonic();
   if (parent != nullptr) {
     process.program = parent->program;
     process.segv_action = parent->segv_action;
@@ -67,6 +69,7 @@ Thread& Kernel::AddThread(const Tracee& tracee, Process& process) {
   Thread& thread = *process.threads.emplace_back(
       std::make_unique<Thread>(this, &process, tracee));
   thread.may_have_signal = process.threads.front()->may_have_signal;
+  last_pid_ = thread.id;
   runnable_.push_back(&thread);
   ScheduleTurn();
   return thread;
@@ -98,6 +101,11 @@ void Kernel::Bury(Process& process) {
   ::unlink(ProcEntryOf(*sandbox_, process).c_str());
   process.real_timer.reset();
   process.timers.clear();
+  process.aio_contexts.clear();
+  if (process.parent != nullptr) {
+    process.parent->children_cpu_time +=
+        process.cpu_time + process.children_cpu_time;
+  }
   MoveOwner(&process, &processes_, &ended_processes_);
   if (stopping_) return;
   if (WIFSIGNALED(status) && WTERMSIG(status) == SIGSYS) {
@@ -125,15 +133,10 @@ void Kernel::TellOfEnd(Process& process) {
   if (process.vfork_parent != nullptr) Wake(*process.vfork_parent);
   if (process.parent != nullptr) NoteSignal(*process.parent);
   WakeAll(Change::kUnlock);
+  WakeWaitersOfDeadOwners();
   std::vector<Process*> orphans;
   for (const auto& other : processes_) {
     if (other->parent == &process) orphans.push_back(other.get());
-    // The real kernel may have marked a robust mutex as abandoned.
-    for (const auto& thread : other->threads) {
-      if (!thread->call.futex || !thread->call.futex->shared) continue;
-      thread->call.futex->woken = true;
-      Wake(*thread);
-    }
   }
   for (Process* orphan : orphans) orphan->parent = nullptr;
   for (Process* orphan : orphans) Signal(*orphan, orphan->parent_death_signal);
@@ -166,6 +169,19 @@ void Kernel::NoteSignal(Process& process, int thread_id) {
   }
   files_.NoteSignal(process);
   ScheduleTurn();
+}
+
+void Kernel::WakeWaitersOfDeadOwners() {
+  for (const auto& process : processes_) {
+    for (const auto& thread : process->threads) {
+      auto& wait = thread->call.futex;
+      if (!wait || !wait->shared) continue;
+      const auto word = thread->tracee.Read<std::uint32_t>(wait->address);
+      if ((word & FUTEX_OWNER_DIED) == 0) continue;
+      wait->woken = true;
+      Wake(*thread);
+    }
+  }
 }
 
 int Kernel::WakeFutex(const Process& process, std::uint64_t address,

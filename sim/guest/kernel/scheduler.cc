@@ -1,9 +1,11 @@
 // Turns: which thread runs, and what happens between two of its system calls.
 #include <poll.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "sim/guest/host/spin_probe.h"
 #include "sim/guest/kernel/kernel.h"
 #include "sim/guest/kernel/signal_delivery.h"
@@ -13,7 +15,9 @@ namespace {
 
 constexpr Nanos kCallCost = kMicrosecond;
 constexpr std::uint64_t kCallsPerTurn = 16;  // on average
-constexpr Nanos kSpinSleep = kMillisecond;
+// A waiting loop sleeps for the first time, then twice as long, and so on.
+constexpr Nanos kFirstSpinSleep = kMillisecond;
+constexpr Nanos kLongestSpinSleep = 64 * kMillisecond;
 
 }  // namespace
 
@@ -100,6 +104,7 @@ void Kernel::Settle() {
 void Kernel::RunThread(Thread& thread) {
   while ((!thread.in_call || Serve(thread)) && Advance(thread)) {
     thread.in_call = true;
+    thread.spin_sleep = 0;
     ++run_.stats.calls;
     run_.audit.Add(std::uint64_t(runtime()->busy_until()));
     run_.audit.Add(std::uint64_t{runtime()->id().value()} << 48 |
@@ -112,8 +117,22 @@ void Kernel::RunThread(Thread& thread) {
   }
 }
 
+void Kernel::Charge(Thread& thread, Nanos cost) {
+  runtime()->Charge(cost);
+  cpu_time_ += cost;
+  thread.cpu_time += cost;
+  Process& process = thread.process;
+  process.cpu_time += cost;
+  for (Process::CpuTimer& timer : process.cpu_timers) {
+    if (process.cpu_time < timer.deadline) continue;
+    timer.deadline =
+        timer.interval == 0 ? kNever : process.cpu_time + timer.interval;
+    Signal(process, timer.signal);
+  }
+}
+
 bool Kernel::Serve(Thread& thread) {
-  runtime()->Charge(kCallCost);
+  Charge(thread, kCallCost);
   const long number = thread.call.number;
   const CallTable::Handler handler = run_.calls.HandlerOf(number);
   const Outcome outcome = handler != nullptr
@@ -140,7 +159,7 @@ bool Kernel::Serve(Thread& thread) {
 bool Kernel::Advance(Thread& thread) {
   using Stop = Tracee::Stop;
   Tracee& tracee = thread.tracee;
-  SpinWatch watch(run_.compute_limit);
+  SpinWatch watch(run_.compute_limit, &thread.spin_effort);
   clock_.Publish();
   tracee.Continue();
   while (!tracee.ended()) {
@@ -148,12 +167,20 @@ bool Kernel::Advance(Thread& thread) {
       const SpinWatch::Finding finding = watch.Look(tracee);
       if (finding == SpinWatch::Finding::kSpins) {
         ++run_.stats.spin_loops;
-        clock_.Collect();
-        Block(thread, clock_.Monotonic() + kSpinSleep);
+        Charge(thread, clock_.Collect());
+        thread.spin_sleep = std::clamp(2 * thread.spin_sleep, kFirstSpinSleep,
+                                       kLongestSpinSleep);
+        thread.call.interruptible = true;
+        Block(thread, clock_.Monotonic() + thread.spin_sleep);
         return false;
       }
       if (finding == SpinWatch::Finding::kEndless) {
-        Report(thread.process, "a long computation without a system call");
+        tracee.Interrupt();
+        tracee.LoadRegisters();
+        Report(thread.process,
+               absl::StrCat("a loop without system calls that cannot be "
+                            "preempted (",
+                            DescribeThread(thread), ")"));
         Signal(thread.process, SIGKILL);
       }
     } else if (tracee.stop() == Stop::kEntry) {
@@ -168,12 +195,12 @@ bool Kernel::Advance(Thread& thread) {
     } else if (clock_.HasReadingsLeft()) {
       tracee.Continue();
     } else {
-      clock_.Collect();
+      Charge(thread, clock_.Collect());
       runnable_.push_back(&thread);
       return false;
     }
   }
-  clock_.Collect();
+  Charge(thread, clock_.Collect());
   return !tracee.ended();
 }
 

@@ -5,6 +5,10 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "sim/crashcheck/tracer/host_io.h"
+#include "sim/guest/host/elf_file.h"
 #include "sim/guest/kernel/kernel.h"
 
 namespace wringer::sim::guest {
@@ -84,9 +88,21 @@ Outcome Thread::WaitForDisk() {
   return Outcome::Block();
 }
 
+Outcome Thread::Refuse(Slice what, int error) {
+  kernel.log().AddRefusal(process.program, what, error);
+  return -error;
+}
+
 Outcome Thread::Unsupported(Slice what, int error) {
   kernel.Report(process, what);
-  return -error;
+  return Refuse(what, error);
+}
+
+std::string DescribeThread(const Thread& thread) {
+  return absl::StrCat(
+      NodeName(thread.kernel.runtime()->id()), ", thread ", thread.id, " \"",
+      absl::StripAsciiWhitespace(ReadText(thread.tracee.ProcPath("comm"))),
+      "\", ", DescribeLocation(thread.tracee));
 }
 
 }  // namespace wringer::sim::guest

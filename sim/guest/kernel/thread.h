@@ -24,6 +24,7 @@
 
 namespace wringer::sim::guest {
 
+class AioContext;  // calls/aio_calls.cc
 class Kernel;
 struct Process;
 
@@ -33,6 +34,7 @@ enum class Change : std::uint8_t {
   kNone,
   kSignal,  // a signal was sent to the process, or a child has ended
   kUnlock,  // a file lock may have been released
+  kAioCompletion,
 };
 
 // A trapped call, and what its handler remembers between its runs.
@@ -41,7 +43,8 @@ struct Call {
   Arguments arguments{};
   std::optional<Nanos> deadline{};  // on the guests' monotonic clock
   std::uint64_t bytes_done = 0;
-  bool begun = false;  // the part that must happen only once is done
+  std::uint64_t items_done = 0;  // messages of recvmmsg, requests of io_submit
+  bool begun = false;            // the part that must happen only once is done
   std::int64_t result = 0;
   // Where the signal mask is that holds during the call; 0: the usual one does.
   std::uint64_t signal_mask = 0;
@@ -83,7 +86,9 @@ struct Thread {
   Outcome TryAgainAfter(Change change);
   // Blocks until call.disk is done.
   Outcome WaitForDisk();
-  // Records `what` as unsupported, and returns the error.
+  // Records `what` as refused, and returns the error.
+  Outcome Refuse(Slice what, int error);
+  // Like Refuse, but the run then gets no verdict.
   Outcome Unsupported(Slice what, int error);
 
   Kernel& kernel;
@@ -106,7 +111,14 @@ struct Thread {
   bool may_have_signal = false;  // if false, nobody has sent it one
   int idle_calls = 0;            // in a row
   std::uint64_t clear_child_tid = 0;
+  Nanos cpu_time = 0;
+  Nanos spin_sleep = 0;          // the last one, since the last trapped call
+  std::int64_t spin_effort = 0;  // see SpinWatch
 };
+
+// "n1, thread 7 \"worker\", function Wait() in /usr/bin/db". It depends on the
+// host, so it is only for messages. REQUIRES: the thread is stopped.
+std::string DescribeThread(const Thread& thread);
 
 struct Process {
   pid_t host_id = 0;
@@ -130,6 +142,20 @@ struct Process {
   std::unique_ptr<IntervalTimer> real_timer{};  // alarm, setitimer
   std::map<int, PosixTimer> timers{};
   int next_timer = 0;
+
+  Nanos started_at = 0;  // on the guests' monotonic clock
+  Nanos cpu_time = 0;
+  Nanos children_cpu_time = 0;  // of those that have ended
+  // ITIMER_VIRTUAL and ITIMER_PROF, which run on `cpu_time`.
+  struct CpuTimer {
+    int signal = 0;
+    Nanos deadline = kNever;
+    Nanos interval = 0;
+  };
+  std::array<CpuTimer, 2> cpu_timers{{{SIGVTALRM}, {SIGPROF}}};
+
+  // By the id that io_setup has returned.
+  std::map<std::uint64_t, std::shared_ptr<AioContext>> aio_contexts{};
 };
 
 }  // namespace wringer::sim::guest

@@ -26,16 +26,15 @@ struct GuestMessage {
 };
 static_assert(sizeof(GuestMessage) == sizeof(msghdr));
 
-std::vector<Transfer::Span> ReadSpans(const Thread& thread,
-                                      std::uint64_t address,
-                                      std::uint64_t count) {
-  const std::string bytes = thread.tracee.ReadBytes(
-      address, std::min(count, kMostSpans) * sizeof(Transfer::Span));
-  std::vector<Transfer::Span> spans(bytes.size() / sizeof(Transfer::Span));
-  for (std::size_t i = 0; i < spans.size(); ++i) {
-    std::memcpy(&spans[i], bytes.data() + i * sizeof spans[i], sizeof spans[i]);
+constexpr std::uint64_t kMaxControlBytes = 64 << 10;
+
+Transfer OfSpans(std::vector<Transfer::Span> spans) {
+  Transfer transfer{.spans = std::move(spans)};
+  for (Transfer::Span& span : transfer.spans) {
+    span.size = std::min(span.size, kLongestSpan - transfer.size);
+    transfer.size += span.size;
   }
-  return spans;
+  return transfer;
 }
 
 }  // namespace
@@ -45,44 +44,59 @@ Transfer Transfer::Of(const Thread& thread) {
   Transfer transfer;
   switch (thread.call.number) {
     case SYS_recvmsg:
-    case SYS_sendmsg: {
-      const auto message = thread.tracee.Read<GuestMessage>(a[1]);
-      transfer.spans = ReadSpans(thread, message.spans, message.span_count);
-      transfer.flags = int(a[2]);
-      transfer.peer = message.name;
-      transfer.peer_size_at = a[1] + offsetof(GuestMessage, name_size);
-      transfer.message = a[1];
-      break;
-    }
+    case SYS_sendmsg:
+      return OfMessage(thread, a[1], int(a[2]));
+    case SYS_readv:
+    case SYS_writev:
+      return OfVector(thread, a[1], a[2]);
     case SYS_preadv:
     case SYS_pwritev:
     case SYS_preadv2:
     case SYS_pwritev2:
+      transfer = OfVector(thread, a[1], a[2]);
       if (std::int64_t(a[3]) >= 0) transfer.offset = a[3];
-      [[fallthrough]];
-    case SYS_readv:
-    case SYS_writev:
-      transfer.spans = ReadSpans(thread, a[1], a[2]);
-      break;
+      return transfer;
     case SYS_recvfrom:
     case SYS_sendto:
-      transfer.spans = {{a[1], a[2]}};
+      transfer = OfBuffer(a[1], a[2]);
       transfer.flags = int(a[3]);
       transfer.peer = a[4];
       transfer.peer_size_at = a[5];
-      break;
+      return transfer;
     case SYS_pread64:
     case SYS_pwrite64:
+      transfer = OfBuffer(a[1], a[2]);
       transfer.offset = a[3];
-      [[fallthrough]];
+      return transfer;
     default:
-      transfer.spans = {{a[1], a[2]}};
+      return OfBuffer(a[1], a[2]);
   }
-  for (Span& span : transfer.spans) {
-    span.size = std::min(span.size, kLongestSpan - transfer.size);
-    transfer.size += span.size;
-  }
+}
+
+Transfer Transfer::OfMessage(const Thread& thread, std::uint64_t address,
+                             int flags) {
+  const auto message = thread.tracee.Read<GuestMessage>(address);
+  Transfer transfer = OfVector(thread, message.spans, message.span_count);
+  transfer.flags = flags;
+  transfer.peer = message.name;
+  transfer.peer_size_at = address + offsetof(GuestMessage, name_size);
+  transfer.message = address;
   return transfer;
+}
+
+Transfer Transfer::OfVector(const Thread& thread, std::uint64_t address,
+                            std::uint64_t count) {
+  const std::string bytes = thread.tracee.ReadBytes(
+      address, std::min(count, kMostSpans) * sizeof(Span));
+  std::vector<Span> spans(bytes.size() / sizeof(Span));
+  for (std::size_t i = 0; i < spans.size(); ++i) {
+    std::memcpy(&spans[i], bytes.data() + i * sizeof spans[i], sizeof spans[i]);
+  }
+  return OfSpans(std::move(spans));
+}
+
+Transfer Transfer::OfBuffer(std::uint64_t address, std::uint64_t size) {
+  return OfSpans({{address, size}});
 }
 
 Transfer Transfer::OfBytes(std::string bytes) {
@@ -126,13 +140,28 @@ bool Transfer::Scatter(Thread& thread, std::uint64_t at, Slice bytes) const {
   return true;
 }
 
-void Transfer::SetSender(Thread& thread, Slice sender,
-                         int message_flags) const {
+void Transfer::SetSender(Thread& thread, Slice sender, int message_flags,
+                         Slice control) const {
   WriteSized(thread, peer, peer_size_at, sender);
   if (message == 0) return;
+  if (!control.empty()) {
+    const auto header = thread.tracee.Read<GuestMessage>(message);
+    if (header.control_size < control.size() ||
+        !thread.tracee.WriteBytes(header.control, control)) {
+      message_flags |= MSG_CTRUNC;
+      control = "";
+    }
+  }
   thread.tracee.Write(message + offsetof(GuestMessage, control_size),
-                      std::uint64_t{0});
+                      std::uint64_t{control.size()});
   thread.tracee.Write(message + offsetof(GuestMessage, flags), message_flags);
+}
+
+std::string Transfer::ReadControl(const Thread& thread) const {
+  if (message == 0) return "";
+  const auto header = thread.tracee.Read<GuestMessage>(message);
+  return thread.tracee.ReadBytes(
+      header.control, std::min(header.control_size, kMaxControlBytes));
 }
 
 void WriteSized(Thread& thread, std::uint64_t address, std::uint64_t size_at,

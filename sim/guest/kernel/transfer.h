@@ -15,6 +15,13 @@ namespace wringer::sim::guest {
 struct Transfer {
   // Describes the thread's call.
   static Transfer Of(const Thread& thread);
+  // Describes the msghdr at `address`.
+  static Transfer OfMessage(const Thread& thread, std::uint64_t address,
+                            int flags);
+  // Describes the `count` iovecs at `address`.
+  static Transfer OfVector(const Thread& thread, std::uint64_t address,
+                           std::uint64_t count);
+  static Transfer OfBuffer(std::uint64_t address, std::uint64_t size);
   // Bytes that the supervisor has read for sendfile. Sending a part is enough.
   static Transfer OfBytes(std::string bytes);
 
@@ -24,8 +31,11 @@ struct Transfer {
   // Returns false at a bad address.
   bool Scatter(Thread& thread, std::uint64_t at, Slice bytes) const;
   // Completes recvfrom and recvmsg: the sender's address, which may be empty,
-  // and msg_flags.
-  void SetSender(Thread& thread, Slice sender, int message_flags = 0) const;
+  // msg_flags, and the control messages.
+  void SetSender(Thread& thread, Slice sender, int message_flags = 0,
+                 Slice control = "") const;
+  // The control messages of sendmsg.
+  std::string ReadControl(const Thread& thread) const;
 
   struct Span {
     std::uint64_t address = 0;
@@ -43,6 +53,20 @@ struct Transfer {
   std::uint64_t peer_size_at = 0;         // for receiving
   std::uint64_t message = 0;              // the address of the msghdr
 };
+
+// The bytes of a struct of the kernel's interface.
+template <typename T>
+std::string BytesOf(const T& value) {
+  return {reinterpret_cast<const char*>(&value), sizeof value};
+}
+
+// The reverse of BytesOf. Missing bytes are zeros.
+template <typename T>
+T FromBytes(Slice bytes) {
+  T value{};
+  bytes.copy(reinterpret_cast<char*>(&value), sizeof value);
+  return value;
+}
 
 // Writes `value` as getsockname and getsockopt do: cut to the size at
 // `size_at`, which is then set to the size of `value`.

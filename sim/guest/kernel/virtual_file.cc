@@ -121,8 +121,10 @@ void VirtualFiles::Add(const struct stat& status, Descriptor end,
   event.data.u64 = ++serial_;
   ::epoll_ctl(hang_ups_.get(), EPOLL_CTL_ADD, end.get(), &event);
   file->end_ = std::move(end);
-  by_key_[KeyOf(status)] = file.get();
-  files_[serial_] = {KeyOf(status), std::move(file)};
+  file->key_ = KeyOf(status);
+  file->serial_ = serial_;
+  by_key_[file->key_] = file.get();
+  files_[serial_] = std::move(file);
 }
 
 VirtualFile* VirtualFiles::Find(const struct stat& status) const {
@@ -136,18 +138,18 @@ void VirtualFiles::RemoveClosed() {
   while (::epoll_wait(hang_ups_.get(), &event, 1, 0) == 1) {
     const std::uint64_t serial = event.data.u64;
     unread[serial] = (event.events & EPOLLERR) != 0;
-    ::epoll_ctl(hang_ups_.get(), EPOLL_CTL_DEL,
-                files_.at(serial).file->end_.get(), nullptr);
+    ::epoll_ctl(hang_ups_.get(), EPOLL_CTL_DEL, files_.at(serial)->end_.get(),
+                nullptr);
   }
   for (const auto& [serial, has_unread] : unread) {
     const auto closed = files_.extract(serial);
-    by_key_.erase(closed.mapped().key);
-    closed.mapped().file->OnClosed(has_unread);
+    by_key_.erase(closed.mapped()->key_);
+    closed.mapped()->OnClosed(has_unread);
   }
 }
 
 void VirtualFiles::NoteSignal(const Process& process) {
-  for (const auto& [serial, entry] : files_) entry.file->OnSignal(process);
+  for (const auto& [serial, file] : files_) file->OnSignal(process);
 }
 
 }  // namespace wringer::sim::guest

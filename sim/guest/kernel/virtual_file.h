@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "sim/crashcheck/tracer/folder_mirror.h"
 #include "sim/guest/host/descriptor.h"
@@ -53,6 +54,11 @@ class VirtualFile {
   virtual void OnClosed(bool /*unread*/) {}
   virtual void OnSignal(const Process&) {}
 
+  // Identifies the guest's real descriptor.
+  const FileKey& key() const { return key_; }
+  // Counts the node's virtual files from 1, in the order of their creation.
+  std::uint64_t serial() const { return serial_; }
+
  protected:
   // ---- what poll and epoll say about the guest's socket ----
   void MakeReadable();
@@ -66,6 +72,8 @@ class VirtualFile {
  private:
   friend class VirtualFiles;
   bool writable_ = true;
+  FileKey key_;
+  std::uint64_t serial_ = 0;
 };
 
 class VirtualFiles {
@@ -80,6 +88,15 @@ class VirtualFiles {
   void AddPipe(Descriptor reader, std::unique_ptr<VirtualFile> file);
 
   VirtualFile* Find(const struct stat& status) const;
+  // The open files of type T, the oldest first.
+  template <typename T>
+  std::vector<T*> All() const {
+    std::vector<T*> all;
+    for (const auto& [serial, file] : files_) {
+      if (T* match = dynamic_cast<T*>(file.get())) all.push_back(match);
+    }
+    return all;
+  }
   // Tells and destroys the files that guests have closed, the oldest first.
   void RemoveClosed();
   void NoteSignal(const Process& process);
@@ -88,12 +105,9 @@ class VirtualFiles {
   void Add(const struct stat& status, Descriptor end,
            std::unique_ptr<VirtualFile> file);
 
-  struct Entry {
-    FileKey key;
-    std::unique_ptr<VirtualFile> file;
-  };
-  Descriptor hang_ups_;                   // an epoll instance with all our ends
-  std::map<std::uint64_t, Entry> files_;  // by serial number
+  Descriptor hang_ups_;  // an epoll instance with all our ends
+  // By serial number.
+  std::map<std::uint64_t, std::unique_ptr<VirtualFile>> files_;
   std::map<FileKey, VirtualFile*> by_key_;
   std::uint64_t serial_ = 0;
 };

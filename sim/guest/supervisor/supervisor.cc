@@ -13,24 +13,15 @@
 #include "engine/base/check.h"
 #include "engine/base/status_macros.h"
 #include "sim/guest/calls/calls.h"
+#include "sim/guest/calls/proc_files.h"
 #include "sim/guest/guests.h"
 
 namespace wringer::sim::guest {
 namespace {
 
 constexpr int kCannotExecute = 127;
-
-CallTable MakeCallTable() {
-  CallTable table;
-  for (const auto add :
-       {AddProcessCalls, AddSignalCalls, AddTimeCalls, AddFutexCalls,
-        AddPollCalls, AddTransferCalls, AddSocketCalls, AddFileCalls,
-        AddStatCalls, AddMachineCalls}) {
-    add(&table);
-  }
-  table.data_of = DataOfCall;
-  return table;
-}
+// Leaves room below 32768, the smallest usual value of kernel.pid_max.
+constexpr int kPidWrap = 16384;
 
 std::vector<std::string> EnvironmentOf(const GuestNode& node) {
   std::vector<std::string> all = node.environment;
@@ -94,9 +85,11 @@ void RaiseDescriptorLimit() {
 
 struct Machine {
   GuestNode node;
+  StartLog log{};
   std::unique_ptr<NetworkStack> network{};  // while it has power
   std::unique_ptr<Kernel> kernel{};         // while it is up
   std::uint64_t starts = 0;
+  int last_pid = 1;  // process ids keep counting until the power is lost
   bool is_set_up = false;
   CommandId main_command{};
   FileTimes file_times{};
@@ -113,6 +106,7 @@ class Supervisor final : public Guests {
   void Kill(NodeId node) override;
   void EndRun() override { run_ended_ = true; }
   void PowerOff(NodeId node, absl::FunctionRef<void(SimDisk&)> crash) override;
+  void SyncDisk(NodeId node) override;
   void Pause(NodeId node) override { KernelOf(node).set_paused(true); }
   void Resume(NodeId node) override { KernelOf(node).set_paused(false); }
   bool Paused(NodeId node) const override {
@@ -139,6 +133,13 @@ class Supervisor final : public Guests {
   }
 
   std::vector<Unsupported> unsupported() const override;
+  std::vector<Refusal> refusals(NodeId node) const override {
+    return Of(node).log.refusals();
+  }
+  std::string ExplainFailedStart(NodeId node) const override {
+    return Of(node).log.Explain();
+  }
+  std::string DescribeBusiestProcess() const override;
   GuestStats stats() const override { return run_.stats; }
   const Audit& audit() const override { return run_.audit; }
 
@@ -153,6 +154,8 @@ class Supervisor final : public Guests {
     return const_cast<Machine&>(std::as_const(*this).Of(node));
   }
   Kernel& KernelOf(NodeId node) const;
+  // REQUIRES: the machine has power.
+  SandboxPlan PlanSandbox(const Machine& machine) const;
   CommandId NewCommand() { return CommandId(++commands_); }
   absl::Status Launch(const Command& command, const std::string& text);
   absl::Status LaunchMain(NodeId node);
@@ -168,7 +171,8 @@ class Supervisor final : public Guests {
   bool run_ended_ = false;
   World* world_ = nullptr;
   RunState run_;
-  SandboxPlan plan_;
+  std::string hosts_ = "127.0.0.1 localhost\n";
+  std::vector<sock_filter> filter_;
   std::map<NodeId, Machine> machines_;
   std::uint64_t commands_ = 0;
   std::map<std::uint64_t, Notice> notices_;
@@ -178,11 +182,10 @@ class Supervisor final : public Guests {
 Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
                        GuestOptions options)
     : network_(network), options_(std::move(options)) {
-  std::string hosts = "127.0.0.1 localhost\n";
   for (GuestNode& node : nodes) {
     const NodeId id = node.runtime->id();
     world_ = node.runtime->world();
-    absl::StrAppend(&hosts, AddressText(AddressOf(id)), " ", node.host_name,
+    absl::StrAppend(&hosts_, AddressText(AddressOf(id)), " ", node.host_name,
                     "\n");
     machines_.emplace(id, Machine{std::move(node)});
   }
@@ -190,6 +193,7 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
   run_.audited = options_.audit;
   run_.compute_limit = options_.compute_limit;
   run_.on_line = [this](const OutputLine& line) {
+    Of(line.command.node).log.AddLine(line.text);
     if (run_ended_ && options_.on_line) return options_.on_line(line);
     Post(line.command.node, line.at, [this, line] {
       if (options_.on_line) options_.on_line(line);
@@ -197,19 +201,11 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
   };
   run_.on_exit = [this](const CommandExit& exit) { OnExit(exit); };
   run_.on_crash = [this](const ProcessCrash& crash) {
+    Of(crash.node).log.AddCrash(crash);
     if (!options_.on_crash) return;
     Post(crash.node, crash.at, [this, crash] { options_.on_crash(crash); });
   };
-  plan_.working_folder = kDataFolder;
-  plan_.root = PlanRoot(options_.host_folders, hosts, kDataFolder);
-  // The last step makes the tree read-only.
-  std::vector<RootStep> files = {{RootStep::Kind::kFolder, kFilesFolder}};
-  for (const auto& [name, text] : options_.files) {
-    files.push_back(
-        {RootStep::Kind::kFile, absl::StrCat(kFilesFolder, "/", name), text});
-  }
-  plan_.root.insert(plan_.root.end() - 1, files.begin(), files.end());
-  plan_.filter = run_.calls.MakeFilter(options_.audit);
+  filter_ = run_.calls.MakeFilter(options_.audit);
 }
 
 Supervisor::~Supervisor() {
@@ -231,16 +227,39 @@ Kernel& Supervisor::KernelOf(NodeId node) const {
   return *Of(node).kernel;
 }
 
+SandboxPlan Supervisor::PlanSandbox(const Machine& machine) const {
+  const NodeRuntime& runtime = *machine.node.runtime;
+  const auto key = [&](std::uint64_t boot) {
+    return RandomKey(world_->seed(), Purpose("guest.identity"),
+                     runtime.id().value(), boot);
+  };
+  StringMap<std::string> files =
+      SystemFiles({.host_name = machine.node.host_name,
+                   .machine_key = key(0),
+                   .boot_key = key(runtime.incarnation().value() + 1)},
+                  *machine.network);
+  files["/etc/hosts"] = hosts_;
+  for (const auto& [name, text] : options_.files) {
+    files[absl::StrCat(kFilesFolder, "/", name)] = text;
+  }
+  return {.host_name = machine.node.host_name,
+          .working_folder = kDataFolder,
+          .root = PlanRoot(options_.host_folders, files, kDataFolder),
+          .filter = filter_,
+          .last_pid = machine.last_pid};
+}
+
 absl::Status Supervisor::Start(NodeId node) {
   WR_CHECK(!Up(node));
   Machine& machine = Of(node);
   NodeRuntime* runtime = machine.node.runtime;
-  plan_.host_name = machine.node.host_name;
-  WR_ASSIGN_OR_RETURN(std::unique_ptr<Sandbox> sandbox, Sandbox::Start(plan_));
   if (machine.network == nullptr) {
     runtime->Boot();
     machine.network = std::make_unique<NetworkStack>(network_, runtime);
+    machine.last_pid = 1;
   }
+  WR_ASSIGN_OR_RETURN(std::unique_ptr<Sandbox> sandbox,
+                      Sandbox::Start(PlanSandbox(machine)));
   std::unique_ptr<DataFolder> data;
   if (machine.node.disk != nullptr) {
     WR_ASSIGN_OR_RETURN(data, DataFolder::Mount(sandbox->HostPath(kDataFolder),
@@ -250,10 +269,12 @@ absl::Status Supervisor::Start(NodeId node) {
         [this, node](const FileOperation& op) { OnDiskMoment(node, op); });
   }
   if (data == nullptr || data->empty()) machine.is_set_up = false;
-  machine.kernel = std::make_unique<Kernel>(
-      &run_, machine.network.get(), std::move(sandbox), std::move(data),
-      RandomKey(world_->seed(), Purpose("guest"), node.value(),
-                ++machine.starts));
+  machine.log = StartLog(VisibleFolders(options_.host_folders));
+  machine.kernel =
+      std::make_unique<Kernel>(&run_, machine.network.get(), &machine.log,
+                               std::move(sandbox), std::move(data),
+                               RandomKey(world_->seed(), Purpose("guest"),
+                                         node.value(), ++machine.starts));
   machine.main_command = NewCommand();
   machine.kernel->ExpectCommand(machine.main_command);
   if (machine.is_set_up || machine.node.setup.empty()) return LaunchMain(node);
@@ -298,7 +319,7 @@ void Supervisor::OnExit(const CommandExit& exit) {
   if (exit.command.role != Command::Role::kSetup || exit.code != 0) return;
   Machine& machine = Of(node);
   machine.is_set_up = true;
-  if (DataFolder* data = machine.kernel->data()) data->SyncAll();
+  SyncDisk(node);
   const absl::Status launched = LaunchMain(node);
   if (launched.ok()) return;
   const Command main{machine.main_command, node, Command::Role::kMain};
@@ -324,6 +345,9 @@ void Supervisor::Stop(Machine& machine,
     machine.kernel->data()->CollectMappedWrites();
   }
   if (machine.node.disk != nullptr) crash(*machine.node.disk);
+  if (machine.kernel != nullptr && machine.kernel->last_pid() != 0) {
+    machine.last_pid = machine.kernel->last_pid() % kPidWrap;
+  }
   machine.kernel.reset();
 }
 
@@ -345,6 +369,11 @@ void Supervisor::PowerOff(NodeId node,
   runtime.CheckNothingLeft();
 }
 
+void Supervisor::SyncDisk(NodeId node) {
+  if (!Up(node)) return;
+  if (DataFolder* data = KernelOf(node).data()) data->SyncAll();
+}
+
 void Supervisor::Post(NodeId about, Nanos at, std::function<void()> deliver) {
   const EventFn fire = [](void* object, std::uint64_t number) {
     static_cast<Supervisor*>(object)
@@ -362,6 +391,25 @@ void Supervisor::Post(NodeId about, Nanos at, std::function<void()> deliver) {
                       std::move(deliver)};
 }
 
+std::string Supervisor::DescribeBusiestProcess() const {
+  std::string text;
+  Nanos longest = -1;
+  for (const auto& [node, machine] : machines_) {
+    if (machine.kernel == nullptr) continue;
+    for (const auto& process : machine.kernel->processes()) {
+      Nanos used = 0;
+      for (const auto& thread : process->threads)
+        used += thread->tracee.CpuTime();
+      if (used <= longest) continue;
+      longest = used;
+      text = absl::StrCat(NodeName(node), " ", process->program, " (process ",
+                          process->id, ") has computed for ", used / kSecond,
+                          " s");
+    }
+  }
+  return text;
+}
+
 std::vector<Unsupported> Supervisor::unsupported() const {
   std::vector<Unsupported> all;
   for (const auto& [what, count] : run_.unsupported) {
@@ -376,7 +424,7 @@ absl::Status CheckMachine() {
   const TracingScope tracing;
   return Sandbox::Start({.host_name = "check",
                          .working_folder = kDataFolder,
-                         .root = PlanRoot({}, "", kDataFolder),
+                         .root = PlanRoot({}, {}, kDataFolder),
                          .filter = MakeCallTable().MakeFilter(false)})
       .status();
 }

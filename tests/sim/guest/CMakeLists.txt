@@ -5,7 +5,7 @@ if(NOT TARGET sim_guest_kernel)
 endif()
 
 # Without sanitizers: these change which system calls a program makes.
-add_executable(guest_programs programs/files.cc programs/main.cc
+add_executable(guest_programs programs/files.cc programs/machine.cc programs/main.cc
                               programs/signals.cc programs/sockets.cc)
 target_include_directories(guest_programs PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(guest_programs PRIVATE wringer_options)
@@ -23,7 +23,7 @@ wringer_test(
   sim_guest_test
   SOURCES guest_cluster.cc servers_test.cc supervisor_test.cc
           ${CMAKE_CURRENT_BINARY_DIR}/built_programs.cc
-  DEPS sim_guest sim_guest_client
+  DEPS sim_guest sim_guest_client tests_source_path
   LABEL sim)
 set_tests_properties(sim_guest_test PROPERTIES SKIP_RETURN_CODE 77)
 add_dependencies(sim_guest_test guest_programs wringerd)

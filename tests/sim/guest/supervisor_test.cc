@@ -2,6 +2,7 @@
 // faults do to them, and that runs repeat.
 #include <gtest/gtest.h>
 #include <sched.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
@@ -13,7 +14,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/crashcheck/tracer/host_io.h"
+#include "sim/guest/calls/calls.h"
 #include "tests/sim/guest/guest_cluster.h"
+#include "tests/source_path.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -77,7 +80,9 @@ TEST_P(LikeTheRealKernel, AndAnAuditChangesNothing) {
 
 INSTANTIATE_TEST_SUITE_P(Guests, LikeTheRealKernel,
                          testing::Values("sockets", "signals", "timers",
-                                         "files", "processes", "rdtsc"),
+                                         "files", "processes", "rdtsc",
+                                         "options", "interfaces", "proc",
+                                         "privileges", "cpu", "aio"),
                          [](const auto& test) { return test.param; });
 
 // -------------------------------------------------------------- determinism
@@ -144,17 +149,148 @@ TEST(GuestDeterminism, ASpinLoopSleeps) {
   EXPECT_GT(cluster.guests().stats().spin_loops, 0u);
 }
 
-TEST(GuestDeterminism, WhatCannotBeSimulatedIsNamed) {
+TEST(GuestDeterminism, PreemptsALongCycleAtTheSamePointInEveryRun) {
+  const AuditedRun first = RunAudited(1, Program("spin-with-counter"));
+  EXPECT_TRUE(absl::EndsWith(first.output, "done\n")) << first.output;
+  for (int i = 0; i < 3; ++i) {
+    const AuditedRun again = RunAudited(1, Program("spin-with-counter"));
+    EXPECT_EQ(again.output, first.output);
+    EXPECT_EQ(again.audit.full_digest(), first.audit.full_digest());
+  }
+}
+
+TEST(GuestDeterminism, NeverPreemptsALoopThatMakesProgress) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  EXPECT_EQ(cluster.Shell(kN1, Program("compute")), "sum: 18\nleft: 0\ndone\n");
+  EXPECT_EQ(cluster.guests().stats().spin_loops, 0u);
+}
+
+TEST(GuestDeterminism, NamesTheThreadAndFunctionOfAnEndlessLoop) {
   GuestCluster cluster(1, {{}},
                        WithPrograms({.compute_limit = 100 * kMillisecond}));
-  EXPECT_EQ(cluster.Shell(kN1, Program("semaphore")), "semget: ENOSYS\ndone\n");
   EXPECT_EQ(cluster.Shell(kN1, Program("count")), "exit 137\n");
+  const std::vector<Unsupported> reported = cluster.guests().unsupported();
+  ASSERT_EQ(reported.size(), 1u);
+  for (const char* part :
+       {"n1, thread 2 \"guest_programs\"", "CountForever("}) {
+    EXPECT_TRUE(absl::StrContains(reported[0].what, part)) << reported[0].what;
+  }
+}
+
+TEST(GuestDeterminism, NamesTheProcessThatComputesMost) {
+  GuestCluster cluster(1, {{}, {.command = "exec sleep 1000"}});
+  cluster.RunFor(kSecond);
+  EXPECT_TRUE(absl::StartsWith(cluster.guests().DescribeBusiestProcess(),
+                               "n2 sleep (process 2) has computed for "));
+}
+
+TEST(GuestDeterminism, WhatCannotBeSimulatedIsNamed) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  EXPECT_EQ(cluster.Shell(kN1, Program("semaphore")), "semget: ENOSYS\ndone\n");
   cluster.Shell(kN1, "mkdir d; ln -s /data/d link; mkdir link/e");
   const std::vector<Unsupported> expected = {
-      {"guest_programs", "a long computation without a system call", 1},
       {"guest_programs", "semget", 1},
       {"mkdir", "a change of a name through an absolute symbolic link", 1}};
   EXPECT_EQ(cluster.guests().unsupported(), expected);
+}
+
+TEST(GuestDeterminism, ProcFilesAreTheSameInEveryRun) {
+  const std::string command =
+      "sleep 1 | cat & cat /proc/[0-9]*/stat /proc/self/status /proc/self/maps "
+      "/proc/stat /proc/uptime /proc/sys/kernel/random/*id; "
+      "ls -l /proc/$!/fd/0";
+  const AuditedRun first = RunAudited(1, command);
+  EXPECT_FALSE(absl::StrContains(first.output, "exit")) << first.output;
+  EXPECT_EQ(RunAudited(1, command).output, first.output);
+}
+
+// ------------------------------------------------------------ compatibility
+
+TEST(GuestCompatibility, EverySystemCallHasARowAndEveryLimitANote) {
+  const CallTable table = MakeCallTable();
+  const auto is_explained = [](const Support& support) {
+    return support.level == Support::Level::kSupported || *support.note != '\0';
+  };
+  for (const long number : KnownCalls()) {
+    const std::optional<Support> support = table.SupportOf(number);
+    EXPECT_TRUE(support && is_explained(*support)) << CallName(number);
+  }
+  for (const CallTable::Feature& feature : table.features()) {
+    EXPECT_TRUE(is_explained(feature.support)) << feature.name;
+  }
+}
+
+TEST(GuestCompatibility, ThePageIsThatOfTheTable) {
+  const std::string path = SourcePath("sim/guest/compatibility.md");
+  const std::string page = CompatibilityPage(MakeCallTable());
+  if (std::getenv("WRINGER_UPDATE_GOLDEN") != nullptr) {
+    ASSERT_EQ(WriteText(path, page), absl::OkStatus());
+  }
+  EXPECT_EQ(ReadText(path), page);
+}
+
+TEST(GuestCompatibility, RecordsEveryRefusalButKeepsTheVerdict) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  cluster.Shell(kN1, Program("refusals"));
+  std::vector<std::string> refused;
+  for (const Refusal& refusal : cluster.guests().refusals(kN1)) {
+    EXPECT_EQ(refusal.program, "guest_programs");
+    refused.push_back(absl::StrCat(refusal.what, " ", refusal.error));
+    if (refused.size() == 8) break;
+  }
+  const std::vector<std::string> expected = {
+      "write to /var/lib 30",    "write to /proc/sys/vm/swappiness 13",
+      "/proc/PID/smaps 2",       "io_uring_setup 38",
+      "IPv6 socket 97",          "ioctl 0x1234 25",
+      "message flag MSG_OOB 95", "socket option 9999 of level 6 92"};
+  EXPECT_EQ(refused, expected);
+  EXPECT_TRUE(cluster.guests().unsupported().empty());
+}
+
+TEST(GuestCompatibility, DirectIoMustBeAlignedAsOnExt4) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  const std::string output = cluster.Shell(kN1, Program("direct"));
+  if (output == "O_DIRECT: EINVAL\ndone\n") return;
+  EXPECT_EQ(output,
+            "O_DIRECT: 0\nshort: EINVAL\nwhole: 512\nat an odd offset: EINVAL\n"
+            "done\n");
+}
+
+// ----------------------------------------------------------- failed starts
+
+std::string ExplainStartOf(const std::string& command) {
+  GuestCluster cluster(1, {{.command = command}});
+  cluster.Finish(cluster.guests().MainCommand(kN1));
+  cluster.guests().Kill(kN1);
+  return cluster.guests().ExplainFailedStart(kN1);
+}
+
+TEST(GuestFailedStart, ShowsTheHeadOfTheCrashTheSignalAndTheRefusals) {
+  const std::string text = ExplainStartOf(
+      "echo starting; cat /sys/missing; mkdir /var/lib; echo panic: no disk; "
+      "seq -f 'frame %g' 50; kill -ABRT $$");
+  for (const char* part : {"output:\n    panic: no disk\n    frame 1\n",
+                           "sh (process 2) died of signal 6",
+                           "/sys/missing: No such file or directory (cat)",
+                           "write to /var/lib: Read-only file system (mkdir)",
+                           "help: guests can write only to /data"}) {
+    EXPECT_TRUE(absl::StrContains(text, part)) << part << text;
+  }
+}
+
+TEST(GuestFailedStart, SaysWhyAProgramIsMissing) {
+  const std::string absent = ExplainStartOf("exec no-such-server");
+  EXPECT_TRUE(
+      absl::StrContains(absent, "help: no-such-server is not installed"))
+      << absent;
+
+  std::string folder = "/tmp/guest-XXXXXX";
+  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+  ASSERT_TRUE(WriteText(folder + "/server", "").ok());
+  const std::string hidden = ExplainStartOf("exec " + folder + "/server");
+  std::filesystem::remove_all(folder);
+  EXPECT_TRUE(absl::EndsWith(hidden, "Add \"" + folder + "\" to `folders`"))
+      << hidden;
 }
 
 // ------------------------------------------------------------- the machine
@@ -186,10 +322,52 @@ TEST(GuestMachine, CannotChangeTheHostAndLeavesNoProcess) {
       const std::string output = cluster.Shell(kN1, "echo >> " + path);
       EXPECT_TRUE(absl::StrContains(output, "Read-only")) << output;
     }
-    EXPECT_EQ(cluster.Shell(kN1, "cat /proc/self/stat /proc/uptime 2>/tmp/e"),
+    EXPECT_EQ(cluster.Shell(kN1, "cat /proc/self/sched /proc/kmsg 2>/tmp/e"),
               "exit 1\n");
   }
   EXPECT_EQ(::waitpid(-1, nullptr, WNOHANG | __WALL), -1);
+}
+
+TEST(GuestMachine, DescribesItsOwnNetworkInterface) {
+  GuestCluster cluster(1, {{}, {}});
+  EXPECT_EQ(cluster.Shell(kN2, "hostname -I; cat /sys/class/net/eth0/address"),
+            "10.0.0.2 \n02:42:0a:00:00:02\n");
+}
+
+TEST(GuestMachine, ProcessIdsAndTheBootIdSurviveAKillButNotAPowerLoss) {
+  GuestCluster cluster(1, {{}});
+  const auto boot_id = [&] {
+    return cluster.Shell(kN1, "exec cat /proc/sys/kernel/random/boot_id");
+  };
+  EXPECT_EQ(cluster.Shell(kN1, "echo $$"), "2\n");
+  const std::string first_boot = boot_id();
+  cluster.guests().Kill(kN1);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "echo $$"), "4\n");
+  EXPECT_EQ(boot_id(), first_boot);
+  cluster.guests().PowerLoss(kN1, {});
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "echo $$"), "2\n");
+  EXPECT_NE(boot_id(), first_boot);
+}
+
+TEST(GuestMachine, ResolvesNamesOnAHostWithoutEtcHosts) {
+  const std::string output = AsPlainUser([]() -> std::string {
+    const std::string user = absl::StrCat("0 ", ::geteuid(), " 1");
+    const std::string group = absl::StrCat("0 ", ::getegid(), " 1");
+    if (::unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0 ||
+        !WriteText("/proc/self/setgroups", "deny", 0).ok() ||
+        !WriteText("/proc/self/uid_map", user, 0).ok() ||
+        !WriteText("/proc/self/gid_map", group, 0).ok() ||
+        ::mount("none", "/etc", "tmpfs", 0, nullptr) != 0 ||
+        !WriteText("/etc/setting", "kept\n").ok()) {
+      return "cannot replace /etc";
+    }
+    GuestCluster cluster(1, {{}});
+    return cluster.Shell(
+        kN1, "getent ahostsv4 n1 | head -n 1 | cut -c 1-8; cat /etc/setting");
+  });
+  EXPECT_EQ(output, "10.0.0.1\nkept\n");
 }
 
 TEST(GuestMachine, EndsWithAKilledSupervisor) {
@@ -325,6 +503,31 @@ TEST(GuestFaults, AKillKeepsWhatAPowerLossTakes) {
   cluster.guests().PowerLoss(kN1, {.keep_ppm = 0});
   cluster.Start(kN1);
   EXPECT_EQ(cluster.Shell(kN1, "cat *"), "a\nc\n");
+}
+
+TEST(GuestFaults, SyncDiskMakesEarlierWritesDurable) {
+  GuestCluster cluster(1, {{}});
+  cluster.Shell(kN1, "echo a > before");
+  cluster.guests().SyncDisk(kN1);
+  cluster.Shell(kN1, "echo b > later");
+  cluster.guests().PowerLoss(kN1, {.keep_ppm = 0});
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "cat *"), "a\n");
+}
+
+TEST(GuestFaults, AnAioWriteIsDurableOnlyOnceItHasCompleted) {
+  for (const std::string moment : {"submitted: 1", "durable: 4"}) {
+    GuestCluster cluster(1, {{}}, WithPrograms());
+    cluster.Shell(kN1, "echo old > log; sync");
+    ASSERT_TRUE(cluster.guests().Run(kN1, Program("aio-log")).ok());
+    while (cluster.lines.empty() || cluster.lines.back().text != moment) {
+      ASSERT_TRUE(cluster.world().RunOne());
+    }
+    cluster.guests().PowerLoss(kN1, {.keep_ppm = 0});
+    cluster.Start(kN1);
+    EXPECT_EQ(cluster.Shell(kN1, "cat log"),
+              moment == "durable: 4" ? "new\n" : "old\n");
+  }
 }
 
 TEST(GuestFaults, APowerLossCanBeAimedAtASyncOrARename) {

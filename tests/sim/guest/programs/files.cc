@@ -171,6 +171,25 @@ void ShareMemory() {
   ShowEnd("poster", child);
 }
 
+void RobustMutex() {
+  pthread_mutexattr_t attributes;
+  pthread_mutexattr_init(&attributes);
+  pthread_mutexattr_setrobust(&attributes, PTHREAD_MUTEX_ROBUST);
+  pthread_mutex_t mutex;
+  pthread_mutex_init(&mutex, &attributes);
+  sem_t locked;
+  sem_init(&locked, 0, 0);
+  std::thread owner([&] {
+    pthread_mutex_lock(&mutex);
+    sem_post(&locked);
+    usleep(1000);
+  });
+  sem_wait(&locked);
+  Show("owner has died", pthread_mutex_lock(&mutex) == EOWNERDEAD);
+  pthread_mutex_unlock(&mutex);
+  owner.join();
+}
+
 }  // namespace
 
 void Files() {
@@ -183,6 +202,7 @@ void Processes() {
   StartPrograms();
   EndProcesses();
   ShareMemory();
+  RobustMutex();
 }
 
 }  // namespace wringer::guest_programs

@@ -1,13 +1,19 @@
 // usage: guest_programs NAME
+#include <fcntl.h>
+#include <netinet/in.h>
 #include <signal.h>
 #include <sys/auxv.h>
+#include <sys/ioctl.h>
 #include <sys/random.h>
 #include <sys/sem.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 #include <x86intrin.h>
 
 #include <atomic>
+#include <cctype>
 #include <chrono>
 #include <map>
 #include <random>
@@ -54,20 +60,77 @@ void RdtscWithSegvBlocked() {
   Show("still handled", signal(SIGSEGV, SIG_DFL) != SIG_DFL);
 }
 
-// One thread waits for another, without a system call.
-template <bool kCounts>
-void Spin() {
+// Runs `wait` until another thread has set its argument.
+template <typename F>
+void WaitWithoutCalls(F wait) {
   std::atomic<bool> go = false;
   std::thread other([&go] {
     usleep(500);
     go = true;
   });
-  long turns = 0;
-  while (!go) {
-    if (kCounts) asm volatile("inc %0" : "+r"(turns));
-  }
+  Show("went on after", wait(go));
   other.join();
-  Show("went on after", turns);
+}
+
+void Spin() {
+  WaitWithoutCalls([](const std::atomic<bool>& go) {
+    while (!go) {
+    }
+    return 0;
+  });
+}
+
+[[gnu::noinline]] long CountForever(const std::atomic<bool>& go) {
+  long turns = 0;
+  while (!go) asm volatile("inc %0" : "+r"(turns));
+  return turns;
+}
+
+// Its state repeats only after 100 turns, which differ only in memory. The
+// result tells at which of them the loop was preempted.
+void SpinWithCounter() {
+  WaitWithoutCalls([](const std::atomic<bool>& go) {
+    static int counter = 37;
+    while (!go) {
+      asm volatile(
+          "incl %0; cmpl $100, %0; jne 1f; movl $0, %0; 1: cmp %%eax, %%eax"
+          : "+m"(counter)
+          :
+          : "cc");
+      // A call into libc, so that the loop runs on several pages.
+      int (*volatile to_lower)(int) = tolower;
+      to_lower('A');
+    }
+    return counter;
+  });
+}
+
+// These loops make progress only in a floating-point register or in memory.
+// They are short in real time, but long enough to be probed.
+void Compute() {
+  double sum = 0;
+  for (double x = 1; x < 1e8; x += 1) sum += 1 / x;
+  Show("sum", long(sum));
+  static int left = 200'000'000;
+  asm volatile("1: decl %0; jz 2f; cmp %%eax, %%eax; jmp 1b; 2:"
+               : "+m"(left)
+               :
+               : "cc");
+  Show("left", left);
+}
+
+// Each request is refused for another reason.
+void Refusals() {
+  const int tcp = socket(AF_INET, SOCK_STREAM, 0);
+  const int on = 1;
+  Show("option", setsockopt(tcp, IPPROTO_TCP, 9999, &on, sizeof on));
+  Show("flag", send(tcp, "x", 1, MSG_OOB));
+  Show("ioctl", ioctl(tcp, 0x1234));
+  Show("IPv6", socket(AF_INET6, SOCK_STREAM, 0));
+  Show("io_uring", syscall(SYS_io_uring_setup, 1, nullptr));
+  Show("smaps", open("/proc/self/smaps", O_RDONLY));
+  Show("sysctl", open("/proc/sys/vm/swappiness", O_WRONLY));
+  Show("mkdir", mkdir("/var/lib", 0700));
 }
 
 void Semaphore() { Show("semget", semget(IPC_PRIVATE, 1, 0600)); }
@@ -78,11 +141,27 @@ void Semaphore() { Show("semget", semget(IPC_PRIVATE, 1, 0600)); }
 int main(int argc, char** argv) {
   using namespace wringer::guest_programs;
   const std::map<std::string, void (*)()> programs = {
-      {"sockets", Sockets},     {"signals", Signals},
-      {"timers", Timers},       {"files", Files},
-      {"processes", Processes}, {"entropy", Entropy},
-      {"spin", Spin<false>},    {"count", Spin<true>},
-      {"semaphore", Semaphore}, {"rdtsc", RdtscWithSegvBlocked}};
+      {"sockets", Sockets},
+      {"signals", Signals},
+      {"timers", Timers},
+      {"files", Files},
+      {"processes", Processes},
+      {"entropy", Entropy},
+      {"options", SocketOptions},
+      {"interfaces", Interfaces},
+      {"proc", ProcFiles},
+      {"privileges", Privileges},
+      {"cpu", CpuClocks},
+      {"aio", Aio},
+      {"direct", DirectIo},
+      {"aio-log", AppendWithAio},
+      {"spin", Spin},
+      {"spin-with-counter", SpinWithCounter},
+      {"count", [] { WaitWithoutCalls(CountForever); }},
+      {"compute", Compute},
+      {"refusals", Refusals},
+      {"semaphore", Semaphore},
+      {"rdtsc", RdtscWithSegvBlocked}};
   if (argc != 2 || !programs.contains(argv[1])) return 2;
   std::setvbuf(stdout, nullptr, _IONBF, 0);
   programs.at(argv[1])();

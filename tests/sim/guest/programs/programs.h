@@ -1,5 +1,5 @@
-// Small programs that tests run as guests. Those for sockets, signals, timers,
-// files and processes print the same on the real kernel, however busy it is.
+// Small programs that tests run as guests. Those that are declared here print
+// the same for an unprivileged user on the real kernel, however busy it is.
 #ifndef WR_TESTS_SIM_GUEST_PROGRAMS_PROGRAMS_H_
 #define WR_TESTS_SIM_GUEST_PROGRAMS_PROGRAMS_H_
 
@@ -24,6 +24,16 @@ void Signals();
 void Timers();
 void Files();
 void Processes();
+void SocketOptions();
+void Interfaces();
+void ProcFiles();
+void Privileges();
+void CpuClocks();
+void Aio();
+
+// What these print depends on the file system or the disk.
+void DirectIo();
+void AppendWithAio();
 
 }  // namespace wringer::guest_programs
 

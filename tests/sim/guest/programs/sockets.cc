@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
+#include <netinet/udp.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/epoll.h>
@@ -190,7 +191,129 @@ void LookUp() {
   freeaddrinfo(found);
 }
 
+void Enable(int fd, int level, int name, int value = 1) {
+  setsockopt(fd, level, name, &value, sizeof value);
+}
+
+void ConnectAgain() {
+  Bound server(SOCK_STREAM);
+  const int client = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  Enable(client, SOL_SOCKET, SO_KEEPALIVE);
+  Show("too early", connect(client, server.name(), server.size));
+  listen(server.fd, 1);
+  Show("again", connect(client, server.name(), server.size));
+  Show("keeps options", SocketOption(client, SOL_SOCKET, SO_KEEPALIVE));
+  Show("keeps flags", fcntl(client, F_GETFD));
+  Show("write", write(client, "x", 1));
+}
+
+// Binds a new socket that has `option`, if that is not 0. Returns the socket.
+int BindLike(const char* what, Bound& other, int option) {
+  const int fd = socket(AF_INET, SOCK_STREAM, 0);
+  if (option != 0) Enable(fd, SOL_SOCKET, option);
+  Show(what, bind(fd, other.name(), other.size));
+  return fd;
+}
+
+void SharePorts() {
+  Bound port(SOCK_STREAM);
+  BindLike("bound but not listening", port, 0);
+  close(port.fd);
+  const int first = BindLike("first", port, SO_REUSEPORT);
+  Show("listen", listen(first, 9));
+  const int second = BindLike("second", port, SO_REUSEPORT);
+  Show("listen", listen(second, 9));
+  BindLike("without the option", port, SO_REUSEADDR);
+  close(first);
+  Show("connect",
+       connect(socket(AF_INET, SOCK_STREAM, 0), port.name(), port.size));
+  Show("second accepts", accept(second, nullptr, nullptr) >= 0);
+}
+
+void TimeWait() {
+  for (const int option : {0, SO_REUSEADDR}) {
+    Bound port(SOCK_STREAM);
+    close(port.fd);
+    const int listener = BindLike("listener", port, option);
+    listen(listener, 1);
+    const int client = socket(AF_INET, SOCK_STREAM, 0);
+    Show("connect", connect(client, port.name(), port.size));
+    close(accept(listener, nullptr, nullptr));
+    close(listener);
+    Await(client, POLLIN);
+    close(client);
+    usleep(5000);
+    BindLike("in TIME_WAIT", port, 0);
+    BindLike("in TIME_WAIT, with SO_REUSEADDR", port, SO_REUSEADDR);
+  }
+}
+
+void StreamOptionsAndFlags() {
+  const Connected c;
+  Show("state", SocketOption(c.client, IPPROTO_TCP, TCP_INFO) & 0xff);
+  const int on = 1;
+  Show("option of UDP",
+       setsockopt(c.client, IPPROTO_UDP, UDP_GRO, &on, sizeof on));
+  Enable(c.client, SOL_SOCKET, SO_RCVBUF, 50'000);
+  Show("buffer", SocketOption(c.client, SOL_SOCKET, SO_RCVBUF));
+  Show("write", write(c.client, "abcd", 4));
+  Await(c.server, POLLIN);
+  char bytes[8] = {};
+  Show("error queue", recv(c.server, bytes, 7, MSG_ERRQUEUE));
+  Show("discard", recv(c.server, bytes, 2, MSG_TRUNC));
+  Show(bytes, recv(c.server, bytes, 7, 0));
+}
+
+void DatagramOptions() {
+  Bound udp(SOCK_DGRAM);
+  Enable(udp.fd, IPPROTO_UDP, UDP_SEGMENT, 100);
+  Enable(udp.fd, IPPROTO_IP, IP_PKTINFO);
+  char bytes[250] = {};
+  Show("segments", sendto(udp.fd, bytes, 250, 0, udp.name(), udp.size));
+  Await(udp.fd, POLLIN);
+  int waiting = 0;
+  ioctl(udp.fd, FIONREAD, &waiting);
+  Show("next datagram", waiting);
+  iovec all{bytes, sizeof bytes};
+  alignas(cmsghdr) char control[64];
+  msghdr message{nullptr, 0, &all, 1, control, sizeof control, 0};
+  for (int i = 0; i < 3; ++i) Show("segment", recvmsg(udp.fd, &message, 0));
+  in_pktinfo info;
+  std::memcpy(&info, CMSG_DATA(CMSG_FIRSTHDR(&message)), sizeof info);
+  Show(inet_ntoa(info.ipi_addr), info.ipi_ifindex);
+}
+
+void SeveralMessages(int from, int to) {
+  char sent[] = "abc", got[3][4] = {};
+  iovec parts[3];
+  mmsghdr messages[3] = {};
+  for (std::size_t i = 0; i < 3; ++i) {
+    parts[i] = {sent, i + 1};
+    messages[i].msg_hdr = {nullptr, 0, &parts[i], 1, nullptr, 0, 0};
+  }
+  Show("sendmmsg", sendmmsg(from, messages, 3, 0));
+  for (std::size_t i = 0; i < 3; ++i) parts[i] = {got[i], 3};
+  Show("recvmmsg", recvmmsg(to, messages, 3, 0, nullptr));
+  for (std::size_t i = 0; i < 3; ++i) Show(got[i], messages[i].msg_len);
+  Show("none left", recvmmsg(to, messages, 3, MSG_DONTWAIT, nullptr));
+}
+
 }  // namespace
+
+void SocketOptions() {
+  ConnectAgain();
+  SharePorts();
+  TimeWait();
+  StreamOptionsAndFlags();
+  DatagramOptions();
+  Bound a(SOCK_DGRAM);
+  Bound b(SOCK_DGRAM);
+  Show("connect", connect(a.fd, b.name(), b.size));
+  SeveralMessages(a.fd, b.fd);
+  int pair[2];
+  socketpair(AF_UNIX, SOCK_DGRAM, 0, pair);
+  SeveralMessages(pair[0], pair[1]);
+}
 
 void Sockets() {
   ConnectAndRefuse();
