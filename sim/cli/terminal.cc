@@ -163,6 +163,12 @@ void Err(Slice text) {
 }
 
 int Complain(Slice message, Slice help) {
+  // A message that ends with its own advice knows better than the caller.
+  constexpr Slice kOwnHelp = "\n  = help: ";
+  if (const std::size_t at = message.rfind(kOwnHelp); at != Slice::npos) {
+    help = message.substr(at + kOwnHelp.size());
+    message = message.substr(0, at);
+  }
   settings::Diagnostic error;
   error.message = std::string(message);
   error.help = std::string(help);

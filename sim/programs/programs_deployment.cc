@@ -164,7 +164,8 @@ std::string ProgramsDeployment::StartGroups() {
                                             row.ready.port, " (ready.port)")
                              : absl::StrCat(" has not printed \"",
                                             row.ready.says, "\" (ready.says)"),
-          kStepLimitText, ". Its last lines:", output(node).Tail());
+          kStepLimitText, ". Its last lines:", output(node).Tail(),
+          guests().ExplainFailedStart(node));
     }
   }
   return "";
@@ -198,10 +199,14 @@ absl::Status ProgramsDeployment::Boot() {
   if (const std::optional<Halt>& exit = last_exit()) {
     problem = absl::StrCat(NodeName(exit->node), " did not start: ",
                            exit->why.substr(0, exit->why.find(" after: ")),
-                           ". Its last lines:", output(exit->node).Tail());
+                           ". Its last lines:", output(exit->node).Tail(),
+                           guests().ExplainFailedStart(exit->node));
   }
   if (!problem.empty() && !loop().over()) {
     return absl::FailedPreconditionError(problem);
+  }
+  for (const NodeId node : Replicas()) {
+    if (spec_.sync_before_load) guests().SyncDisk(node);
   }
   return *status();
 }

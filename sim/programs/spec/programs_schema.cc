@@ -169,6 +169,11 @@ const Table& ProgramsTable() {
                   Value<TextCodec, kOwn, kAs<S>, &S::variant>(
                       "variant", "replaces {variant} in commands and folders",
                       "\"everysec\""));
+    fields.insert(place("run"),
+                  Value<FlagCodec, kOwn, kAs<S>, &S::sync_before_load>(
+                      "sync_before_load",
+                      "sync all disks before the load starts; false exposes "
+                      "the files of the first start to power losses"));
     fields.insert(
         place("workload"),
         {Rows<kOwn, kAs<S>, &S::guests>("guests", GuestTable, "the programs"),

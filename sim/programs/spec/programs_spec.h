@@ -68,6 +68,7 @@ struct GuestClientSpec {
 
 struct ProgramsSpec {
   std::string variant;
+  bool sync_before_load = true;
   std::vector<FileSpec> files;
   std::vector<GuestSpec> guests;
   std::vector<CommandSpec> commands;

@@ -53,6 +53,23 @@ class Gallery(WithPrograms):
         self.assertEqual(page.split("-->\n")[1], house.wringer("scenario", "reference", "programs").stdout)
 
 
+class FirstStart(WithPrograms):
+    def test_disks_are_synced_before_the_load_unless_that_is_turned_off(self):
+        text = SHELL + '''run = """if [ -e started ]; then echo WRINGER always $(cat id) the id is kept
+else touch started; sync; echo true > id; fi; echo ready; exec sleep 1000"""
+ready = { says = "ready" }
+[faults]
+timeline = [{ at = "1s", do = "power-loss", node = "n1", keep = "0%", for = "100ms" }]
+'''
+        self.run_text(0, text)
+        self.run_text(1, text, "--no-keep", "--set", "sync_before_load=false")
+
+    def test_a_missing_program_gets_its_own_advice(self):
+        said = self.run_text(2, SHELL + 'run = "exec no-such-server"\nready = { port = 1 }\n')
+        self.assertIn("help: no-such-server is not installed", said)
+        self.assertNotIn("change the scenario", said)
+
+
 class Failures(WithPrograms):
     def test_a_failure_keeps_capsule_logs_and_disks(self):
         self.assertIn("replayed once: same digest", self.call(1, "run", POWER, "--no-expect"))
