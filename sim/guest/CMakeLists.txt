@@ -6,14 +6,22 @@ wringer_library(
   DEPS engine_base sim_core sim_net absl::function_ref absl::status absl::statusor
   PRIVATE_DEPS absl::strings)
 
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS wringer_client.py)
+file(READ wringer_client.py python_client)
+file(CONFIGURE OUTPUT python_client.cc @ONLY CONTENT [[
+#include "sim/guest/python_client.h"
+const char wringer::sim::guest::kPythonClientText[] = R"python(@python_client@)python";
+]])
+set(python_client_source ${CMAKE_CURRENT_BINARY_DIR}/python_client.cc)
+
 set(front_deps engine_base sim_core sim_disk sim_guest_net sim_net sim_tracer
                absl::function_ref absl::status absl::statusor)
 
 if(NOT CMAKE_SYSTEM_NAME STREQUAL Linux OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   wringer_library(
     sim_guest
-    SOURCES audit.cc other_machines.cc
-    HEADERS guests.h
+    SOURCES audit.cc other_machines.cc ${python_client_source}
+    HEADERS guests.h python_client.h
     DEPS ${front_deps}
     PRIVATE_DEPS absl::strings)
   return()
@@ -87,5 +95,7 @@ wringer_library(
     calls/transfer_calls.cc
     calls/udp_socket.cc
     supervisor/supervisor.cc
+    ${python_client_source}
+  HEADERS python_client.h
   DEPS sim_guest_kernel
   PRIVATE_DEPS absl::str_format absl::strings)

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/guest/deployment/guest_deployment.h"
+#include "sim/guest/python_client.h"
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/harness/workloads/store_workload.h"
 #include "sim/programs/clients/built_in_stores.h"
@@ -108,6 +109,7 @@ guest::GuestOptions ProgramsDeployment::OptionsForGuests() const {
   for (const GuestSpec& row : spec_.guests) show(row.folders);
   if (spec_.client) show(spec_.client->folders);
   options.host_folders.assign(folders.begin(), folders.end());
+  options.files[guest::kPythonClientName] = guest::kPythonClientText;
   for (const FileSpec& file : spec_.files) options.files[file.name] = file.text;
   return options;
 }

@@ -69,6 +69,29 @@ timeline = [{ at = "1s", do = "power-loss", node = "n1", keep = "0%", for = "100
         self.assertIn("help: no-such-server is not installed", said)
         self.assertNotIn("change the scenario", said)
 
+    def test_the_python_helper_reports_each_kind_of_outcome(self):
+        client = self.write("client.py", """
+from wringer_client import NoEffect, serve
+class Client:
+    def __init__(self, server):
+        if server == "down": raise OSError("refused")
+    def get(self, key): return b"v"
+    def cas(self, expected): return False
+    def put(self, key): raise (NoEffect if key == "rejected" else OSError)()
+serve(Client)
+""")
+        operations = [{"op": "prepare"}, {"op": "prepare"}, {"op": "get", "key": "k", "level": "strong"},
+                      {"op": "cas", "expected": "w"}, {"op": "put", "key": "rejected"}, {"op": "put", "key": "k"}]
+        done = subprocess.run([sys.executable, "-B", client, "down", "n1", "n2"], capture_output=True, text=True,
+                              input="".join(json.dumps(operation) + "\n" for operation in operations), check=True,
+                              env=house.environment({"PYTHONPATH": house.SOURCE + "/sim/guest"}))
+        results = [json.loads(line) for line in done.stdout.splitlines()]
+        self.assertEqual([(result["type"], result["node"]) for result in results],
+                         [("fail", "down"), ("ok", "n1"), ("ok", "n1"), ("fail", "n1"), ("fail", "n1"), ("unknown", "n2")])
+        self.assertEqual(results[2]["value"], "v")
+        self.run_text(0, SHELL + 'run = "cd /files; python3 -c \'import wringer_client\' && exec sleep 1000"\n'
+                      + '[[commands]]\nname = "idle"\nat = "end"\nnode = "n1"\nrun = "true"\n')
+
 
 class Failures(WithPrograms):
     def test_a_failure_keeps_capsule_logs_and_disks(self):

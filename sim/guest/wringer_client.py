@@ -1,0 +1,83 @@
+"""The loop that most command clients need. Guests find this module in /files.
+
+    from wringer_client import HttpClient, serve
+
+    class Client(HttpClient):
+        port = 8500
+        def get(self, key): return self.request("GET", f"/v1/kv/{key}?raw&consistent")
+        def put(self, key, value): self.request("PUT", f"/v1/kv/{key}", value)
+
+    serve(Client)
+
+Start it with `run = "exec python3 /files/client.py {servers}"`.
+"""
+import itertools
+import json
+import sys
+
+
+class NoEffect(Exception):
+    """Raise this if the operation has not taken effect, and never will."""
+
+
+def serve(connect, servers=None):
+    """Executes the operations on stdin, and prints their results.
+
+    `connect(server)` returns a client with one method for each operation, such as
+    `get(key)`, `put(key, value)` and `cas(key, expected, value)`. A method gets the
+    fields of the operation that it names as parameters. It returns the value, if
+    there is one; `cas` returns whether it has stored the value. `prepare` is optional.
+
+    An exception from `connect` means that the operation has failed. After any other
+    exception except NoEffect, its outcome is unknown. The next operation then connects
+    to the next server. `servers` defaults to the command line arguments.
+    """
+    candidates = itertools.cycle(servers or sys.argv[1:])
+    client = server = None
+    for line in sys.stdin:
+        try:
+            if client is None:
+                server = next(candidates)
+                client = connect(server)
+            result = _execute(client, json.loads(line))
+        except Exception as error:
+            no_effect = client is None or isinstance(error, NoEffect)
+            result = {"type": "fail" if no_effect else "unknown", "error": repr(error)[:200]}
+            client = None
+        print(json.dumps({**result, "node": server}), flush=True)
+
+
+def _execute(client, operation):
+    name = operation["op"]
+    if name == "prepare" and not hasattr(client, name):
+        return {"type": "ok"}
+    method = getattr(client, name)
+    parameters = method.__code__.co_varnames[1:method.__code__.co_argcount]
+    value = method(**{field: operation[field] for field in parameters if field in operation})
+    if name == "cas":
+        return {"type": "ok" if value else "fail"}
+    return {"type": "ok", "value": value.decode() if isinstance(value, bytes) else value}
+
+
+class HttpClient:
+    """One HTTP connection to `port`. It never repeats a request."""
+
+    port = 80
+    timeout = 1  # seconds; keep it below workload.timeout
+    headers = {}
+
+    def __init__(self, server):
+        import http.client  # here, because the import costs more than the rest of the start
+        self.connection = http.client.HTTPConnection(server, self.port, timeout=self.timeout)
+        self.connection.connect()
+
+    def request(self, method, path, body=None):
+        """Returns the response's body, or None if a GET finds nothing. Raises on other errors."""
+        self.connection.request(method, path, body, self.headers)
+        response = self.connection.getresponse()
+        text = response.read().decode()
+        if response.status == 404 and method == "GET":
+            return None
+        if response.status >= 300:
+            raise OSError(response.status, text)
+        return text
