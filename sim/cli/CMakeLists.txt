@@ -85,7 +85,7 @@ wringer_embed(
   sim_cli_tools EmbeddedScenarios scenarios/first.toml scenarios/deploy/*.toml
   scenarios/gallery/*.toml scenarios/mutants/*.toml scenarios/questions/*.toml
   scenarios/smoke/*.toml scenarios/swarm/*.toml sim/programs/first.toml
-  sim/programs/gallery/*)
+  sim/programs/gallery/* sim/programs/gallery/systems/*.toml)
 
 add_subdirectory(compare)
 add_subdirectory(deploy)

@@ -19,8 +19,9 @@ void AddInit(CommandLine* line) {
                             Init, options);
   app->add_option("verb", options->what,
                   "kv (the default): our database; programs: unmodified Linux "
-                  "programs; gallery: all scenarios that the documents name")
-      ->option_text("kv|programs|gallery");
+                  "programs; a supported system, such as consul or mongodb; "
+                  "gallery: all scenarios that the documents name")
+      ->option_text("kv|programs|SYSTEM|gallery");
   app->add_option(
       "-o", options->output,
       "The file to write (first.toml); for gallery, the folder (.)");

@@ -1,9 +1,11 @@
 // wringer init: writes a first scenario, or the whole gallery.
 #include <filesystem>
 #include <system_error>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/base/suggest.h"
 #include "sim/campaign/sweep/files.h"
@@ -80,9 +82,18 @@ int Init(const CommonOptions&, const InitOptions& options) {
     return WriteFirst("scenarios/first.toml", path);
   if (options.what == "programs")
     return WriteFirst("sim/programs/first.toml", path);
+  std::vector<Slice> known = {"kv", "programs", "gallery"};
+  for (const EmbeddedFile& file : EmbeddedScenarios()) {
+    Slice system = file.path;
+    if (!absl::ConsumePrefix(&system, "sim/programs/gallery/systems/"))
+      continue;
+    absl::ConsumeSuffix(&system, ".toml");
+    if (system == options.what) return WriteFirst(file.path, path);
+    known.push_back(system);
+  }
   return Complain(absl::StrCat("init cannot write \"", options.what, "\""),
-                  WithSuggestion(options.what, {"kv", "programs", "gallery"},
-                                 "known: kv, programs, gallery"));
+                  WithSuggestion(options.what, known,
+                                 absl::StrCat("known: ", Listed(known))));
 }
 
 }  // namespace wringer::cli

@@ -35,6 +35,11 @@ class FirstSteps(InScratch):
         self.call(0, "init", "programs", "-o", "redis.toml")
         self.call(0, "scenario", "check", "redis.toml")
 
+    def test_init_starts_from_a_supported_system(self):
+        self.call(0, "init", "mongodb", "-o", "mine.toml")
+        self.call(0, "scenario", "check", "mine.toml")
+        self.assertIn("mongodb", self.call(2, "init", "mongo"))
+
     def test_the_gallery_is_inside_the_program(self):
         path = "scenarios/gallery/async-failover.toml"
         self.assertIn("init gallery", self.call(2, path))
