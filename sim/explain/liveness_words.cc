@@ -36,8 +36,8 @@ constexpr std::size_t kKeysShown = 8;
 std::string NameOf(const Stream& stream, bool exact) {
   constexpr const char* kExact[] = {"put", "delete", "compare-and-set",
                                     "get", "scan",   "transaction"};
-  constexpr const char* kLoose[] = {"writes", "writes", "writes",
-                                    "reads",  "scans",  "transactions"};
+  constexpr const char* kLoose[] = {"writes", "deletes", "compare-and-sets",
+                                    "reads",  "scans",   "transactions"};
   return absl::StrCat(
       (exact ? kExact : kLoose)[std::size_t(stream.request)],
       stream.group == 0 ? "" : absl::StrCat(" of group ", stream.group));

@@ -64,7 +64,14 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
       return Undecided(
           "planted", UnreachedText(run.result.mutants[result.evidence].first));
     default:
-      return Undecided("checks", "none of them had anything to check");
+      return Undecided("checks",
+                       absl::c_any_of(run.result.invariants,
+                                      [](const Invariant& one) {
+                                        return one.rule == Rule::kAlways &&
+                                               one.held > 0;
+                                      })
+                           ? "no assertion was checked after the first fault"
+                           : "none of them had anything to check");
   }
 }
 

@@ -40,6 +40,7 @@ void Assertions::Check(const Assertion& assertion, NodeId node) {
   }
   Invariant& invariant = known->second;
   invariant.held += assertion.holds;
+  invariant.last_checked = world_.now();
   if (assertion.holds || assertion.rule == Rule::kSometimes ||
       invariant.failure) {
     return;
@@ -57,14 +58,16 @@ std::vector<Invariant> Assertions::Results(Nanos load_began) const {
   for (const auto& [rule, by_name] : invariants_) {
     for (const auto& [name, invariant] : by_name) {
       Invariant& copy = all.emplace_back(invariant);
+      copy.last_checked -= load_began;
       if (copy.failure) copy.failure->at -= load_began;
     }
   }
   const auto failed_at = [](const Invariant& one) {
     return one.failure ? one.failure->at : kNever;
   };
-  absl::c_stable_sort(
-      all, [&](const auto& a, const auto& b) { return failed_at(a) < failed_at(b); });
+  absl::c_stable_sort(all, [&](const auto& a, const auto& b) {
+    return failed_at(a) < failed_at(b);
+  });
   return all;
 }
 

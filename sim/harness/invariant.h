@@ -27,6 +27,7 @@ struct Invariant {
     std::string detail{};
   };
   std::optional<Failure> failure{};  // the first one
+  Nanos last_checked = 0;            // counts from the start of the load
 };
 
 }  // namespace wringer::sim

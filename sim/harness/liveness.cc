@@ -279,39 +279,47 @@ bool Liveness::LastedToTheEnd(const Interval& time) const {
   });
 }
 
-void Liveness::FindOutages() {
+void Liveness::FindOutagesOf(const Stream& stream, const StreamCalls& calls) {
   const std::vector<Period>& periods = periods_.all();
   const Interval all{0, now()};
-  if (all.length() < facts_.recovery_time) return;
-  for (const auto& [stream, calls] : workload_.Calls().Since(0)) {
-    const std::size_t known = facts_.outages.size();
-    for (const Period& period : periods) {
-      const Nanos allowed = period.required.recovery_time;
-      const std::optional<Waiver> waiver = period.required.WaiverOf(stream);
-      if (!waiver && calls.Pending(period.time).all > 0) {
-        facts_.longest_required =
-            std::max(facts_.longest_required,
-                     period.time.length() - allowed + facts_.recovery_time);
-      }
-      for (const Interval& time : calls.Outages(period.time, allowed)) {
-        facts_.outages.push_back(
-            {.stream = stream,
-             .time = time,
-             .calls = calls.Pending(time),
-             .recovery_time = allowed,
-             .waiver = waiver,
-             .open = LastedToTheEnd(time),
-             .follows_fault =
-                 period.after_fault && period.fault_free &&
-                 time.from_ns - period.time.from_ns < allowed / 4});
-      }
+  const std::size_t known = facts_.outages.size();
+  for (const Period& period : periods) {
+    const Nanos allowed = period.required.recovery_time;
+    const std::optional<Waiver> waiver = period.required.WaiverOf(stream);
+    if (!waiver && calls.Pending(period.time).all > 0) {
+      facts_.longest_required =
+          std::max(facts_.longest_required,
+                   period.time.length() - allowed + facts_.recovery_time);
     }
-    if (facts_.outages.size() > known) continue;
-    for (const Interval& time : calls.Outages(all, facts_.recovery_time)) {
+    for (const Interval& time : calls.Outages(period.time, allowed)) {
       facts_.outages.push_back(
-          {stream, time, calls.Pending(time), facts_.recovery_time,
-           MainWaiver(periods, stream, time), LastedToTheEnd(time)});
+          {.stream = stream,
+           .time = time,
+           .calls = calls.Pending(time),
+           .recovery_time = allowed,
+           .waiver = waiver,
+           .open = LastedToTheEnd(time),
+           .follows_fault = period.after_fault && period.fault_free &&
+                            time.from_ns - period.time.from_ns < allowed / 4});
     }
+  }
+  if (facts_.outages.size() > known) return;
+  for (const Interval& time : calls.Outages(all, facts_.recovery_time)) {
+    facts_.outages.push_back(
+        {stream, time, calls.Pending(time), facts_.recovery_time,
+         MainWaiver(periods, stream, time), LastedToTheEnd(time)});
+  }
+}
+
+void Liveness::FindOutages() {
+  if (now() < facts_.recovery_time) return;
+  for (const auto& [stream, calls] : workload_.Calls().Since(0)) {
+    FindOutagesOf(stream, calls);
+  }
+  if (!facts_.outages.empty()) return;
+  // Successful puts must not hide that every compare-and-set fails.
+  for (const auto& [stream, calls] : workload_.Calls().ByKindSince(0)) {
+    if (stream.request < Request::kGet) FindOutagesOf(stream, calls);
   }
 }
 

@@ -61,6 +61,7 @@ class Liveness {
   void NoteUnreadyNodes();
   void NoteUnservedStreams();
   bool LastedToTheEnd(const reports::Interval& time) const;
+  void FindOutagesOf(const Stream& stream, const StreamCalls& calls);
   void FindOutages();
   void FindSuspects();
 

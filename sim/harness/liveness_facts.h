@@ -92,6 +92,9 @@ struct UnreadyNode {
 struct NodeSample {
   NodeId node{};  // kNoNode: the client chose its server
   Request request = Request::kGet;
+  // Set if the node refused the final read of this key, which is then what the
+  // sample reads. "" stands for all accounts.
+  std::optional<std::string> key{};
   reports::Tally calls{};
   Nanos latency = 0;  // the median of the successful calls
   Nanos at = 0;       // when the sample ended

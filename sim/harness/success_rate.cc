@@ -203,7 +203,11 @@ bool IsDoubtful(const NodeSample& sample) {
 
 std::string HowWorseThanControl(const NodeSample& sample,
                                 const NodeSample& control) {
-  const Slice requests = sample.request == Request::kGet ? "reads" : "writes";
+  const std::string requests = absl::StrCat(
+      sample.request == Request::kGet   ? "reads"
+      : sample.request == Request::kPut ? "writes"
+                                        : "transactions",
+      sample.key.value_or("").empty() ? "" : " of \"" + *sample.key + "\"");
   const auto failures = [](const Tally& calls) {
     return absl::StrCat(calls.all - calls.ok, " of ", calls.all);
   };

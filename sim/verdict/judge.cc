@@ -196,11 +196,21 @@ class Judgement {
       return check.status == CheckStatus::kHolds ||
              check.status == CheckStatus::kViolated;
     };
-    const auto met = [](const RuleResult& result) {
+    // An assertion that was checked only before the faults says nothing about
+    // them: the program may have hung since.
+    Nanos first_fault = kNever;
+    for (const LedgerEntry& entry : result_.ledger.entries()) {
+      if (entry.verdict() != FaultVerdict::kEffective) continue;
+      first_fault = std::min(first_fault, entry.fired_at);
+    }
+    const auto met = [&](const RuleResult& result) {
       const RuleKind kind = Info(result.rule).kind;
       return kind == RuleKind::kExpectation ||
              (kind == RuleKind::kInvariant && result.tested() &&
-              result.rule != Rule::kSometimes);
+              result.rule != Rule::kSometimes &&
+              (first_fault == kNever ||
+               result_.invariants[result.evidence].last_checked >=
+                   first_fault));
     };
     if (absl::c_any_of(verdict_.checks, had_evidence) ||
         absl::c_any_of(verdict_.rules, met)) {

@@ -202,6 +202,8 @@ class LivenessRules {
         !absl::c_linear_search(entry.nodes, halt.node)) {
       return false;
     }
+    const bool active = entry.ended_at < 0 || entry.ended_at >= halt.at;
+    if (!active && entry.verdict() != FaultVerdict::kEffective) return false;
     const FaultKind kind = entry.fault.kind;
     if (InfoOf(kind).breaks == FaultClass::kPowerLoss) {
       return !TraitsOf(scenario_).syncs_before_ack ||

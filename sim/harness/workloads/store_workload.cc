@@ -181,11 +181,9 @@ NodeSample StoreWorkload::Resample(const NodeSample& sample) {
   ShutDown();
   NodeSample result;
   RunFreshClient(sample.node, [&](WorkloadClient* visitor) {
-    result =
-        visitor->Sample(sample.request, kLongSampleCalls, kLongSamplePause);
+    result = visitor->Sample(sample, kLongSampleCalls, kLongSamplePause);
     return std::nullopt;
   });
-  result.node = sample.node;
   result.at = testbed_.world.scenario_now();
   return result;
 }
@@ -204,8 +202,8 @@ void StoreWorkload::SampleNodes() {
     RunFreshClient(node, [&](WorkloadClient* visitor) {
       for (const Request request : requests) {
         visitor->Ping(request, kFewAttempts);  // to connect
-        NodeSample sample = visitor->Sample(request, kQuickSampleCalls, 0);
-        sample.node = node;
+        const NodeSample sample =
+            visitor->Sample({node, request}, kQuickSampleCalls, 0);
         if (IsDoubtful(sample)) doubtful.push_back(sample);
       }
       return std::nullopt;
@@ -239,6 +237,19 @@ void StoreWorkload::CompareNodes(
                             kNoNode);
 }
 
+// A standby refuses everything, and a node of a sharded system refuses the same
+// keys in the control run. Other refusals are a defect of the node.
+void StoreWorkload::NoteRefusedRead(const Unanswered& read) {
+  if (!testbed_.scenario.expect.nodes_recover ||
+      testbed_.driver->changes() == 0 ||
+      !serving_[Request::kGet].contains(read.node)) {
+    return;
+  }
+  const NodeSample sample =
+      Resample({read.node, read.stream.request, read.key});
+  if (IsDoubtful(sample)) facts_.doubtful_nodes.push_back(sample);
+}
+
 // Returns true if some node has returned every key.
 bool StoreWorkload::ReadEachNode() {
   FinalReadFacts& reads = facts_.final_reads;
@@ -251,7 +262,10 @@ bool StoreWorkload::ReadEachNode() {
     (failure ? reads.refusing : reads.read_from).push_back(node);
     if (!failure) continue;
     values.erase(node);
-    if (failure->refused) continue;
+    if (failure->refused) {
+      NoteRefusedRead(failure->request);
+      continue;
+    }
     Unanswered& silent = facts_.unanswered.emplace_back(failure->request);
     if (!testbed_.scenario.expect.nodes_recover) {
       silent.waived = Waived{Waiver::kScenario};

@@ -77,6 +77,7 @@ class StoreWorkload final : public Workload {
   std::vector<Request> PingRequests() const;
   void VisitNodes();
   void SampleNodes();
+  void NoteRefusedRead(const Unanswered& read);
   bool ReadEachNode();
   void CompareNodes(const std::map<NodeId, StringMap<std::string>>& values);
   bool cut_short() const { return testbed_.loop.over() || clients_.Aborted(); }

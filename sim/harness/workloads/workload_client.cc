@@ -195,15 +195,30 @@ auto WorkloadClient::Ping(Request request, int attempts)
   });
 }
 
-NodeSample WorkloadClient::Sample(Request request, int calls, Nanos pause) {
+absl::Status WorkloadClient::ReadUnrecorded(Request request,
+                                            const std::string& key) {
+  ++progress_;
+  if (request != Request::kTransaction) return store_.Get(key, false).status();
+  WR_RETURN_IF_ERROR(store_.Begin());
+  for (std::uint32_t i = 0; i < (key.empty() ? workload_.accounts : 1); ++i) {
+    WR_RETURN_IF_ERROR(
+        store_.Get(key.empty() ? Account(i) : key, false).status());
+  }
+  return store_.Commit();
+}
+
+NodeSample WorkloadClient::Sample(const NodeSample& kind, int calls,
+                                  Nanos pause) {
   const World& world = parts_.testbed->world;
   const Nanos end = world.now() + kMaxRetryTime;
-  NodeSample sample{.request = request};
+  NodeSample sample{kind.node, kind.request, kind.key};
   std::vector<Nanos> latencies;
   for (int i = 0; i < calls && world.now() < end; ++i) {
     const Nanos began = world.now();
     ++sample.calls.all;
-    if (!Ping(request, 1)) latencies.push_back(world.now() - began);
+    const bool ok = kind.key ? ReadUnrecorded(kind.request, *kind.key).ok()
+                             : !Ping(kind.request, 1);
+    if (ok) latencies.push_back(world.now() - began);
     if (pause > 0) parts_.runtime->Sleep(pause);
   }
   sample.calls.ok = latencies.size();

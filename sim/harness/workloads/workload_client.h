@@ -57,8 +57,9 @@ class WorkloadClient {
   // Waits as workload.pace says, and makes one operation of workload.mix.
   void CallNext();
 
-  // Makes `calls` pings without retries, for at most 60 s.
-  NodeSample Sample(Request request, int calls, Nanos pause);
+  // Makes the request of `kind` `calls` times, for at most 60 s. Records
+  // nothing.
+  NodeSample Sample(const NodeSample& kind, int calls, Nanos pause);
 
   // The next four retry each request, and return the first that never succeeds.
   //
@@ -77,6 +78,7 @@ class WorkloadClient {
  private:
   std::optional<Failure> Retry(Request request, Slice key, int attempts,
                                absl::FunctionRef<absl::Status()> send);
+  absl::Status ReadUnrecorded(Request request, const std::string& key);
   std::string NextRegister(bool blind_write);
   absl::StatusOr<std::string> Get(const std::string& key, bool local);
   absl::Status Put(const std::string& key);

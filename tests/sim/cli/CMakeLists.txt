@@ -81,7 +81,7 @@ foreach(
   workflow)
   wringer_cli_test(${name})
 endforeach()
-foreach(name programs maelstrom course)
+foreach(name programs maelstrom course verdicts)
   wringer_cli_test(${name} NEEDS_GUESTS)
 endforeach()
 

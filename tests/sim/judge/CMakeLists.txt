@@ -4,11 +4,13 @@ add_executable(broken_store broken_store.cc)
 target_link_libraries(broken_store PRIVATE wringer_options sim_library)
 target_compile_options(broken_store PRIVATE -Og -g0)
 
-foreach(system library programs)
-  add_test(NAME sim_judge_matrix_${system}_test
-           COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/matrix_test.py
-                   $<TARGET_FILE:wringer> $<TARGET_FILE:broken_store> ${system})
-  set_tests_properties(sim_judge_matrix_${system}_test PROPERTIES LABELS sim)
+set(matrix python3 ${CMAKE_CURRENT_SOURCE_DIR}/matrix_test.py
+           $<TARGET_FILE:wringer> $<TARGET_FILE:broken_store>)
+add_test(NAME sim_judge_matrix_library_test COMMAND ${matrix} library)
+set_tests_properties(sim_judge_matrix_library_test PROPERTIES LABELS sim)
+foreach(system programs)
+  add_test(NAME sim_judge_matrix_${system}_test COMMAND with_guests ${matrix} ${system})
+  set_tests_properties(sim_judge_matrix_${system}_test PROPERTIES LABELS sim SKIP_RETURN_CODE 77)
 endforeach()
 
 add_test(NAME sim_harmless_faults_test

@@ -82,6 +82,8 @@ class Server {
     const bool sick = node_.id() == NodeId(3);
     if (sick && bug_ == "follower-slow") node_.Sleep(300 * kMillisecond);
     const bool refuses = bug_ == "follower-refuses" ||
+                         (bug_ == "follower-lacks-keys" &&
+                          packet->key[0] == 'k' && !packet->writes()) ||
                          (bug_ == "follower-flaky" && ++writes_ % 2 == 1);
     if (bug_ == "leader-only" || (sick && refuses)) {
       packet->value = kRefused;

@@ -41,6 +41,7 @@ BROKEN = {
     "old-keys-ignored": "acknowledges writes to existing keys without making them",
     "followers-hang": "two of three nodes never respond again",
     "follower-flaky": "one node refuses every second request",
+    "follower-lacks-keys": "one node refuses to read the keys of the load",
     "follower-slow": "one node takes 300 ms for each request",
     "follower-refuses": "one node refuses everything",
     "follower-is-empty": "one node responds that no key has a value",
@@ -113,6 +114,16 @@ def judge(program, system, cell):
     return f"{'ok   ' if right else 'WRONG'} {system}, {', '.join(cell)}: {result}", right
 
 
+def notices_nondeterminism(broken_store):
+    """A sweep replays some passing seeds, so code that calls rand() must not pass."""
+    with tempfile.TemporaryDirectory() as directory:
+        done = subprocess.run([broken_store, "sweep", "--swarm", "--seeds", "1..4"], check=False, cwd=directory,
+                              capture_output=True, text=True, env=dict(os.environ, BUG="uses-rand"))
+    right = done.returncode != 0 and "determin" in done.stdout + done.stderr
+    print("ok    library, uses-rand" if right else f"WRONG library, uses-rand: {done.stdout}{done.stderr}")
+    return right
+
+
 def main(wringer, broken_store, system, *flags):
     program = broken_store if system == "library" else wringer
     everything = "--all" in flags
@@ -122,6 +133,8 @@ def main(wringer, broken_store, system, *flags):
             print(line, flush=True)
             wrong += not right
     print(f"{system}: {count - wrong} of {count} cells have the right verdict")
+    if system == "library":
+        wrong += not notices_nondeterminism(broken_store)
     return 1 if wrong else 0
 
 

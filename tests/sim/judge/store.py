@@ -34,11 +34,13 @@ class Store:
         self.began = time.monotonic()
         self.writes = 0
 
-    def intercept(self, value):
+    def intercept(self, key, value):
         """The response of a follower that does not forward, or None."""
         self.writes += 1
         time.sleep(0.3 if (self.node, self.bug) == ("n3", "follower-slow") else 0)
         if (self.node, self.bug) == ("n3", "follower-flaky") and self.writes % 2:
+            return REFUSED
+        if (self.node, self.bug) == ("n3", "follower-lacks-keys") and key[0] == "k" and not value:
             return REFUSED
         if self.bug == "leader-only" or (self.node, self.bug) == ("n3", "follower-refuses"):
             return REFUSED
@@ -78,7 +80,7 @@ def main():
                 if store.node == "n1":
                     with lock:
                         response = store.execute(key, value)
-                elif (response := store.intercept(value)) is None:
+                elif (response := store.intercept(key, value)) is None:
                     leader = leader or socket.create_connection(("n1", 7000), 1)
                     leader.sendall(line)
                     if not (received := leader.recv(999)):
