@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/base/marks.h"
+#include "sim/kv/run/kv_result.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 

@@ -1,5 +1,6 @@
 // A run from boot to the last look.
 #include "engine/base/marks.h"
+#include "sim/kv/run/kv_result.h"
 #include "sim/kv/scenario/kv_spec.h"
 #include "tests/sim/kv/run/scenarios.h"
 
@@ -160,9 +161,9 @@ TEST(Run, WritesThatNoStoreHasAreLost) {
   scenario.faults.timeline = {At("all", FaultKind::kPowerLoss, kSecond / 2,
                                  {Target::Of(Role::kAll)}, 50 * kMillisecond)};
   scenario.faults.timeline[0].keep = 0;
-  EXPECT_FALSE(MustRun(scenario).lost_by_logs->empty());
+  EXPECT_FALSE(Kv(MustRun(scenario)).lost_by_logs->empty());
   Kv(scenario).wal.sync = SyncPolicy::kGroup;
-  EXPECT_TRUE(MustRun(scenario).lost_by_logs->empty());
+  EXPECT_TRUE(Kv(MustRun(scenario)).lost_by_logs->empty());
 }
 
 }  // namespace
