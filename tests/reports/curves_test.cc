@@ -59,9 +59,11 @@ TEST(Curves, ADeleteOfAMissingKeyIsAWriteInEveryMeasure) {
   Sketch s;
   s.client = 1;
   s[s.Get("k", kInitialTag, 1, 2)].write_asked = WriteLevel::kQuorum;
+  // Latencies count only after the first response.
+  s[s.Get("k", kInitialTag, 3, 4)].write_asked = WriteLevel::kQuorum;
   s.history.Seal();
   const Buckets buckets = BucketsOf(s.history, kEnd, 1, 1);
-  EXPECT_EQ(buckets.list[0].writes, 1u);
+  EXPECT_EQ(buckets.list[0].writes, 2u);
   EXPECT_EQ(buckets.list[0].reads, 0u);
   MeasuredValues values{};
   MeasureHistory(s.history, 0, kEnd, 1, &values);

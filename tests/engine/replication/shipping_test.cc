@@ -193,10 +193,10 @@ TEST_F(ShippingTest, ASnapshotInManyPartsSurvivesLosses) {
 TEST_F(ShippingTest, APromptAnswerEndsTheBackoff) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
   shipping_.snapshot_at = {Term(1), Index(9)};
-  for (int i = 0; i < 1 + 2 + 4 + 8; ++i) {
+  for (int i = 0; i < 2 + 4 + 8; ++i) {
     SnapshotHeartbeat();
   }
-  // Answers one of five messages.
+  // Answers one of four messages.
   shipping_.ContinueSnapshot(kPeer, 64, 64, ready_);
   // Answers a message that was sent once.
   shipping_.ContinueSnapshot(kPeer, 128, 64, ready_);
