@@ -186,7 +186,7 @@ std::string ProgramsDeployment::AwaitFirstWrite() {
     absl::StrAppend(&text, "\n  The last lines of ", NodeName(node), ":",
                     output(node).Tail());
   }
-  return text;
+  return text + guests().ExplainFailedStart(shown.front());
 }
 
 absl::Status ProgramsDeployment::Boot() {

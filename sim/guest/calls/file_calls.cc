@@ -309,7 +309,10 @@ void AddFileCalls(CallTable* table) {
        SYS_lremovexattr, SYS_fremovexattr},
       on_disk);
   table->Handle({SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat}, ChangeOwner);
-  table->Handle({SYS_utimensat}, SetTimes);
+  table->Handle(
+      {SYS_utimensat}, SetTimes,
+      Partial("Sets only the modification time of files on the disk. `stat` "
+              "reports it as the access and change time too."));
   table->Handle({SYS_sync, SYS_syncfs}, SyncEverything,
                 Partial("Takes no simulated time, and never fails."));
   table->Handle({SYS_close, SYS_close_range, SYS_dup2, SYS_dup3}, Close);

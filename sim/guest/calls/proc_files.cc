@@ -86,7 +86,7 @@ class ProcessFiles {
     const std::string& name = entry_.name;
     if (name == "stat") return Stat();
     if (name == "status") return Status();
-    if (name == "maps") return Maps();
+    if (name == "maps" || name == "smaps") return Maps(name == "smaps");
     if (name == "auxv") return AuxiliaryVector();
     if (name == "mounts" || name == "mountinfo") {
       return MountTable(/*detailed=*/name == "mountinfo");
@@ -195,12 +195,15 @@ class ProcessFiles {
   }
 
   // Without devices and inodes.
-  std::string Maps() const {
+  std::string Maps(bool with_sizes) const {
     std::string text;
     for (const Mapping& mapping : ParseMemoryMap(Real("maps"))) {
       absl::StrAppendFormat(&text, "%08x-%08x %s %08x 00:00 0 %s\n",
                             mapping.low, mapping.high, mapping.permissions,
                             mapping.offset, mapping.path);
+      if (!with_sizes) continue;
+      absl::StrAppend(&text, "Size: ", (mapping.high - mapping.low) >> 10,
+                      " kB\nRss: 0 kB\nPss: 0 kB\nSwap: 0 kB\n");
     }
     return text;
   }

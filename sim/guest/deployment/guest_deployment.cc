@@ -173,7 +173,7 @@ absl::Status GuestDeployment::Report() {
   if (const std::uint64_t loops = guests_->stats().spin_loops; loops > 0) {
     guest_result().remarks.emplace_back(
         "busy waiting", absl::StrCat(Counted(loops, "loop"),
-                                     " without a system call slept for 1 ms"));
+                                     " without a system call had to sleep"));
   }
   if (!run_options_.keep_in.empty()) KeepNodes();
   for (const guest::Unsupported& call : guests_->unsupported()) {

@@ -4,11 +4,14 @@
 #include <sys/syscall.h>
 
 #include <algorithm>
+#include <array>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/strip.h"
 #include "sim/crashcheck/tracer/host_io.h"
 #include "sim/guest/host/memory_map.h"
 #include "sim/guest/host/shared_page.h"
@@ -28,6 +31,13 @@ constexpr std::int64_t kMaxSearchStops = 1'000'000;
 constexpr Nanos kCpuTimePerRegisterCheck = kMillisecond;
 constexpr Nanos kCpuTimePerStateCheck = 250 * kMicrosecond;
 constexpr std::int64_t kMinChecks = 16;
+// Counters advance to a multiple of this. No host is fast enough to add half of
+// it within the compute limit, so the result does not depend on the host.
+constexpr std::uint64_t kCounterStride = std::uint64_t{1} << 40;
+constexpr std::uint64_t kMaxIncrement = 16;
+constexpr std::size_t kMaxCounters = 16;
+// A cycle with counters is single-stepped once for each of them.
+constexpr int kMaxStepsWithCounters = 20'000;
 constexpr SignalSet kProbeSignals = SignalBit(SIGTRAP) | SignalBit(SIGSEGV);
 
 std::uint64_t PageOf(std::uint64_t address) {
@@ -36,6 +46,16 @@ std::uint64_t PageOf(std::uint64_t address) {
 
 bool IsInOurVdso(std::uint64_t address) {
   return address - kVdsoAddress < kVdsoBytes;
+}
+
+// True for `addq` and `incq` on memory, with or without `lock`. They copy
+// nothing of their operand to a register.
+bool IsIncrement(Slice code) {
+  absl::ConsumePrefix(&code, "\xf0");
+  if (code.size() < 3 || (code[0] & 0xf8) != 0x48) return false;
+  const bool adds = (code[2] & 0x38) == 0;  // the extension of the opcode
+  return code[1] == '\x01' ||
+         (adds && (code[1] == '\x83' || code[1] == '\xff'));
 }
 
 // One examination of a stopped thread. It runs the thread from one visit of a
@@ -84,14 +104,20 @@ class LoopProbe {
   void RestoreProtections();
   const Mapping* RevokedAt(std::uint64_t address) const;
   std::optional<std::uint64_t> FindLowestInstruction();
+  // Sets `counters_` to the words that grow from visit to visit.
+  void FindCounters();
+  // Steps through the cycle, and checks every access to the word.
+  bool IsOnlyIncremented(std::uint64_t counter);
 
   Tracee& tracee_;
   const SignalSet mask_;
   std::vector<Mapping> mappings_;
   std::vector<Mapping> revoked_;
-  std::set<std::uint64_t> written_;  // pages
+  std::set<std::uint64_t> written_;      // pages
+  std::vector<std::uint64_t> counters_;  // addresses
   std::uint64_t breakpoint_ = 0;
   std::uint64_t fault_ = 0;
+  bool is_lost_ = false;  // the last Visit has failed
   bool is_periodic_ = false;
 };
 
@@ -106,8 +132,11 @@ LoopProbe::~LoopProbe() {
 
 LoopProbe::Event LoopProbe::Resume(bool steps) {
   if (steps) {
-    // pushf would show the trap flag to the guest.
-    if (tracee_.ReadBytes(rip(), 1) == "\x9c") return Event::kSomethingElse;
+    // pushf and syscall would show the trap flag to the guest.
+    const std::string code = tracee_.ReadBytes(rip(), 2);
+    if (code.starts_with('\x9c') || code == "\x0f\x05") {
+      return Event::kSomethingElse;
+    }
     tracee_.Step();
   } else {
     // Until the cycle is proven, the thread may never reach the breakpoint.
@@ -140,6 +169,7 @@ LoopProbe::Event LoopProbe::Resume(bool steps) {
 }
 
 bool LoopProbe::Visit() {
+  is_lost_ = true;
   Event event = Event::kSomethingElse;
   while ((event = Resume(/*steps=*/false)) == Event::kOurFault) {
     const std::uint64_t page = PageOf(fault_);
@@ -148,13 +178,17 @@ bool LoopProbe::Visit() {
       return false;
     }
   }
-  return event == Event::kTrap;
+  is_lost_ = event != Event::kTrap;
+  return !is_lost_;
 }
 
 std::string LoopProbe::Registers() const {
   constexpr std::uint64_t kArithmeticFlags = 0xcd5;
   user_regs_struct registers = tracee_.registers();
   registers.eflags &= kArithmeticFlags;
+  // These two depend on the low bits of a counter.
+  constexpr std::uint64_t kParityAndHalfCarry = 0x14;
+  if (!counters_.empty()) registers.eflags &= ~kParityAndHalfCarry;
   registers.orig_rax = 0;
   return std::string(reinterpret_cast<const char*>(&registers),
                      sizeof registers) +
@@ -166,7 +200,12 @@ std::string LoopProbe::Registers() const {
 std::string LoopProbe::State() const {
   std::string state = Registers();
   for (const std::uint64_t page : written_) {
-    state += tracee_.ReadBytes(page, kProtectionUnit);
+    std::string bytes = tracee_.ReadBytes(page, kProtectionUnit);
+    bytes.resize(kProtectionUnit);
+    for (const std::uint64_t counter : counters_) {
+      if (PageOf(counter) == page) bytes.replace(counter - page, 8, 8, '\0');
+    }
+    state += bytes;
   }
   return state;
 }
@@ -232,10 +271,71 @@ std::int64_t LoopProbe::FindCycle(std::int64_t register_checks,
   }
   mappings_ = ParseMemoryMap(ReadText(tracee_.ProcPath("maps")));
   if (!Revoke(PROT_WRITE, ~std::uint64_t{0})) return 0;
-  const std::int64_t period =
-      FindPeriod(state_checks, [this] { return State(); });
+  const auto state = [this] { return State(); };
+  std::int64_t period = FindPeriod(state_checks, state);
+  if (period == 0 && !is_lost_) {
+    FindCounters();
+    if (counters_.empty() || counters_.size() > kMaxCounters) return 0;
+    period = FindPeriod(state_checks, state);
+    for (const std::uint64_t counter : counters_) {
+      if (period == 0 || !IsOnlyIncremented(counter)) return 0;
+    }
+  }
   is_periodic_ = period != 0;
   return period;
+}
+
+void LoopProbe::FindCounters() {
+  // The breakpoint may be in a function that each turn calls several times.
+  constexpr int kSamples = 4;
+  constexpr int kVisitsPerSample = 24;
+  const std::vector<std::uint64_t> pages(written_.begin(), written_.end());
+  using Words = std::array<std::uint64_t, kProtectionUnit / 8>;
+  std::vector<Words> last;
+  for (const std::uint64_t page : pages)
+    last.push_back(tracee_.Read<Words>(page));
+  std::map<std::uint64_t, int> times_grown;  // by address
+  for (int sample = 0; sample < kSamples; ++sample) {
+    for (int i = 0; i < kVisitsPerSample; ++i) {
+      if (!Visit()) return;
+    }
+    for (std::size_t i = 0; i < pages.size(); ++i) {
+      const auto now = tracee_.Read<Words>(pages[i]);
+      for (std::size_t word = 0; word < now.size(); ++word) {
+        if (now[word] > last[i][word]) ++times_grown[pages[i] + 8 * word];
+      }
+      last[i] = now;
+    }
+  }
+  for (const auto& [address, times] : times_grown) {
+    if (times == kSamples) counters_.push_back(address);
+  }
+}
+
+bool LoopProbe::IsOnlyIncremented(std::uint64_t counter) {
+  const std::string start = State();
+  auto value = tracee_.Read<std::uint64_t>(counter);
+  // Near the sign bit, or near the next stride, the host's speed would matter.
+  if (value >> 62 != 0 || value % kCounterStride >= kCounterStride / 2 ||
+      !tracee_.SetWatchpoint(counter)) {
+    return false;
+  }
+  for (int steps = 0; steps < kMaxStepsWithCounters; ++steps) {
+    const std::uint64_t instruction = rip();
+    if (Resume(/*steps=*/true) != Event::kTrap) break;
+    const std::uint64_t before =
+        std::exchange(value, tracee_.Read<std::uint64_t>(counter));
+    // A change that the watchpoint has missed shows that it does not work.
+    if (tracee_.HitWatchpoint()
+            ? !IsIncrement(tracee_.ReadBytes(instruction, 4)) ||
+                  value - before > kMaxIncrement
+            : value != before) {
+      break;
+    }
+    // This also removes the watchpoint.
+    if (rip() == breakpoint_ && State() == start) return SetBreakpoint(rip());
+  }
+  return false;
 }
 
 // Runs through the cycle once. All code up to the lowest page so far is not
@@ -279,17 +379,26 @@ bool LoopProbe::MoveToCanonicalPoint() {
   const std::string first = State();
   std::string smallest = first;
   std::int64_t smallest_at = 0;
-  for (std::int64_t visits = 1;; ++visits) {
-    if (visits == kMaxSearchStops || !Visit()) return false;
+  std::int64_t period = 1;
+  for (;; ++period) {
+    if (period == kMaxSearchStops || !Visit()) return false;
     std::string state = State();
     if (state == first) break;
     if (state > smallest) continue;
     smallest = std::move(state);
-    smallest_at = visits;
+    smallest_at = period;
   }
   while (smallest_at-- > 0 && Visit()) {
   }
-  return State() == smallest;
+  if (State() != smallest) return false;
+  for (const std::uint64_t counter : counters_) {
+    const auto value = tracee_.Read<std::uint64_t>(counter);
+    tracee_.Write(counter, value - value % kCounterStride + kCounterStride);
+  }
+  // One more cycle recomputes the flags that depend on the counters.
+  while (!counters_.empty() && period-- > 0 && Visit()) {
+  }
+  return true;
 }
 
 }  // namespace

@@ -8,6 +8,11 @@
 //  2. it has been moved to a point of that cycle which depends only on the
 //     cycle: the lowest instruction address, with the smallest state there.
 // A computation that makes progress is never preempted.
+//
+// Waiting loops often update statistics, such as the number of times that a
+// mutex was locked. A 64-bit word that the loop only increments, and never
+// reads, does not count as state. Such a counter is advanced to the next
+// multiple of 2^40, as if the loop had run for that long.
 #ifndef WR_SIM_GUEST_HOST_SPIN_PROBE_H_
 #define WR_SIM_GUEST_HOST_SPIN_PROBE_H_
 

@@ -34,6 +34,15 @@ long Ptrace(int request, pid_t thread, Address address = 0, Data data = 0) {
   return ::syscall(SYS_ptrace, request, thread, address, data);
 }
 
+std::size_t DebugRegisterOffset(std::size_t number) {
+  return offsetof(struct user, u_debugreg) + 8 * number;
+}
+
+bool SetDebugRegister(pid_t thread, std::size_t number, std::uint64_t value) {
+  return Ptrace(PTRACE_POKEUSER, thread, DebugRegisterOffset(number), value) ==
+         0;
+}
+
 sigset_t ChildSignal() {
   sigset_t set;
   ::sigemptyset(&set);
@@ -206,13 +215,23 @@ void Tracee::PostponeCall() {
   Prepare(registers_.rip - kSyscallBytes, call(), arguments());
 }
 
+// Debug register 0 has the breakpoint, and 1 the watchpoint. Register 7 enables
+// them, and register 6 says which was hit.
 bool Tracee::SetBreakpoint(std::uint64_t address) {
-  const auto set = [this](std::size_t number, std::uint64_t value) {
-    return Ptrace(PTRACE_POKEUSER, id_,
-                  offsetof(struct user, u_debugreg) + 8 * number, value) == 0;
-  };
-  // Register 7 enables register 0 as an instruction breakpoint.
-  return address == 0 ? set(7, 0) : set(0, address) && set(7, 1);
+  if (address == 0) return SetDebugRegister(id_, 7, 0);
+  return SetDebugRegister(id_, 0, address) && SetDebugRegister(id_, 7, 1);
+}
+
+bool Tracee::SetWatchpoint(std::uint64_t address) {
+  constexpr std::uint64_t kBothWithAccessesOf8Bytes = 0b1011 << 20 | 0b101;
+  return SetDebugRegister(id_, 1, address) &&
+         SetDebugRegister(id_, 7, kBothWithAccessesOf8Bytes);
+}
+
+bool Tracee::HitWatchpoint() const {
+  std::uint64_t status = 0;
+  Ptrace(PTRACE_PEEKUSER, id_, DebugRegisterOffset(6), &status);
+  return (status & 0b10) != 0;
 }
 
 siginfo_t Tracee::SignalInfo() const {

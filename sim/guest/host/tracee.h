@@ -97,6 +97,11 @@ class Tracee {
   // thread with SIGTRAP. Step and ContinueWithoutCalls execute the instruction
   // at which they start, even if it has the breakpoint.
   bool SetBreakpoint(std::uint64_t address);
+  // Also watches reads and writes of this aligned 64-bit word, until the next
+  // SetBreakpoint. REQUIRES: there is a breakpoint.
+  bool SetWatchpoint(std::uint64_t address);
+  // True if the last Step has accessed that word.
+  bool HitWatchpoint() const;
   int signal() const { return signal_; }
   siginfo_t SignalInfo() const;
   void SetSignalInfo(const siginfo_t& info);

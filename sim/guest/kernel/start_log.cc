@@ -121,7 +121,7 @@ std::string StartLog::CrashHead() const {
   if (line == lines_.end()) line = FindMarkedLine(lines_, kErrorMarkers);
   // The caller shows the last lines anyway.
   if (lines_.end() - line <= std::ptrdiff_t{kCrashHeadLines}) return "";
-  std::string text = "\n  The first error in its output:";
+  std::string text = "\n  The first error in the server's output:";
   for (std::size_t i = 0; i < kCrashHeadLines; ++i) {
     absl::StrAppend(&text, "\n    ", *line++);
   }

@@ -194,6 +194,45 @@ TEST(GuestTcp, AClosedConnectionLeavesNoTimer) {
   EXPECT_EQ(net.world.events_pending(), 0u);
 }
 
+TEST(GuestTcp, TheEndThatClosesFirstHoldsItsPortForAMinute) {
+  TwoMachines net;
+  net.Serve([](TcpConnection& connection) {
+    if (connection.receive_closed()) connection.Close();
+  });
+  net.Run([&] {
+    const auto connection = net.client->Connect(kPort80);
+    const Endpoint local = connection->local();
+    net.runtime.Sleep(10 * kMillisecond);
+    connection->Close();
+    net.runtime.Sleep(59 * kSecond);
+    EXPECT_TRUE(net.client->IsHeldByConnection(local, /*reuses=*/false));
+    EXPECT_FALSE(net.client->IsHeldByConnection(local, /*reuses=*/true));
+    EXPECT_FALSE(net.server->IsHeldByConnection(kPort80, /*reuses=*/false));
+    net.runtime.Sleep(2 * kSecond);
+    EXPECT_FALSE(net.client->IsHeldByConnection(local, /*reuses=*/false));
+  });
+}
+
+TEST(GuestTcp, ListenersThatShareAPortShareItsConnections) {
+  TwoMachines net;
+  int accepted[2] = {};
+  for (const std::uint64_t owner : {1u, 2u}) {
+    const auto count = [&accepted, owner](auto) { ++accepted[owner - 1]; };
+    EXPECT_TRUE(net.server->Listen(kPort80, count, owner));
+  }
+  EXPECT_FALSE(net.server->Listen(kPort80, [](auto) {}));
+  const auto connect_ten_times = [&] {
+    for (int i = 0; i < 10; ++i) net.client->Connect(kPort80);
+    net.runtime.Sleep(kSecond);
+  };
+  net.Run(connect_ten_times);
+  EXPECT_EQ(accepted[0], 5);
+  EXPECT_EQ(accepted[1], 5);
+  net.server->StopListening(kPort80, 1);
+  net.Run(connect_ten_times);
+  EXPECT_EQ(accepted[1], 15);
+}
+
 TEST(RedisClient, FollowsRedirectionsAndSaysWhatAnErrorMayHaveDone) {
   TwoMachines net;
   net.Script({"-MOVED 7 10.0.0.1:81\r\n", "-READONLY a replica\r\n"});

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "sim/crashcheck/tracer/host_io.h"
 #include "sim/guest/calls/calls.h"
+#include "sim/guest/host/memory_map.h"
 #include "tests/sim/guest/guest_cluster.h"
 #include "tests/source_path.h"
 
@@ -82,7 +83,27 @@ INSTANTIATE_TEST_SUITE_P(Guests, LikeTheRealKernel,
                          testing::Values("sockets", "signals", "timers",
                                          "files", "processes", "rdtsc",
                                          "options", "interfaces", "proc",
-                                         "privileges", "cpu", "aio"),
+                                         "privileges", "spin_with_signals",
+                                         "cpu", "aio"),
+                         [](const auto& test) { return test.param; });
+
+// The scripts in probes/ print the same on the real kernel and as a guest.
+class PythonProbe : public testing::TestWithParam<const char*> {};
+
+TEST_P(PythonProbe, PrintsTheSameAsOnTheRealKernel) {
+  const std::string folder = SourcePath("tests/sim/guest/probes");
+  const std::string command = absl::StrCat("/usr/bin/python3 -BS '", folder,
+                                           "/", GetParam(), "_probe.py'");
+  const std::string expected = OnRealKernel(command);
+  ASSERT_TRUE(absl::EndsWith(expected, "done\n")) << expected;
+  GuestCluster cluster(1, {{}}, {.host_folders = {folder}});
+  EXPECT_EQ(cluster.Shell(kN1, command), expected);
+  EXPECT_TRUE(cluster.guests().unsupported().empty());
+}
+
+INSTANTIATE_TEST_SUITE_P(Guests, PythonProbe,
+                         testing::Values("aio", "netlink", "process", "tcp",
+                                         "udp"),
                          [](const auto& test) { return test.param; });
 
 // -------------------------------------------------------------- determinism
@@ -149,19 +170,36 @@ TEST(GuestDeterminism, ASpinLoopSleeps) {
   EXPECT_GT(cluster.guests().stats().spin_loops, 0u);
 }
 
-TEST(GuestDeterminism, PreemptsALongCycleAtTheSamePointInEveryRun) {
-  const AuditedRun first = RunAudited(1, Program("spin-with-counter"));
-  EXPECT_TRUE(absl::EndsWith(first.output, "done\n")) << first.output;
-  for (int i = 0; i < 3; ++i) {
-    const AuditedRun again = RunAudited(1, Program("spin-with-counter"));
-    EXPECT_EQ(again.output, first.output);
-    EXPECT_EQ(again.audit.full_digest(), first.audit.full_digest());
+TEST(GuestDeterminism, PreemptsALoopAtTheSamePointInEveryRun) {
+  for (const char* name : {"spin-with-counter", "spin-with-statistic"}) {
+    const AuditedRun first = RunAudited(1, Program(name));
+    EXPECT_TRUE(absl::EndsWith(first.output, "done\n")) << first.output;
+    for (int i = 0; i < 2; ++i) {
+      const AuditedRun again = RunAudited(1, Program(name));
+      EXPECT_EQ(again.output, first.output);
+      EXPECT_EQ(again.audit.full_digest(), first.audit.full_digest());
+    }
   }
+}
+
+TEST(GuestDeterminism, PreemptsAnInterpreterThatWaitsForAnotherThread) {
+  const std::string command = R"(python3 -S -c '
+import threading, time
+done = threading.Event()
+threading.Timer(0.001, done.set).start()
+while not done.is_set():
+    max(1, 2, 3)
+print(time.monotonic_ns())')";
+  const AuditedRun first = RunAudited(1, command);
+  EXPECT_FALSE(absl::StrContains(first.output, "exit")) << first.output;
+  EXPECT_EQ(RunAudited(1, command).audit.full_digest(),
+            first.audit.full_digest());
 }
 
 TEST(GuestDeterminism, NeverPreemptsALoopThatMakesProgress) {
   GuestCluster cluster(1, {{}}, WithPrograms());
-  EXPECT_EQ(cluster.Shell(kN1, Program("compute")), "sum: 18\nleft: 0\ndone\n");
+  EXPECT_EQ(cluster.Shell(kN1, Program("compute")),
+            "sum: 18\nleft: 0\ncount: 200000000\ndone\n");
   EXPECT_EQ(cluster.guests().stats().spin_loops, 0u);
 }
 
@@ -240,7 +278,7 @@ TEST(GuestCompatibility, RecordsEveryRefusalButKeepsTheVerdict) {
   }
   const std::vector<std::string> expected = {
       "write to /var/lib 30",    "write to /proc/sys/vm/swappiness 13",
-      "/proc/PID/smaps 2",       "io_uring_setup 38",
+      "/proc/PID/sched 2",       "io_uring_setup 38",
       "IPv6 socket 97",          "ioctl 0x1234 25",
       "message flag MSG_OOB 95", "socket option 9999 of level 6 92"};
   EXPECT_EQ(refused, expected);
@@ -254,6 +292,26 @@ TEST(GuestCompatibility, DirectIoMustBeAlignedAsOnExt4) {
   EXPECT_EQ(output,
             "O_DIRECT: 0\nshort: EINVAL\nwhole: 512\nat an odd offset: EINVAL\n"
             "done\n");
+}
+
+TEST(GuestCompatibility, JoinsThePartsOfAMapping) {
+  const std::vector<Mapping> mappings = ParseMemoryMap(
+      "1000-2000 r-xp 00000000 fe:00 12   /usr/bin/a b\n"
+      "2000-3000 r-xp 00001000 fe:00 12   /usr/bin/a b\n"
+      "3000-4000 r-xp 00005000 fe:00 12   /usr/bin/a b\n"
+      "4000-5000 rw-p 00000000 00:00 0 \n"
+      "5000-6000 rw-p 00000000 00:00 0 \n"
+      "6000-7000 ---p 00000000 00:00 0 \n");
+  std::vector<std::string> rows;
+  for (const Mapping& mapping : mappings) {
+    rows.push_back(absl::StrCat(absl::Hex(mapping.low), "-",
+                                absl::Hex(mapping.high), " ",
+                                mapping.protection(), " ", mapping.path));
+  }
+  const std::vector<std::string> expected = {"1000-3000 5 /usr/bin/a b",
+                                             "3000-4000 5 /usr/bin/a b",
+                                             "4000-6000 3 ", "6000-7000 0 "};
+  EXPECT_EQ(rows, expected);
 }
 
 // ----------------------------------------------------------- failed starts
@@ -276,6 +334,29 @@ TEST(GuestFailedStart, ShowsTheHeadOfTheCrashTheSignalAndTheRefusals) {
                            "help: guests can write only to /data"}) {
     EXPECT_TRUE(absl::StrContains(text, part)) << part << text;
   }
+}
+
+TEST(GuestFailedStart, SaysWhatToDoAboutLibrariesAndRelativePaths) {
+  for (const auto& [command, advice] :
+       {std::pair("echo 'db: error while loading shared libraries: libx.so'",
+                  "help: a shared library is missing"),
+        std::pair("exec ./server", "help: ./server is relative to the node's"),
+        std::pair("exec /usr/bin/no-such-server", "is not installed")}) {
+    const std::string text = ExplainStartOf(command);
+    EXPECT_TRUE(absl::StrContains(text, advice)) << text;
+  }
+  // A server's own "not found" is not about a program.
+  EXPECT_FALSE(absl::StrContains(
+      ExplainStartOf("echo 'db: loading: snapshot: not found'"), "help:"));
+}
+
+TEST(GuestFailedStart, ForgetsTheEarlierStart) {
+  GuestCluster cluster(1, {{}});
+  cluster.Shell(kN1, "cat /sys/missing");
+  cluster.guests().Kill(kN1);
+  EXPECT_NE(cluster.guests().ExplainFailedStart(kN1), "");
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.guests().ExplainFailedStart(kN1), "");
 }
 
 TEST(GuestFailedStart, SaysWhyAProgramIsMissing) {
@@ -332,6 +413,28 @@ TEST(GuestMachine, DescribesItsOwnNetworkInterface) {
   GuestCluster cluster(1, {{}, {}});
   EXPECT_EQ(cluster.Shell(kN2, "hostname -I; cat /sys/class/net/eth0/address"),
             "10.0.0.2 \n02:42:0a:00:00:02\n");
+}
+
+TEST(GuestMachine, HasItsOwnIdentityInEtc) {
+  GuestCluster cluster(1, {{}, {}});
+  const std::string command = "cat /etc/machine-id 2>/dev/null || hostname";
+  const std::string first = cluster.Shell(kN1, command);
+  EXPECT_NE(cluster.Shell(kN2, command), first);
+  cluster.guests().PowerLoss(kN1, {});
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, command), first);
+  EXPECT_EQ(cluster.Shell(kN1, "stat -c %U /usr /data"), "root\nguest\n");
+}
+
+TEST(GuestMachine, CpuTimeCountsSystemCallsButNotSleeping) {
+  GuestCluster cluster(1, {{}});
+  EXPECT_EQ(cluster.Shell(kN1, R"(python3 -S -c '
+import os, time
+start = time.process_time_ns()
+time.sleep(5)
+for _ in range(1000): os.getppid()
+print((time.process_time_ns() - start) // 1000000)')"),
+            "1\n");
 }
 
 TEST(GuestMachine, ProcessIdsAndTheBootIdSurviveAKillButNotAPowerLoss) {
@@ -527,6 +630,18 @@ TEST(GuestFaults, AnAioWriteIsDurableOnlyOnceItHasCompleted) {
     cluster.Start(kN1);
     EXPECT_EQ(cluster.Shell(kN1, "cat log"),
               moment == "durable: 4" ? "new\n" : "old\n");
+  }
+}
+
+TEST(GuestFaults, AnAioWriteReportsTheErrorsOfTheDisk) {
+  for (const DiskOp op : {DiskOp::kWrite, DiskOp::kSync}) {
+    GuestCluster cluster(1, {{}}, WithPrograms());
+    cluster.Shell(kN1, "echo old > log; sync");
+    IoFault fault;
+    fault.op = op;
+    cluster.disk(kN1).AddFault(fault);
+    EXPECT_EQ(cluster.Shell(kN1, Program("aio-log")),
+              "io_setup: 0\nsubmitted: 1\ndurable: EIO\nio_destroy: 0\ndone\n");
   }
 }
 

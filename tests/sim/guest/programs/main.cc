@@ -105,6 +105,38 @@ void SpinWithCounter() {
   });
 }
 
+// The loop updates a statistic, but never reads it.
+void SpinWithStatistic() {
+  WaitWithoutCalls([](const std::atomic<bool>& go) {
+    static std::atomic<long> turns = 0;
+    while (!go) ++turns;
+    return turns.load();
+  });
+}
+
+// Preempting a loop raises SIGTRAP and SIGSEGV, and changes the protection of
+// memory. The program must not notice any of that.
+void SpinWithSignals() {
+  static volatile sig_atomic_t handled = 0;
+  for (const int number : {SIGSEGV, SIGTRAP, SIGALRM}) {
+    signal(number, [](int which) { handled = which; });
+  }
+  sigset_t all, old, during;
+  sigfillset(&all);
+  sigprocmask(SIG_BLOCK, &all, &old);
+  Spin();
+  sigprocmask(SIG_SETMASK, &old, &during);
+  for (const int number : {SIGSEGV, SIGTRAP}) {
+    Show("still blocked", sigismember(&during, number));
+    Show("still handled", signal(number, SIG_DFL) != SIG_DFL);
+  }
+  Show("signals so far", handled);
+  ualarm(500, 0);
+  while (handled == 0) {
+  }
+  Show("ended by", handled);
+}
+
 // These loops make progress only in a floating-point register or in memory.
 // They are short in real time, but long enough to be probed.
 void Compute() {
@@ -117,6 +149,13 @@ void Compute() {
                :
                : "cc");
   Show("left", left);
+  // It looks like a statistic, but the comparison reads it.
+  static long done = 0;
+  asm volatile("1: addq $1, %0; cmpq $200000000, %0; jb 1b"
+               : "+m"(done)
+               :
+               : "cc");
+  Show("count", done);
 }
 
 // Each request is refused for another reason.
@@ -128,7 +167,7 @@ void Refusals() {
   Show("ioctl", ioctl(tcp, 0x1234));
   Show("IPv6", socket(AF_INET6, SOCK_STREAM, 0));
   Show("io_uring", syscall(SYS_io_uring_setup, 1, nullptr));
-  Show("smaps", open("/proc/self/smaps", O_RDONLY));
+  Show("sched", open("/proc/self/sched", O_RDONLY));
   Show("sysctl", open("/proc/sys/vm/swappiness", O_WRONLY));
   Show("mkdir", mkdir("/var/lib", 0700));
 }
@@ -159,6 +198,8 @@ int main(int argc, char** argv) {
       {"spin-with-counter", SpinWithCounter},
       {"count", [] { WaitWithoutCalls(CountForever); }},
       {"compute", Compute},
+      {"spin_with_signals", SpinWithSignals},
+      {"spin-with-statistic", SpinWithStatistic},
       {"refusals", Refusals},
       {"semaphore", Semaphore},
       {"rdtsc", RdtscWithSegvBlocked}};

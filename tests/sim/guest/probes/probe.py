@@ -1,0 +1,21 @@
+"""Runs probes, whose results must be the same on the real kernel and in a guest.
+
+A result must not depend on the user, the host's configuration or its load.
+"""
+import errno
+
+
+def outcome(function, *arguments):
+    """Returns the function's result, or the name of its errno."""
+    try:
+        return function(*arguments)
+    except OSError as error:
+        return errno.errorcode[error.errno]
+
+
+def run(namespace):
+    """Prints the outcome of each function whose name starts with "probe_"."""
+    for name, function in list(namespace.items()):
+        if name.startswith("probe_"):
+            print(f"{name}: {outcome(function)}", flush=True)
+    print("done")
