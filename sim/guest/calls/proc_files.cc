@@ -99,6 +99,12 @@ class ProcessFiles {
       return "rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\n"
              "write_bytes: 0\ncancelled_write_bytes: 0\n";
     }
+    if (name == "smaps_rollup") {
+      return absl::StrFormat(
+          "00000000-7ffffffff000 ---p 00000000 00:00 0 [rollup]\n"
+          "Rss: %1$d kB\nPss: %1$d kB\nPrivate_Dirty: %1$d kB\nSwap: 0 kB\n",
+          kReportedResidentBytes >> 10);
+    }
     if (name == "cgroup") return "0::/\n";
     if (name == "oom_score" || name == "oom_score_adj") return "0\n";
     if (name == "wchan") return "0";
