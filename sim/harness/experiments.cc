@@ -65,8 +65,15 @@ class Experiments {
           Runner(&scenario_, &control_options_, &plan_).RunControl(0, {}));
     }
     if (!control_) return std::move(result_);
-    if (absl::c_none_of(facts().outages, IsUnwaived)) TestWaiver();
+    const std::vector<Outage> before = facts().outages;
+    const bool all_waived = absl::c_none_of(before, IsUnwaived);
+    if (all_waived) TestWaiver();
     RunControl();
+    // A load that is too high even without faults refutes no waiver.
+    if (all_waived && facts().served_without_faults == false) {
+      absl::c_copy(before, facts().outages.begin());
+      facts().served_without_faults.reset();
+    }
     return std::move(result_);
   }
 
@@ -165,6 +172,8 @@ class Experiments {
     for (Outage& suspect : suspects_) {
       if (IsWorseThanControl(by_kind, &suspect)) outages.push_back(suspect);
     }
+    // If the whole system is degraded, its nodes add nothing.
+    if (absl::c_any_of(outages, IsUnwaived)) return;
     for (std::size_t i = 0; i < doubtful.size(); ++i) {
       std::string why = HowWorseThanControl(
           doubtful[i], control.result().liveness.doubtful_nodes[i]);

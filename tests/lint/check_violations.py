@@ -30,7 +30,7 @@ JUDGE_FOLDERS = ("sim/kv", "sim/library", "sim/harness", "sim/verdict")
 MADE = re.compile(r"(?:\bAdd\(|[^=!<>]=|\?|:)\s*$")
 # Kinds of findings, to which sim/verdict/judge.cc puts "safety/": as
 # `.kind = "lost-ack"`, `return {"lost-ack", ...}`, or a row of a table.
-KIND_FOLDERS = ("reports/check", "reports/transactions", "sim/kv/oracle", "sim/verdict",
+KIND_FOLDERS = ("reports/check", "reports/transactions", "sim/kv/oracle", "sim/kv/verdict", "sim/verdict",
                 "sim/maelstrom/checks")
 KIND = re.compile(r'\bkind\s*=\s*"([a-z-]+)"|return\s*\{\s*"([a-z-]+)",'
                   r'|\bDamage\s+\w+\{\s*"([a-z-]+)"')

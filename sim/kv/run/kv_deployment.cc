@@ -448,12 +448,13 @@ void KvDeployment::AwaitBackgroundWork() {
         [](const BackgroundWork& work) { return work.waiver.has_value(); });
   };
   NoteWork();
-  for (int i = 0; i < kMostSettles; ++i) {
+  for (int periods = 1;; ++periods) {
     const std::uint64_t work = WorkDone(*cluster_);
     const Backlog before = BacklogOf(*core_, *cluster_);
     if (loop_.RunFor(PatienceOf(scenario_), done)) return;
-    if (over() || (WorkDone(*cluster_) == work &&
-                   !MadeProgress(before, BacklogOf(*core_, *cluster_)))) {
+    const bool worked = WorkDone(*cluster_) != work && periods < kMostSettles;
+    if (over() ||
+        !(worked || MayGoOn(periods, before, BacklogOf(*core_, *cluster_)))) {
       return;
     }
   }

@@ -51,7 +51,7 @@ struct SimClientOptions {
   // reads the value, changes it and writes it back.
   bool merges = false;
   std::optional<std::uint64_t> operations;  // per client; unset: no limit
-  Nanos index_at = 0;          // when this client creates an index; 0: never
+  Nanos index_at = 0;  // when this client creates an index; 0: never
   // Writes from this time on spare some keys (op_source.h).
   Nanos load_length = LoadCurve::kForever;
 };

@@ -81,6 +81,7 @@ foreach(
   workflow)
   wringer_cli_test(${name})
 endforeach()
+# verdicts_test.py reads tests/testdata/cases/guests and tests/testdata/sweeps.
 foreach(name programs maelstrom course verdicts)
   wringer_cli_test(${name} NEEDS_GUESTS)
 endforeach()

@@ -65,9 +65,10 @@ TEST(Tested, ASlowNodeTriesNoClockAndRandomCrashesTryOnlyCrashes) {
       {"[faults]\ntimeline = [ { id = \"a\", at = \"1s\", do = \"slow-cpu\", "
        "node = \"n1\", factor = 2 } ]\nrandom.crash.weight = 1\n"},
       BitOf(sim::FaultKind::kSlowCpu) | BitOf(sim::FaultKind::kCrash));
-  EXPECT_TRUE(absl::StrContains(text,
-                                "Not tried: a power loss, a network partition, "
-                                "a wrong clock, the loss of a disk."))
+  EXPECT_TRUE(absl::StrContains(
+      text,
+      "Not tried: a power loss, a network partition, "
+      "a wrong clock, the loss of a disk, a pause or a slow disk."))
       << text;
 }
 

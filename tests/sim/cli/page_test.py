@@ -93,7 +93,7 @@ run.length = "3s"
 replication = { model = "primary_backup", primary_backup = { ack = "async" } }
 expect.violation = "safety/lost-ack"
 faults.timeline = [
-  { id = "h", at = "1s", do = "io-hang", on = ["sync"], node = "followers", for = "200ms" },
+  { id = "h", at = "1090ms", do = "io-hang", on = ["sync"], node = "followers", for = "200ms" },
   { id = "f", at = "1100ms", do = "power-loss", node = "followers", keep = "0%", for = "200ms" },
   { id = "l", at = "1100ms", do = "power-loss", node = "leader", for = "2s" }]
 """))
