@@ -10,13 +10,13 @@ wringer_library(
 wringer_library(
   sim_maelstrom_checks
   SOURCES
-    checks/checks.cc
-    checks/jepsen_checks.cc
-    checks/kafka_check.cc
-    checks/proof.cc
-    checks/set_check.cc
-    checks/value_checks.cc
-  HEADERS checks/workload_checks.h
+    ${PROJECT_SOURCE_DIR}/reports/exchanges/checks.cc
+    ${PROJECT_SOURCE_DIR}/reports/exchanges/jepsen_checks.cc
+    ${PROJECT_SOURCE_DIR}/reports/exchanges/kafka_check.cc
+    ${PROJECT_SOURCE_DIR}/reports/exchanges/proof.cc
+    ${PROJECT_SOURCE_DIR}/reports/exchanges/set_check.cc
+    ${PROJECT_SOURCE_DIR}/reports/exchanges/value_checks.cc
+  HEADERS ${PROJECT_SOURCE_DIR}/reports/exchanges/workload_checks.h
   DEPS reports_check reports_report reports_transactions sim_maelstrom_protocol
   PRIVATE_DEPS absl::strings)
 

@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
+#include "reports/exchanges/proof.h"
 #include "sim/guest/deployment/guest_deployment.h"
 #include "sim/guest/net/network_stack.h"
-#include "sim/maelstrom/checks/proof.h"
 #include "sim/maelstrom/clients.h"
 #include "sim/maelstrom/protocol/services.h"
 

@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
+#include "reports/exchanges/checks.h"
 #include "sim/harness/deployment.h"
-#include "sim/maelstrom/checks/checks.h"
 #include "sim/maelstrom/protocol/transcript.h"
 
 namespace wringer::sim::maelstrom {

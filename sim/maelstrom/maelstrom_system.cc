@@ -6,8 +6,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "reports/exchanges/workload_checks.h"
 #include "sim/guest/deployment/guest_system.h"
-#include "sim/maelstrom/checks/workload_checks.h"
 #include "sim/maelstrom/maelstrom_deployment.h"
 #include "sim/maelstrom/protocol/workloads.h"
 #include "sim/maelstrom/sequence_page.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "engine/base/check.h"
-#include "sim/maelstrom/checks/checks.h"
+#include "reports/exchanges/checks.h"
 #include "sim/maelstrom/protocol/services.h"
 #include "sim/maelstrom/protocol/workloads.h"
 

@@ -31,7 +31,7 @@ MADE = re.compile(r"(?:\bAdd\(|[^=!<>]=|\?|:)\s*$")
 # Kinds of findings, to which sim/verdict/judge.cc puts "safety/": as
 # `.kind = "lost-ack"`, `return {"lost-ack", ...}`, or a row of a table.
 KIND_FOLDERS = ("reports/check", "reports/transactions", "sim/kv/oracle", "sim/verdict",
-                "sim/maelstrom/checks")
+                "reports/exchanges")
 KIND = re.compile(r'\bkind\s*=\s*"([a-z-]+)"|return\s*\{\s*"([a-z-]+)",'
                   r'|\bDamage\s+\w+\{\s*"([a-z-]+)"')
 KIND_TABLE = re.compile(r'\{"[^"]+",\s*"[a-z-]+",\s*"([a-z-]+)",\s*"Rule')

@@ -1,5 +1,5 @@
 // Small histories that the check of each workload must accept or reject.
-#include "sim/maelstrom/checks/checks.h"
+#include "reports/exchanges/checks.h"
 
 #include <gtest/gtest.h>
 

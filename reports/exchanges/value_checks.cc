@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
-#include "sim/maelstrom/checks/proof.h"
-#include "sim/maelstrom/checks/workload_checks.h"
+#include "reports/exchanges/proof.h"
+#include "reports/exchanges/workload_checks.h"
 
 namespace wringer::sim::maelstrom {
 

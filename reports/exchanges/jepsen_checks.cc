@@ -9,11 +9,11 @@
 #include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "reports/check/check_foreign.h"
+#include "reports/exchanges/proof.h"
+#include "reports/exchanges/workload_checks.h"
 #include "reports/history/describe.h"
 #include "reports/history/import.h"
 #include "reports/transactions/judge_imported.h"
-#include "sim/maelstrom/checks/proof.h"
-#include "sim/maelstrom/checks/workload_checks.h"
 
 namespace wringer::sim::maelstrom {
 namespace {

@@ -1,4 +1,4 @@
-#include "sim/maelstrom/checks/proof.h"
+#include "reports/exchanges/proof.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "sim/maelstrom/checks/checks.h"
+#include "reports/exchanges/checks.h"
 
 #include <algorithm>
 
@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/counted.h"
+#include "reports/exchanges/proof.h"
+#include "reports/exchanges/workload_checks.h"
 #include "reports/history/describe.h"
 #include "reports/report/figures.h"
-#include "sim/maelstrom/checks/proof.h"
-#include "sim/maelstrom/checks/workload_checks.h"
 
 namespace wringer::sim::maelstrom {
 namespace {
