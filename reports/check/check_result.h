@@ -78,11 +78,12 @@ struct Finding {
   std::size_t reason = 0;
 
   // Set by checks that give one example of each kind:
-  std::string title{};                 // "a stale read"
-  std::uint64_t count = 1;             // cases of this kind
-  bool counted_all = true;             // false: there are at least `count`
-  std::vector<std::uint32_t> lines{};  // in a foreign file; sorted
-  TxnPicture picture{};                // no rows: none
+  std::string title{};                   // "a stale read"
+  std::uint64_t count = 1;               // cases of this kind
+  bool counted_all = true;               // false: there are at least `count`
+  std::vector<std::uint32_t> lines{};    // in a foreign file; sorted
+  std::vector<MessageIndex> messages{};  // those that prove it; sorted
+  TxnPicture picture{};                  // no rows: none
 
   // Adds a sentence to `explanation`.
   template <typename... Parts>

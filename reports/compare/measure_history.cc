@@ -46,6 +46,7 @@ Interval SteadyState(const History& history, const Interval& load) {
   note(history.ops());
   note(history.transactions());
   note(history.scans());
+  note(history.exchanges());
   const bool soon = answer - call <= (load.to_ns - call) / 10;
   const bool undisturbed =
       answer < load.to_ns && absl::c_none_of(
@@ -135,6 +136,10 @@ void MeasureHistory(const History& history, std::int64_t from_ns,
   for (const Transaction& txn : history.transactions()) {
     if (txn.call_ns < from_ns || txn.call_ns >= to_ns) continue;
     (txn.ReadsOnly() ? reads : writes).Add(txn, steady);
+  }
+  for (const Exchange& call : history.exchanges()) {
+    if (call.call_ns < from_ns || call.call_ns >= to_ns) continue;
+    (call.ReadsOnly() ? reads : writes).Add(call, steady);
   }
   Stream scans;
   for (const Scan& scan : history.scans()) {

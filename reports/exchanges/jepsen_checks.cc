@@ -1,13 +1,12 @@
-// Judges lin-kv and the transactions with the checkers for Jepsen's histories.
-// These name operations by process and line, so their sentences are translated
-// into clients and times.
+// Judges registers, transactions and fresh reads with the checkers for Jepsen's
+// histories. These name operations by process and line, so their sentences are
+// translated into clients and times.
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "engine/base/check.h"
 #include "reports/check/check_foreign.h"
 #include "reports/exchanges/proof.h"
 #include "reports/exchanges/workload_checks.h"
@@ -15,26 +14,33 @@
 #include "reports/history/import.h"
 #include "reports/transactions/judge_imported.h"
 
-namespace wringer::sim::maelstrom {
+namespace wringer::reports {
 namespace {
 
 // A line of the history: a call begins or ends.
 struct HistoryLine {
-  const Call* call;
+  const Exchange* call;
   bool ends;
-  EventIndex event;
+
+  // A call with an unknown outcome ends as soon as it has begun.
+  bool returns() const { return ends && call->outcome != Outcome::kUnknown; }
+  std::uint64_t seq() const {
+    return returns() ? call->return_seq : call->call_seq;
+  }
+  std::int64_t ns() const {
+    return returns() ? call->return_ns : call->call_ns;
+  }
 };
 
-// A call without a reply ends as unknown when it has begun.
-std::vector<HistoryLine> HistoryLines(const Transcript& transcript) {
+std::vector<HistoryLine> HistoryLines(const CallsOfType& calls) {
   std::vector<HistoryLine> lines;
-  for (const Call& call : transcript.calls) {
-    lines.push_back({&call, false, call.request});
-    lines.push_back({&call, true, call.reply.value_or(call.request)});
+  for (const Exchange& call : calls) {
+    lines.push_back({&call, false});
+    lines.push_back({&call, true});
   }
   std::stable_sort(
       lines.begin(), lines.end(),
-      [](const auto& a, const auto& b) { return a.event < b.event; });
+      [](const auto& a, const auto& b) { return a.seq() < b.seq(); });
   return lines;
 }
 
@@ -47,26 +53,22 @@ std::string JepsenValue(const Json& request, const Json& reply) {
   const Json none;
   const bool reads = request.Find("value") == nullptr;
   for (const Json* body : {reads ? &reply : &none, &request}) {
-    for (const Slice name : {"txn", "value", "messages", "message", "element",
-                             "delta", "echo", "id", "msgs", "offsets"}) {
+    for (const Slice name : {"txn", "value", "element", "delta"}) {
       if (const Json* value = body->Find(name)) return CanonicalText(*value);
     }
   }
-  if (request.Find("msg") == nullptr) return "null";
-  return absl::StrCat("[", JsonText(Member(reply, "offset")), ",",
-                      JsonText(Member(request, "msg")), "]");
+  return "null";
 }
 
 class Translator {
  public:
-  explicit Translator(const Transcript& transcript)
-      : transcript_(transcript), lines_(HistoryLines(transcript)) {}
+  explicit Translator(const CallsOfType& calls)
+      : calls_(calls), lines_(HistoryLines(calls)) {}
 
   // `registers` is the history to which the `ops` of findings refer, if any.
-  reports::CheckResult Translate(reports::CheckResult result,
-                                 const reports::ForeignHistory* registers) {
-    std::vector<reports::Finding> findings = std::exchange(result.findings, {});
-    for (const reports::Finding& finding : findings) {
+  CheckResult Translate(CheckResult result, const ForeignHistory* registers) {
+    std::vector<Finding> findings = std::exchange(result.findings, {});
+    for (const Finding& finding : findings) {
       result.violations -= std::min(result.violations, finding.count);
       Add(finding, registers, &result);
     }
@@ -75,23 +77,23 @@ class Translator {
   }
 
  private:
-  void Add(reports::Finding finding, const reports::ForeignHistory* registers,
-           reports::CheckResult* result) {
+  void Add(Finding finding, const ForeignHistory* registers,
+           CheckResult* result) {
     constexpr std::size_t kCallsShown = 8;
     std::vector<std::uint32_t> lines = std::exchange(finding.lines, {});
     const auto ops = std::exchange(finding.ops, {});
     std::vector<std::string> sentences = std::exchange(finding.explanation, {});
-    finding.proof_op = finding.victim_op = reports::kNoOp;
+    finding.proof_op = finding.victim_op = kNoOp;
     finding.at_ns = 0;
     finding.key = 0;
     const std::string key = std::exchange(finding.key_text, "");
     if (finding.title.empty()) finding.title = "no order explains the answers";
     if (!key.empty()) finding.title += " (key " + key + ")";
     for (auto& row : finding.picture.rows) row.about = Sentence(row.about);
-    Proof proof(&transcript_, std::move(finding));
+    Proof proof(&calls_.history(), std::move(finding));
     for (const std::uint32_t line : lines) proof.Mark(*lines_[line - 1].call);
     for (std::size_t i = 0; i < ops.size(); ++i) {
-      const Call& call = *lines_[registers->ops[ops[i]].call_line - 1].call;
+      const Exchange& call = *lines_[registers->ops[ops[i]].call_line - 1].call;
       i + kCallsShown < ops.size() ? proof.Mark(call) : proof.Show(call);
     }
     const std::string last = std::move(sentences.back());
@@ -118,69 +120,82 @@ class Translator {
         continue;
       }
       out += process ? absl::StrCat("c", number)
-                     : reports::MomentText(
-                           transcript_.events[lines_[number - 1].event].at);
+                     : MomentText(lines_[number - 1].ns());
       text = rest.substr(digits.size());
     }
     return out;
   }
 
-  const Transcript& transcript_;
+  const CallsOfType& calls_;
   const std::vector<HistoryLine> lines_;
 };
 
 // The importers refuse values of more than a million elements.
-reports::CheckResult NotImported(const char* id, const absl::Status& status) {
+CheckResult NotImported(const char* id, const absl::Status& status) {
   return {.name = id,
           .id = id,
-          .status = reports::CheckStatus::kInconclusive,
+          .status = CheckStatus::kInconclusive,
           .notes = {std::string(status.message())}};
 }
 
-}  // namespace
-
-std::string JepsenHistory(const Transcript& transcript) {
+// The calls in Jepsen's format, as JSON with one event on each line.
+std::string JepsenHistory(const CallsOfType& calls) {
   std::string text;
-  for (const auto& [call, ends, event] : HistoryLines(transcript)) {
-    const Json request = RequestOf(transcript, *call);
-    const Json reply =
-        ends && IsOk(*call) ? ReplyOf(transcript, *call) : Json();
+  for (const HistoryLine& line : HistoryLines(calls)) {
+    const Exchange& call = *line.call;
+    const Json request = RequestOf(call);
+    const Json response = line.ends && call.ok() ? ResponseOf(call) : Json();
     const Json* const key = request.Find("key");
-    const Slice type = !ends                                      ? "invoke"
-                       : IsOk(*call)                              ? "ok"
-                       : call->outcome == reports::Outcome::kFail ? "fail"
-                                                                  : "info";
-    absl::StrAppend(&text, "{\"process\":", call->op.client, ",\"type\":\"",
-                    type, "\",\"f\":\"", TextMember(request, "type"), "\"",
+    const Slice type = !line.ends                       ? "invoke"
+                       : call.ok()                      ? "ok"
+                       : call.outcome == Outcome::kFail ? "fail"
+                                                        : "info";
+    absl::StrAppend(&text, "{\"process\":", call.client, ",\"type\":\"", type,
+                    "\",\"f\":\"", TextMember(request, "type"), "\"",
                     key == nullptr ? "" : ",\"key\":" + JsonText(*key),
-                    ",\"value\":", JepsenValue(request, reply), ",\"node\":\"",
-                    NodeName(call->node),
-                    "\",\"time\":", transcript.events[event].at, "}\n");
+                    ",\"value\":", JepsenValue(request, response),
+                    ",\"time\":", line.ns(), "}\n");
   }
   return text;
 }
 
-reports::CheckResult CheckRegisters(const Transcript& transcript) {
-  const auto history = reports::ImportJepsenJson(
-      JepsenHistory(transcript), {.initial = "null",
-                                  .nil_read_is_absent = true,
-                                  .order = reports::EventOrder::kLines});
+}  // namespace
+
+CheckResult CheckRegisters(const CallsOfType& calls) {
+  const auto history =
+      ImportJepsenJson(JepsenHistory(calls), {.initial = "null",
+                                              .nil_read_is_absent = true,
+                                              .order = EventOrder::kLines});
   if (!history.ok()) return NotImported("linearizable", history.status());
-  return Translator(transcript)
-      .Translate(reports::CheckForeign(*history), &*history);
+  return Translator(calls).Translate(CheckForeign(*history), &*history);
 }
 
-reports::CheckResult CheckTxns(const Transcript& transcript, bool lists,
-                               reports::TxnLevel level) {
-  reports::TxnImportOptions options{.order = reports::EventOrder::kLines};
+CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level) {
+  const bool lists = calls.type() == DataType::kListTxns;
+  TxnImportOptions options{.order = EventOrder::kLines};
   if (!lists) options.initial = "null";
-  const auto history = reports::ImportTxns(
-      JepsenHistory(transcript), reports::EdnDialect::kJson, lists, options);
+  const auto history =
+      ImportTxns(JepsenHistory(calls), EdnDialect::kJson, lists, options);
   if (!history.ok()) return NotImported("transactions", history.status());
-  auto result = reports::CheckForeignTxns(*history, level);
-  WR_CHECK_MSG(result.ok(), result.status().ToString());
-  result->name = reports::TxnLevelName(level);
-  return Translator(transcript).Translate(*std::move(result), nullptr);
+  auto result = CheckForeignTxns(*history, level);
+  if (!result.ok()) return NotImported("transactions", result.status());
+  result->name = TxnLevelName(level);
+  return Translator(calls).Translate(*std::move(result), nullptr);
 }
 
-}  // namespace wringer::sim::maelstrom
+CheckResult CheckFreshReads(const CallsOfType& calls, Collection model) {
+  const auto history =
+      ImportCalls(JepsenHistory(calls), EdnDialect::kJson, EventOrder::kLines);
+  if (!history.ok()) return NotImported("workload", history.status());
+  auto result = CheckCollection(*history, model);
+  if (!result.ok()) return NotImported("workload", result.status());
+  result->name =
+      absl::StrCat("fresh reads of the ", DataTypeName(calls.type()));
+  result->id = "workload";
+  for (Finding& finding : result->findings) {
+    finding.title = "a read does not match the adds before it";
+  }
+  return Translator(calls).Translate(*std::move(result), nullptr);
+}
+
+}  // namespace wringer::reports

@@ -5,9 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
+#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
-namespace wringer::sim::maelstrom {
+namespace wringer::reports {
 namespace {
 
 // A body without its ids, and with spaces at which a terminal can break it.
@@ -20,52 +21,81 @@ std::string Gist(const Json& body) {
     absl::StrAppend(&text, std::exchange(separator, ", "), name, " ",
                     Excerpt(JsonText(body.items[i])));
   }
-  return "`" + reports::PrintableText(text) + "`";
+  return "`" + PrintableText(text) + "`";
 }
 
 }  // namespace
 
-Json RequestOf(const Transcript& transcript, const Call& call) {
-  return JsonOf(transcript.events[call.request].text);
-}
-
-Json ReplyOf(const Transcript& transcript, const Call& call) {
-  return call.reply ? JsonOf(transcript.events[*call.reply].text) : Json();
-}
-
 std::string Excerpt(Slice text) {
   constexpr std::size_t kEnds = 40;
-  if (text.size() <= 2 * kEnds + 10) return reports::PrintableText(text);
-  return absl::StrCat(reports::PrintableText(text.substr(0, kEnds)), " ... ",
-                      reports::PrintableText(text.substr(text.size() - kEnds)));
+  if (text.size() <= 2 * kEnds + 10) return PrintableText(text);
+  return absl::StrCat(PrintableText(text.substr(0, kEnds)), " ... ",
+                      PrintableText(text.substr(text.size() - kEnds)));
 }
 
-Proof& Proof::Show(const Call& call) {
-  const Event& request = transcript_.events[call.request];
-  const std::string sent = absl::StrCat(
-      "At ", reports::MomentText(request.at), " ", request.from, " sent ",
-      Gist(RequestOf(transcript_, call)), " to ", request.to);
-  if (!call.reply) return Mark(call).Say(sent, ", and got no answer.");
-  const Event& reply = transcript_.events[*call.reply];
-  return Mark(call).Say(sent, ". ", reply.from, " answered ",
-                        Gist(ReplyOf(transcript_, call)), " at ",
-                        reports::MomentText(reply.at), ".");
+std::string CountOf(std::uint64_t count, Slice noun) {
+  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
 }
 
-Proof& Proof::Mark(const Call& call) {
-  return Mark(call.request).Mark(call.reply.value_or(call.request));
+Slice ServerName(const History& history, const Exchange& call) {
+  return call.node == 0 ? "the server" : history.name(call.node);
 }
 
-Proof& Proof::Mark(EventIndex event) {
-  finding_.calls.push_back(event);
-  finding_.at_ns = std::max(finding_.at_ns, transcript_.events[event].at);
+Proof& Proof::Show(const Exchange& call) {
+  Slice server = ServerName(history_, call);
+  const std::string sent =
+      absl::StrCat("At ", MomentText(call.call_ns), " c", call.client, " sent ",
+                   Gist(RequestOf(call)), " to ", server);
+  Mark(call);
+  if (call.response.empty()) {
+    return call.outcome == Outcome::kFail
+               ? Say(sent, ". It failed: ", Excerpt(history_.name(call.error)),
+                     ".")
+               : Say(sent, ", and got no answer.");
+  }
+  // The request may have been forwarded to another node.
+  if (call.response_message) {
+    server = history_.message_log().messages[*call.response_message].from;
+  }
+  return Say(sent, ". ", server == "the server" ? "It" : server, " answered ",
+             Gist(ResponseOf(call)), " at ", MomentText(call.return_ns), ".");
+}
+
+Proof& Proof::Mark(const Exchange& call) {
+  MarkTime(call.call_ns);
+  if (call.outcome != Outcome::kUnknown) MarkTime(call.return_ns);
+  if (call.request_message) Mark(*call.request_message);
+  if (call.response_message) Mark(*call.response_message);
   return *this;
 }
 
-void Proof::Breaks(Slice rule, reports::CheckResult* result) {
+Proof& Proof::Mark(MessageIndex message) {
+  finding_.messages.push_back(message);
+  MarkTime(history_.message_log().messages[message].ns);
+  return *this;
+}
+
+void Proof::MarkTime(std::int64_t ns) {
+  first_ns_ = std::min(first_ns_, ns);
+  finding_.at_ns = std::max(finding_.at_ns, ns);
+}
+
+void Proof::Breaks(Slice rule, CheckResult* result) {
+  // A fault that ended shortly before the proof may still be its cause.
+  constexpr std::int64_t kBeforeNs = 500'000'000;
+  const std::int64_t from =
+      first_ns_ == kNeverNs ? 0 : std::max(first_ns_, kBeforeNs) - kBeforeNs;
+  const std::vector<FaultWindow>& faults = history_.faults();
+  for (std::uint32_t i = 0; i < faults.size(); ++i) {
+    if (faults[i].kind != "heal" && faults[i].start_ns <= finding_.at_ns &&
+        faults[i].stop_ns >= from) {
+      finding_.faults.push_back(i);
+    }
+  }
+  SortUnique(finding_.messages);
   if (result->findings.empty()) result->summary = finding_.title;
   finding_.Say("Rule broken: ", rule, ".");
   result->AddExample(std::move(finding_));
 }
 
-}  // namespace wringer::sim::maelstrom
+}  // namespace wringer::reports

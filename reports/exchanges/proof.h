@@ -1,36 +1,36 @@
-// Helpers with which the checks read a transcript and describe what they find.
-#ifndef WR_SIM_MAELSTROM_CHECKS_PROOF_H_
-#define WR_SIM_MAELSTROM_CHECKS_PROOF_H_
+// Helpers with which the checks of exchanges describe what they find.
+#ifndef WR_REPORTS_EXCHANGES_PROOF_H_
+#define WR_REPORTS_EXCHANGES_PROOF_H_
 
+#include <cstdint>
 #include <string>
+#include <utility>
 
 #include "reports/check/check_result.h"
-#include "sim/maelstrom/protocol/message.h"
-#include "sim/maelstrom/protocol/transcript.h"
+#include "reports/history/exchanges.h"
 
-namespace wringer::sim::maelstrom {
+namespace wringer::reports {
 
-inline bool IsOk(const Call& call) {
-  return call.outcome == reports::Outcome::kOk;
-}
-// The bodies of a call. A missing reply is null.
-Json RequestOf(const Transcript& transcript, const Call& call);
-Json ReplyOf(const Transcript& transcript, const Call& call);
-
-// Text of a program, shortened and safe to print.
+// Text from the system under test, shortened and safe to print.
 std::string Excerpt(Slice text);
+// "1 id", "3 ids".
+std::string CountOf(std::uint64_t count, Slice noun);
+// The node that was asked, or "the server" if that is unknown.
+Slice ServerName(const History& history, const Exchange& call);
 
-// Builds a finding. Its `calls` are the events that prove it, and its time is
-// that of the last one.
+// Builds a finding. Its time is that of the last call or message that it marks,
+// and its faults are those that were active around them.
 class Proof {
  public:
-  Proof(const Transcript* transcript, reports::Finding finding)
-      : transcript_(*transcript), finding_(std::move(finding)) {}
+  // `history` must outlive this object.
+  Proof(const History* history, Finding finding)
+      : history_(*history), finding_(std::move(finding)) {}
 
-  // "At 1.204 s c1 sent {...} to n2, which answered {...} at 1.210 s."
-  Proof& Show(const Call& call);
-  Proof& Mark(const Call& call);
-  Proof& Mark(EventIndex event);
+  // Marks the call, and says "At 1.204 s c1 sent `read` to n2. n2 answered
+  // ...".
+  Proof& Show(const Exchange& call);
+  Proof& Mark(const Exchange& call);
+  Proof& Mark(MessageIndex message);
   template <typename... Parts>
   Proof& Say(const Parts&... parts) {
     finding_.Say(parts...);
@@ -38,13 +38,16 @@ class Proof {
   }
   // Ends the explanation with the rule, and adds the finding as an example of
   // its kind.
-  void Breaks(Slice rule, reports::CheckResult* result);
+  void Breaks(Slice rule, CheckResult* result);
 
  private:
-  const Transcript& transcript_;
-  reports::Finding finding_;
+  void MarkTime(std::int64_t ns);
+
+  const History& history_;
+  Finding finding_;
+  std::int64_t first_ns_ = kNeverNs;
 };
 
-}  // namespace wringer::sim::maelstrom
+}  // namespace wringer::reports
 
-#endif  // WR_SIM_MAELSTROM_CHECKS_PROOF_H_
+#endif  // WR_REPORTS_EXCHANGES_PROOF_H_

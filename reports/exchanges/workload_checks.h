@@ -1,46 +1,68 @@
-// The check of each workload. Findings are built as proof.h says.
-// REQUIRES: each reply in the transcript has passed ProblemOfReply.
-#ifndef WR_SIM_MAELSTROM_CHECKS_WORKLOAD_CHECKS_H_
-#define WR_SIM_MAELSTROM_CHECKS_WORKLOAD_CHECKS_H_
+// The check of each data type. Findings are built as proof.h says.
+// REQUIRES: each exchange passes ProblemOfExchange.
+#ifndef WR_REPORTS_EXCHANGES_WORKLOAD_CHECKS_H_
+#define WR_REPORTS_EXCHANGES_WORKLOAD_CHECKS_H_
 
-#include <string>
+#include <cstdint>
+#include <functional>
 #include <vector>
 
-#include "engine/base/slice.h"
 #include "reports/check/check_result.h"
+#include "reports/transactions/collections.h"
 #include "reports/transactions/levels.h"
-#include "sim/maelstrom/protocol/transcript.h"
 
-namespace wringer::sim::maelstrom {
+namespace wringer::reports {
+
+// The exchanges of one data type, in the order of their calls.
+class CallsOfType {
+ public:
+  // `history` must outlive this object.
+  CallsOfType(const History* history, DataType type)
+      : history_(*history), type_(type) {
+    for (const Exchange& call : history->exchanges()) {
+      if (call.type == type) calls_.emplace_back(call);
+    }
+  }
+
+  const History& history() const { return history_; }
+  DataType type() const { return type_; }
+  bool empty() const { return calls_.empty(); }
+  auto begin() const { return calls_.begin(); }
+  auto end() const { return calls_.end(); }
+
+ private:
+  const History& history_;
+  DataType type_;
+  std::vector<std::reference_wrapper<const Exchange>> calls_;
+};
 
 // ---- value_checks.cc ----
-reports::CheckResult CheckEcho(const Transcript& transcript);
-reports::CheckResult CheckUniqueIds(const Transcript& transcript);
+CheckResult CheckEcho(const CallsOfType& calls);
+CheckResult CheckUniqueIds(const CallsOfType& calls);
 // The final read of each node is the sum of all acknowledged adds and of some
 // whose outcome is unknown.
-reports::CheckResult CheckCounter(const Transcript& transcript);
+CheckResult CheckCounter(const CallsOfType& calls);
 
-// ---- set_check.cc: broadcast and g-set ----
+// ---- set_check.cc ----
 // The final read of each node has every element that was acknowledged or read,
-// and no read has an element that nobody added. Fills `stable_latencies`,
-// ascending: for each element, the time from when it was first known to be in
-// the set until the last read began that lacked it. `field` of a read_ok
-// has the elements.
-reports::CheckResult CheckSet(const Transcript& transcript, Slice field,
-                              std::vector<Nanos>* stable_latencies);
+// and no read has an element that nobody added. Fills `stable_latencies_ns`,
+// ascending: for each element of the load, the time from when it was first
+// known to be in the set until the last read began that lacked it.
+CheckResult CheckSet(const CallsOfType& calls,
+                     std::vector<std::int64_t>* stable_latencies_ns);
 
-// ---- kafka_check.cc ----
+// ---- log_check.cc ----
 // Each offset has one message, and each message one offset. A poll returns
-// ascending offsets without skipping any. It may end early.
-reports::CheckResult CheckKafka(const Transcript& transcript);
+// ascending offsets without skipping any. It may end early, unless its request
+// has "to_end": true.
+CheckResult CheckLog(const CallsOfType& calls);
 
-// ---- jepsen_checks.cc: the checkers of reports/ ----
-// The calls in Jepsen's format, as JSON with one event on each line.
-std::string JepsenHistory(const Transcript& transcript);
-reports::CheckResult CheckRegisters(const Transcript& transcript);
-reports::CheckResult CheckTxns(const Transcript& transcript, bool lists,
-                               reports::TxnLevel level);
+// ---- jepsen_checks.cc: these use the checkers for Jepsen's histories ----
+CheckResult CheckRegisters(const CallsOfType& calls);
+CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level);
+// Every read of a set or counter includes the adds acknowledged before it.
+CheckResult CheckFreshReads(const CallsOfType& calls, Collection model);
 
-}  // namespace wringer::sim::maelstrom
+}  // namespace wringer::reports
 
-#endif  // WR_SIM_MAELSTROM_CHECKS_WORKLOAD_CHECKS_H_
+#endif  // WR_REPORTS_EXCHANGES_WORKLOAD_CHECKS_H_

@@ -3,6 +3,7 @@ wringer_library(
   SOURCES
     describe.cc
     edn_reader.cc
+    exchanges.cc
     foreign.cc
     history.cc
     import_jepsen_edn.cc
@@ -10,6 +11,7 @@ wringer_library(
     interner.cc
     jepsen_writer.cc
     json_reader.cc
+    json_values.cc
     json_writer.cc
     jsonl_reader.cc
     jsonl_writer.cc

@@ -24,6 +24,12 @@ constexpr std::array<const char*, 8> kReadLevels = {
 constexpr std::array<const char*, 9> kNodeEvents = {
     "up",       "down",      "paused",  "resumed", "leader",
     "follower", "candidate", "learner", "peer"};
+constexpr std::array<const char*, 9> kDataTypes = {
+    "echo", "unique-ids", "broadcast",   "set",        "counter",
+    "log",  "register",   "rw-register", "list-append"};
+constexpr std::array<const char*, 6> kExchangeKinds = {
+    "write", "read", "cas", "txn", "commit-offsets", "list-offsets"};
+constexpr std::array<const char*, 3> kPhases = {"load", "recovery", "final"};
 
 template <typename Enum>
 Slice NameOf(std::span<const char* const> names, Enum value) {
@@ -131,6 +137,15 @@ void History::CompleteTxn(std::size_t index, Outcome outcome, Moment now) {
   End(outcome, now, &transactions_[index]);
 }
 
+std::size_t History::CallExchange(Exchange exchange, Moment now) {
+  exchange.outcome = Outcome::kUnknown;
+  return Begin(std::move(exchange), now, &exchanges_);
+}
+
+void History::CompleteExchange(std::size_t index, Outcome outcome, Moment now) {
+  End(outcome, now, &exchanges_[index]);
+}
+
 void History::SetColor(OpIndex put, Slice color) {
   colors_.resize(ops_.size());
   colors_[put] = InternName(color);
@@ -140,6 +155,11 @@ void History::CountTimesFrom(std::int64_t ns) {
   ShiftTimes(ns, &ops_);
   ShiftTimes(ns, &scans_);
   ShiftTimes(ns, &transactions_);
+  ShiftTimes(ns, &exchanges_);
+  for (Message& message : message_log_.messages) {
+    message.ns -= ns;
+    for (std::int64_t& arrival : message.arrivals_ns) arrival -= ns;
+  }
   for (NodeEvent& event : node_events_) event.ns -= ns;
   for (GroupRole& role : group_roles_) role.ns -= ns;
 }
@@ -166,6 +186,15 @@ void History::CutAt(std::int64_t ns) {
   }
   Cut(ns, &scans_);
   Cut(ns, &transactions_);
+  std::erase_if(exchanges_,
+                [ns](const auto& one) { return one.call_ns >= ns; });
+  for (Exchange& exchange : exchanges_) {
+    if (exchange.return_ns < ns) continue;
+    End(Outcome::kUnknown, {.ns = kNeverNs}, &exchange);
+    exchange.error = 0;
+    exchange.response.clear();
+    exchange.response_message.reset();
+  }
   final_ = FinalState();
 }
 
@@ -184,6 +213,11 @@ Slice OpKindName(OpKind kind) { return NameOf(kKinds, kind); }
 Slice OutcomeName(Outcome outcome) { return NameOf(kOutcomes, outcome); }
 Slice ReadLevelName(ReadLevel level) { return NameOf(kReadLevels, level); }
 Slice NodeEventName(NodeEventKind kind) { return NameOf(kNodeEvents, kind); }
+Slice DataTypeName(DataType type) { return NameOf(kDataTypes, type); }
+Slice ExchangeKindName(ExchangeKind kind) {
+  return NameOf(kExchangeKinds, kind);
+}
+Slice PhaseName(Phase phase) { return NameOf(kPhases, phase); }
 
 std::string WriteLevelName(WriteLevel level, std::uint8_t copies) {
   if (level == WriteLevel::kCopies) return absl::StrCat("k(", copies, ")");
@@ -200,6 +234,13 @@ bool ParseReadLevel(Slice text, ReadLevel* out) {
 bool ParseNodeEvent(Slice text, NodeEventKind* out) {
   return Parse(kNodeEvents, text, out);
 }
+bool ParseDataType(Slice text, DataType* out) {
+  return Parse(kDataTypes, text, out);
+}
+bool ParseExchangeKind(Slice text, ExchangeKind* out) {
+  return Parse(kExchangeKinds, text, out);
+}
+bool ParsePhase(Slice text, Phase* out) { return Parse(kPhases, text, out); }
 
 bool ParseWriteLevel(Slice text, WriteLevel* out, std::uint8_t* copies) {
   if (absl::ConsumePrefix(&text, "k(")) {

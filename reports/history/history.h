@@ -278,6 +278,108 @@ struct Transaction {
   bool Writes() const { return !ReadsOnly() && outcome != Outcome::kFail; }
 };
 
+// What an Exchange operates on. README.md lists the requests of each type.
+enum class DataType : std::uint8_t {
+  kEcho,
+  kUniqueIds,
+  kBroadcast,  // a set whose requests have other names
+  kSet,
+  kCounter,
+  kLog,
+  kRegister,
+  kRegisterTxns,
+  kListTxns,
+};
+
+enum class ExchangeKind : std::uint8_t {
+  kWrite,  // also echo, generate, add and send
+  kRead,   // also poll
+  kCas,
+  kTxn,
+  kCommitOffsets,
+  kListOffsets,
+};
+
+enum class Phase : std::uint8_t {
+  kLoad,
+  kRecovery,  // the same clients, after the faults have ended
+  kFinal,     // the clients have stopped, and the system had time to converge
+};
+
+using MessageIndex = std::size_t;  // into MessageLog::messages
+
+// A client operation that is recorded with its values, because its data type
+// has no version tags: an add to a set, a poll of a log, and so on.
+struct Exchange {
+  Tag op_id = 0;  // shares one id space with all other calls
+  std::uint32_t client = 0;
+  DataType type = DataType::kEcho;
+  ExchangeKind kind = ExchangeKind::kWrite;
+  Phase phase = Phase::kLoad;
+  // A read of a missing key is kOk. A compare-and-set that found another value
+  // is kFail, with the error "conflict".
+  Outcome outcome = Outcome::kUnknown;
+  NameId node = 0;   // the node that was asked; 0 if unknown
+  NameId error = 0;  // text of the error, 0 if none
+  std::uint64_t call_seq = 0;
+  std::uint64_t return_seq = kNeverSeq;
+  std::int64_t call_ns = 0;
+  std::int64_t return_ns = kNeverNs;
+  std::string request{};   // a JSON object: {"type":"add","element":7}
+  std::string response{};  // a JSON object; empty if none arrived in time
+  // Set if the history has messages.
+  std::optional<MessageIndex> request_message{};
+  std::optional<MessageIndex> response_message{};
+
+  bool ok() const { return outcome == Outcome::kOk; }
+  bool ReadsOnly() const {
+    return kind == ExchangeKind::kRead || kind == ExchangeKind::kListOffsets;
+  }
+};
+
+// What the exchanges must satisfy, beyond the rules of their data types.
+struct Requirements {
+  // Isolation levels of transactions, by Elle's names and separated by commas.
+  // Empty: strict-serializable.
+  std::string isolation{};
+  // Each read of a set, counter or log must include every write that was
+  // acknowledged before it. Otherwise replicas only have to converge.
+  bool fresh_reads = false;
+  std::optional<std::int64_t> min_availability_ppm{};  // during Phase::kLoad
+  std::optional<std::int64_t> max_messages_per_op{};
+  // Limits on how long a new element of a set takes to reach every node.
+  std::optional<std::int64_t> max_median_latency_ns{};
+  std::optional<std::int64_t> max_latency_ns{};
+
+  bool operator==(const Requirements&) const = default;
+};
+
+// A message between two parties ("n1", "c2", "lin-kv"), or a line of a log.
+struct Message {
+  std::int64_t ns = 0;  // when it was sent
+  std::string from{};
+  std::string to{};  // empty for a log line
+  std::string text{};
+  std::vector<std::int64_t> arrivals_ns{};  // empty if it was lost
+};
+
+// The first violation of the wire protocol by a node.
+struct ProtocolError {
+  MessageIndex message = 0;
+  bool silent = false;  // the node did not respond to this start-up message
+  std::string line{};   // otherwise it wrote this line
+  std::string problem{};
+};
+
+// Empty unless the simulator understands the system's wire protocol.
+struct MessageLog {
+  std::vector<Message> messages{};    // sorted by time
+  std::uint64_t between_servers = 0;  // how many of them involve no client
+  std::optional<ProtocolError> error{};
+  // Our name of a node, and the different one that the messages use.
+  std::vector<std::pair<std::string, std::string>> aliases{};
+};
+
 // One fault, from its observed start to its end.
 struct FaultWindow {
   std::string id{};      // "lose", as named in the scenario
@@ -384,6 +486,9 @@ class History {
   // Like CallScan and CompleteScan, for a transaction.
   std::size_t CallTxn(Transaction transaction, Moment now);
   void CompleteTxn(std::size_t index, Outcome outcome, Moment now);
+  // Like CallScan and CompleteScan, for an exchange.
+  std::size_t CallExchange(Exchange exchange, Moment now);
+  void CompleteExchange(std::size_t index, Outcome outcome, Moment now);
   void Reserve(std::size_t operations) { ops_.reserve(operations); }
 
   KeyId InternKey(Slice key) { return keys_.Intern(key); }
@@ -400,7 +505,7 @@ class History {
   // one group, roles are recorded as node events instead.
   void AddGroupRole(GroupRole role) { group_roles_.push_back(role); }
   // Makes `ns` the new time zero: subtracts it from the times of all
-  // operations, roles and node events recorded so far.
+  // operations, messages, roles and node events recorded so far.
   void CountTimesFrom(std::int64_t ns);
   FinalState& final_state() { return final_; }
 
@@ -421,6 +526,16 @@ class History {
   const std::vector<Scan>& scans() const { return scans_; }
   Transaction& transaction(std::size_t index) { return transactions_[index]; }
   const std::vector<Transaction>& transactions() const { return transactions_; }
+  Exchange& exchange(std::size_t index) { return exchanges_[index]; }
+  const std::vector<Exchange>& exchanges() const { return exchanges_; }
+  Requirements& requirements() { return requirements_; }
+  const Requirements& requirements() const { return requirements_; }
+  MessageLog& message_log() { return message_log_; }
+  const MessageLog& message_log() const { return message_log_; }
+  // The number of operations, scans, transactions and exchanges.
+  std::size_t call_count() const {
+    return size() + scans_.size() + transactions_.size() + exchanges_.size();
+  }
   std::size_t key_count() const { return keys_.size(); }
   Slice key_name(KeyId key) const { return keys_.Text(key); }
   Slice name(NameId id) const { return names_.Text(id); }
@@ -436,6 +551,9 @@ class History {
   std::vector<NameId> colors_;  // by operation; empty if there are no records
   std::vector<Scan> scans_;
   std::vector<Transaction> transactions_;
+  std::vector<Exchange> exchanges_;
+  Requirements requirements_;
+  MessageLog message_log_;
   Interner keys_;
   Interner names_{Slice()};
   std::vector<FaultWindow> faults_;
@@ -450,6 +568,9 @@ Slice OutcomeName(Outcome outcome);
 std::string WriteLevelName(WriteLevel level, std::uint8_t copies);
 Slice ReadLevelName(ReadLevel level);
 Slice NodeEventName(NodeEventKind kind);
+Slice DataTypeName(DataType type);
+Slice ExchangeKindName(ExchangeKind kind);
+Slice PhaseName(Phase phase);
 // Parse these names. For an unknown name they return false and leave `*out`
 // unchanged.
 bool ParseOpKind(Slice text, OpKind* out);
@@ -457,6 +578,9 @@ bool ParseOutcome(Slice text, Outcome* out);
 bool ParseWriteLevel(Slice text, WriteLevel* out, std::uint8_t* copies);
 bool ParseReadLevel(Slice text, ReadLevel* out);
 bool ParseNodeEvent(Slice text, NodeEventKind* out);
+bool ParseDataType(Slice text, DataType* out);
+bool ParseExchangeKind(Slice text, ExchangeKind* out);
+bool ParsePhase(Slice text, Phase* out);
 
 }  // namespace wringer::reports
 

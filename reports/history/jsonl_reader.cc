@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "reports/history/exchanges.h"
 #include "reports/history/json_reader.h"
 #include "reports/history/jsonl.h"
 #include "reports/history/utf8.h"
@@ -158,10 +159,10 @@ class Reader {
       const Slice format = fields.Text("format", true);
       constexpr Slice kFormats[] = {"wringer-history-1", "wringer-history-2",
                                     "wringer-history-3", "wringer-history-4",
-                                    "wringer-history-5"};
-      while (version_ < 5 && format != kFormats[version_]) ++version_;
-      if (version_++ == 5) {
-        fields.Wrong("format", "\"wringer-history-1\" to \"...-5\"");
+                                    "wringer-history-5", "wringer-history-6"};
+      while (version_ < 6 && format != kFormats[version_]) ++version_;
+      if (version_++ == 6) {
+        fields.Wrong("format", "\"wringer-history-1\" to \"...-6\"");
       }
       if (json->Find("lines") != nullptr) {
         lines_announced_ = fields.Uint("lines", kAny64);
@@ -190,9 +191,9 @@ class Reader {
       Replica(&fields);
     } else if (json->Find("holds") != nullptr) {
       Holds(&fields);
-    } else {
+    } else if (version_ < 6 || !ReadLineOfVersion6(*json, &fields)) {
       return "none of op, scan, txn, fault, node_event, role, final, owners, "
-             "replica, holds";
+             "replica, holds, exchange, requirements, message";
     }
     return fields.Done();
   }
@@ -313,6 +314,108 @@ class Reader {
     const std::size_t index = history_.CallTxn(std::move(txn), call);
     End(fields, outcome, call,
         [&](Moment at) { history_.CompleteTxn(index, outcome, at); });
+  }
+
+  // Returns false if it is a line of another kind.
+  bool ReadLineOfVersion6(const Json& line, Fields* fields) {
+    if (line.Find("exchange") != nullptr) {
+      ReadExchange(fields);
+    } else if (line.Find("requirements") != nullptr) {
+      ReadRequirements(fields);
+    } else if (line.Find("message") != nullptr) {
+      ReadMessage(fields);
+    } else if (line.Find("between_servers") != nullptr) {
+      MessageLog& log = history_.message_log();
+      log.between_servers = fields->Uint("between_servers", kAny32);
+      Each(fields, "aliases", [&log](Fields* alias) {
+        log.aliases.push_back(
+            {alias->Printable("node", true), alias->Printable("alias", true)});
+      });
+    } else if (line.Find("protocol_error") != nullptr) {
+      history_.message_log().error = {
+          .message = EarlierMessage(fields, "protocol_error").value_or(0),
+          .silent = fields->Bool("silent", true, false),
+          .line = Bytes(fields, "line"),
+          .problem = fields->Printable("problem", true)};
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  std::optional<MessageIndex> EarlierMessage(Fields* fields, Slice name) {
+    if (fields->Take(name) == nullptr) return std::nullopt;
+    const std::uint64_t index = fields->Uint(name, kAny32);
+    if (index >= history_.message_log().messages.size()) {
+      fields->Wrong(name, "the index of an earlier message line");
+    }
+    return index;
+  }
+
+  void ReadExchange(Fields* fields) {
+    Exchange exchange;
+    const Moment call = Begin("exchange", fields, &exchange);
+    const Outcome outcome = exchange.outcome;
+    if (!ParseDataType(fields->Text("type", true), &exchange.type)) {
+      fields->Wrong("type", "a data type, such as set, counter or log");
+    }
+    if (!ParseExchangeKind(fields->Text("kind", true), &exchange.kind)) {
+      fields->Wrong("kind",
+                    "write, read, cas, txn, commit-offsets or list-offsets");
+    }
+    if (!ParsePhase(fields->Text("phase", true), &exchange.phase)) {
+      fields->Wrong("phase", "load, recovery or final");
+    }
+    exchange.node = history_.InternName(fields->Printable("node", false));
+    exchange.error = history_.InternName(fields->Printable("error", false));
+    if (const Json* body = fields->Need("request"))
+      exchange.request = JsonText(*body);
+    if (const Json* body = fields->Take("response"))
+      exchange.response = JsonText(*body);
+    exchange.request_message = EarlierMessage(fields, "request_message");
+    exchange.response_message = EarlierMessage(fields, "response_message");
+    if (const std::string problem = ProblemOfExchange(exchange);
+        !problem.empty()) {
+      fields->Fail(problem);
+    }
+    const std::size_t index = history_.CallExchange(std::move(exchange), call);
+    End(fields, outcome, call,
+        [&](Moment at) { history_.CompleteExchange(index, outcome, at); });
+  }
+
+  void ReadRequirements(Fields* fields) {
+    const auto limit =
+        [fields](Slice name, std::uint64_t max) -> std::optional<std::int64_t> {
+      if (fields->Take(name) == nullptr) return std::nullopt;
+      return std::int64_t(fields->Uint(name, max));
+    };
+    fields->Bool("requirements", true, true);
+    history_.requirements() = {
+        .isolation = fields->Printable("isolation", false),
+        .fresh_reads = fields->Bool("fresh_reads", false, false),
+        .min_availability_ppm = limit("min_availability_ppm", 1'000'000),
+        .max_messages_per_op = limit("max_messages_per_op", kAny32),
+        .max_median_latency_ns = limit("max_median_latency", kNeverNs),
+        .max_latency_ns = limit("max_latency", kNeverNs)};
+  }
+
+  void ReadMessage(Fields* fields) {
+    std::vector<Message>& messages = history_.message_log().messages;
+    Message message{.ns = fields->Ns("message", true, 0),
+                    .from = fields->Printable("from", true),
+                    .to = fields->Printable("to", false),
+                    .text = Bytes(fields, "text")};
+    if (const Json* arrivals = fields->Take("arrivals")) {
+      for (const Json& arrival : arrivals->items) {
+        if (!arrival.GetInt(&message.arrivals_ns.emplace_back())) {
+          fields->Wrong("arrivals", "a list of nanoseconds");
+        }
+      }
+    }
+    if (!messages.empty() && message.ns < messages.back().ns) {
+      fields->Fail("messages must be sorted by time");
+    }
+    messages.push_back(std::move(message));
   }
 
   void Scanned(Fields* fields) {
@@ -517,7 +620,7 @@ class Reader {
   std::uint64_t lines_ = 0;  // lines read after the header
   std::optional<std::uint64_t> lines_announced_;
   // Version of the format. 2: has "owners" lines; 3: has "scan" lines;
-  // 4: has "txn" lines; 5: has "role" lines.
+  // 4: has "txn" lines; 5: has "role" lines; 6: has exchanges or messages.
   std::size_t version_ = 0;
 };
 

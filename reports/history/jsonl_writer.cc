@@ -15,6 +15,12 @@ class LineWriter {
     for (OpIndex i = 0; i < history_.size(); ++i) Op(i);
     for (const Scan& scan : history_.scans()) Scanned(scan);
     for (const Transaction& txn : history_.transactions()) Txn(txn);
+    const MessageLog& log = history_.message_log();
+    for (const Message& message : log.messages) WriteMessage(message);
+    if (!log.messages.empty()) WriteMessageLog(log);
+    for (const Exchange& exchange : history_.exchanges())
+      WriteExchange(exchange);
+    if (history_.requirements() != Requirements()) WriteRequirements();
     for (const FaultWindow& fault : history_.faults()) Fault(fault);
     for (const NodeEvent& event : history_.node_events()) Node(event);
     for (const GroupRole& role : history_.group_roles()) Role(role);
@@ -27,8 +33,12 @@ class LineWriter {
   // The header holds the number of lines that follow, so that readers can
   // detect a truncated file.
   std::string Header() const {
+    const bool has_values = !history_.exchanges().empty() ||
+                            !history_.message_log().messages.empty() ||
+                            history_.requirements() != Requirements();
     const char* const format =
-        !history_.group_roles().empty()          ? "wringer-history-5"
+        has_values                               ? "wringer-history-6"
+        : !history_.group_roles().empty()        ? "wringer-history-5"
         : !history_.transactions().empty()       ? "wringer-history-4"
         : !history_.scans().empty()              ? "wringer-history-3"
         : !history_.final_state().owners.empty() ? "wringer-history-2"
@@ -162,6 +172,66 @@ class LineWriter {
       json_.End();
     }
     json_.End();
+    EndLine();
+  }
+
+  template <typename Number>
+  void OptionalField(Slice name, const std::optional<Number>& number) {
+    if (number) json_.Key(name).Int(std::int64_t(*number));
+  }
+
+  void WriteExchange(const Exchange& exchange) {
+    Line().Field("exchange", exchange.op_id);
+    json_.Field("client", std::uint64_t{exchange.client});
+    json_.Field("type", DataTypeName(exchange.type));
+    json_.Field("kind", ExchangeKindName(exchange.kind));
+    json_.Field("phase", PhaseName(exchange.phase));
+    CallAndReturn(exchange);
+    if (exchange.node != 0) json_.Field("node", history_.name(exchange.node));
+    if (exchange.error != 0)
+      json_.Field("error", history_.name(exchange.error));
+    json_.Key("request").Decimal(exchange.request);
+    if (!exchange.response.empty())
+      json_.Key("response").Decimal(exchange.response);
+    OptionalField("request_message", exchange.request_message);
+    OptionalField("response_message", exchange.response_message);
+    EndLine();
+  }
+
+  void WriteRequirements() {
+    const Requirements& required = history_.requirements();
+    Line().Field("requirements", true);
+    if (!required.isolation.empty())
+      json_.Field("isolation", required.isolation);
+    if (required.fresh_reads) json_.Field("fresh_reads", true);
+    OptionalField("min_availability_ppm", required.min_availability_ppm);
+    OptionalField("max_messages_per_op", required.max_messages_per_op);
+    OptionalField("max_median_latency", required.max_median_latency_ns);
+    OptionalField("max_latency", required.max_latency_ns);
+    EndLine();
+  }
+
+  void WriteMessage(const Message& message) {
+    Line().Field("message", message.ns).Field("from", message.from);
+    if (!message.to.empty()) {
+      json_.Field("to", message.to).List("arrivals", message.arrivals_ns);
+    }
+    BytesField("text", message.text);
+    EndLine();
+  }
+
+  void WriteMessageLog(const MessageLog& log) {
+    Line().Field("between_servers", log.between_servers).Key("aliases").Array();
+    for (const auto& [node, alias] : log.aliases) {
+      json_.Object().Field("node", node).Field("alias", alias).End();
+    }
+    json_.End();
+    EndLine();
+    if (!log.error) return;
+    Line().Field("protocol_error", std::uint64_t{log.error->message});
+    json_.Field("silent", log.error->silent)
+        .Field("problem", log.error->problem);
+    BytesField("line", log.error->line);
     EndLine();
   }
 

@@ -10,8 +10,10 @@
 #include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
+#include "reports/render/figures/sequence_figure.h"
 #include "reports/render/figures/txn_figure.h"
 #include "reports/render/logs/log_table.h"
+#include "reports/render/style.h"
 #include "reports/report/figures.h"
 
 namespace wringer::reports {
@@ -23,6 +25,41 @@ std::string Element(Slice tag, Slice kind, Slice text) {
       kind.empty() ? "" : absl::StrCat(" class=\"", kind, "\"");
   return absl::StrCat("<", tag, attribute, ">", HtmlEscaped(text), "</", tag,
                       ">");
+}
+
+std::string NodeLogHtml(const ReportSequence::NodeLog& log) {
+  const std::size_t omitted = log.line_count - log.last_lines.size();
+  std::string text =
+      omitted == 0 ? ""
+                   : absl::StrCat("(earlier lines left out: ", omitted, ")\n");
+  for (const SequenceRow& line : log.last_lines) {
+    absl::StrAppend(&text, PadLeft(MomentText(line.at_ns), 10), "  ", line.text,
+                    "\n");
+  }
+  const std::string title =
+      absl::StrCat("The log of ", log.node, ": ", log.line_count,
+                   log.line_count == 1 ? " line" : " lines");
+  return absl::StrCat("<details class=\"text\">", InTag("summary", title),
+                      InTag("pre", text), "</details>\n");
+}
+
+std::string SequenceSections(const ReportSequence& sequence) {
+  std::string out;
+  if (!sequence.proof.empty()) {
+    out =
+        "<section style=\"margin-top:16px\"><h2>Why that is wrong</h2>\n<ol>\n";
+    for (const std::string& sentence : sequence.proof) {
+      absl::StrAppend(&out, InTag("li", sentence), "\n");
+    }
+    out += "</ol></section>\n";
+  }
+  absl::StrAppend(
+      &out, "<section style=\"margin:16px 0\"><h2>Messages and logs",
+      sequence.until_ns ? " until " + MomentText(*sequence.until_ns) : "",
+      "</h2>\n", SequenceFigure(sequence.lanes, sequence.rows));
+  for (const ReportSequence::NodeLog& log : sequence.logs)
+    out += NodeLogHtml(log);
+  return out + "</section>\n";
 }
 
 // The link holds the file, so that the reader needs nothing but the page.
@@ -478,8 +515,8 @@ std::string PageTitle(const RunReport& report) {
 
 std::string PageText(const RunReport& r) {
   const std::string charts =
-      !r.own_section.empty()
-          ? r.own_section
+      !r.sequence.rows.empty()
+          ? SequenceSections(r.sequence)
           : Stage(r) +
                 "<section id=\"curves\" aria-label=\"Curves over "
                 "time\"></section>\n" +

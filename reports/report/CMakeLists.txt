@@ -6,6 +6,7 @@ wringer_library(
     figures.cc
     from_history.cc
     node_lines.cc
+    sequence.cc
     story.cc
   HEADERS
     run_report.h

@@ -157,7 +157,7 @@ ReportCallText TextOf(const Transaction& txn,
   return text;
 }
 
-// Adds the scans and the transactions to the operations, as reads or writes.
+// Adds scans, transactions and exchanges to the operations, as reads or writes.
 void AddCallsOfManyKeys(const History& history, RunReport* report) {
   const auto add = [&](const auto& call, NameId node, ReportCallText text) {
     ReportOperation& row = report->operations.emplace_back(
@@ -176,6 +176,14 @@ void AddCallsOfManyKeys(const History& history, RunReport* report) {
     ReportOperation* const row = add(txn, txn.node, TextOf(txn, report->keys));
     if (!txn.ReadsOnly()) row->kind = ReportOperation::kPut;
     row->retried = txn.attempts > 1;
+  }
+  for (const Exchange& call : history.exchanges()) {
+    constexpr std::size_t kMaxBytes = 120;
+    ReportOperation* const row =
+        add(call, call.node,
+            {PrintableText(call.request.substr(0, kMaxBytes)),
+             PrintableText(call.response.substr(0, kMaxBytes))});
+    if (!call.ReadsOnly()) row->kind = ReportOperation::kPut;
   }
   if (report->call_texts.empty()) return;
   StableSortBy(report->operations, &ReportOperation::call_ns);
@@ -411,6 +419,7 @@ Buckets BucketsOf(const History& history, std::int64_t end_ns,
   for (const Transaction& txn : history.transactions()) {
     add(txn, /*reads=*/txn.ReadsOnly());
   }
+  for (const Exchange& call : history.exchanges()) add(call, call.ReadsOnly());
   for (std::size_t i = 0; i < count; ++i) {
     result.list[i].p50_ns = latency[i].Quantile(500'000);
     result.list[i].p99_ns = latency[i].Quantile(990'000);

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "reports/check/check_result.h"
+#include "reports/report/sequence.h"
 #include "reports/scene/scene.h"
 
 namespace wringer::reports {
@@ -375,8 +376,7 @@ struct RunReport {
   std::string scenario_text;  // a file that repeats the run; may be empty
 
   // ---- data for the charts ----
-  // HTML of the system under test. If it is set, it replaces the charts.
-  std::string own_section;
+  ReportSequence sequence;      // if it has rows, it replaces the charts
   std::int64_t load_to_ns = 0;  // clients were active until here
   std::vector<std::string> nodes;
   std::uint32_t clients = 0;  // workload clients are 1 to `clients`

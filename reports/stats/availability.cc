@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "reports/history/exchanges.h"
 #include "reports/history/sort_by.h"
 
 namespace wringer::reports {
@@ -328,6 +329,13 @@ std::vector<ServedStream> MeasureService(const History& history,
     calls[{0, txn.ReadsOnly()}].push_back(
         {txn.call_ns, txn.return_ns, txn.outcome, txn.client});
   }
+  for (const Exchange& call : history.exchanges()) {
+    if (!load.Holds(call.call_ns)) continue;
+    const Outcome outcome =
+        WasServed(history, call) ? Outcome::kOk : call.outcome;
+    calls[{0, call.ReadsOnly()}].push_back(
+        {call.call_ns, call.return_ns, outcome, call.client});
+  }
   std::vector<ServedStream> streams;
   for (auto& [stream, its_calls] : calls) {
     streams.push_back({.group = stream.first,
@@ -385,6 +393,7 @@ Latency MeasureLatency(const History& history, bool outside_faults,
   add(history.ops());
   add(history.scans());
   add(history.transactions());
+  add(history.exchanges());
   return latency;
 }
 

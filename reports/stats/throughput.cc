@@ -103,6 +103,7 @@ std::optional<Throughput> WorstThroughput(const History& history,
   for (const Operation& op : history.ops()) add(op);
   for (const Scan& scan : history.scans()) add(scan);
   for (const Transaction& txn : history.transactions()) add(txn);
+  for (const Exchange& call : history.exchanges()) add(call);
   absl::c_sort(calls);
   const std::vector<std::int64_t> answers = CountedAnswers(answered, active);
   const std::int64_t end = active.Of(load.to);

@@ -139,11 +139,8 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   const sim::Scenario capsule = sim::MakeCapsule(
       scenario, result, sim::CapsuleVerdictOf(run), BuildLine());
   WR_RETURN_IF_ERROR(WriteFile(saved.capsule, sim::DumpScenario(capsule)));
-  WR_RETURN_IF_ERROR(
-      WriteFile((place / "history.jsonl").string(),
-                sim::TraitsOf(scenario).own_history
-                    ? sim::SystemOf(scenario).OwnHistoryText(result)
-                    : reports::WriteJsonl(result.history)));
+  WR_RETURN_IF_ERROR(WriteFile((place / "history.jsonl").string(),
+                               reports::WriteJsonl(result.history)));
   const Nanos seen = SeenAt(result, verdict, failure);
   const Nanos at = seen < 0 ? result.load_ended : seen;
   TraceText trace(at - kTraceBefore, at + kTraceAfter);

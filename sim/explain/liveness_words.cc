@@ -496,6 +496,9 @@ void AddFailedCalls(const JudgedRun& run, std::vector<VerdictLine>* lines) {
   for (const auto& txn : history.transactions()) {
     count(txn, history.name(txn.error), "conflict");
   }
+  for (const auto& call : history.exchanges()) {
+    count(call, history.name(call.error), "refused");
+  }
   for (const auto& scan : history.scans()) count(scan, "", "failed scan");
   if (failed == 0) return;
   std::vector<std::pair<std::string, std::uint64_t>> sorted(errors.begin(),

@@ -23,7 +23,7 @@ std::uint64_t CountIn(const std::vector<Nanos>& times, const Interval& time) {
   return CountBefore(times, time.to_ns) - CountBefore(times, time.from_ns);
 }
 
-Request RequestOf(const reports::Operation& op) {
+Request KindOfRequest(const reports::Operation& op) {
   switch (op.kind) {
     case reports::OpKind::kPut:
       return Request::kPut;
@@ -39,6 +39,14 @@ Request RequestOf(const reports::Operation& op) {
                                                       : Request::kDelete;
 }
 
+Request KindOfRequest(const reports::Exchange& call) {
+  using Kind = reports::ExchangeKind;
+  if (call.ReadsOnly()) return Request::kGet;
+  return call.kind == Kind::kTxn   ? Request::kTransaction
+         : call.kind == Kind::kCas ? Request::kCas
+                                   : Request::kPut;
+}
+
 // Calls `visit(stream, call, error)` for each call that had not returned before
 // `since`. A transaction is in the stream of group 0, and in that of each group
 // which it is known to have used. One that only read counts as a scan.
@@ -49,7 +57,11 @@ void VisitCalls(const CallsView& view, Nanos since, Visit visit) {
   };
   for (const reports::Operation& op : view.history.ops()) {
     if (op.return_ns < since) continue;
-    visit(Stream{group(op.key, op.call_ns), RequestOf(op)}, op, op.error);
+    visit(Stream{group(op.key, op.call_ns), KindOfRequest(op)}, op, op.error);
+  }
+  for (const reports::Exchange& call : view.history.exchanges()) {
+    if (call.return_ns < since) continue;
+    visit(Stream{0, KindOfRequest(call)}, call, call.error);
   }
   for (const reports::Scan& scan : view.history.scans()) {
     if (scan.return_ns >= since)
@@ -209,7 +221,10 @@ std::set<Stream> CallsView::SucceededSince(Nanos since) const {
 std::set<Request> CallsView::RequestsMade() const {
   unsigned bits = 0;
   for (const reports::Operation& op : history.ops()) {
-    if (op.client <= clients) bits |= 1u << unsigned(RequestOf(op));
+    if (op.client <= clients) bits |= 1u << unsigned(KindOfRequest(op));
+  }
+  for (const reports::Exchange& call : history.exchanges()) {
+    if (call.client <= clients) bits |= 1u << unsigned(KindOfRequest(call));
   }
   std::set<Request> requests;
   for (unsigned i = 0; bits >> i != 0; ++i) {

@@ -1,5 +1,6 @@
 #include "sim/maelstrom/maelstrom_deployment.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <utility>
@@ -13,11 +14,14 @@
 #include "reports/exchanges/proof.h"
 #include "sim/guest/deployment/guest_deployment.h"
 #include "sim/guest/net/network_stack.h"
-#include "sim/maelstrom/clients.h"
+#include "sim/maelstrom/maelstrom_workload.h"
 #include "sim/maelstrom/protocol/services.h"
 
 namespace wringer::sim::maelstrom {
 namespace {
+
+using reports::Excerpt;
+using reports::MessageIndex;
 
 // A log line with these words names the node's state: "wringer-state leader".
 constexpr Slice kStateMarker = "wringer-state ";
@@ -25,11 +29,8 @@ constexpr Slice kStateMarker = "wringer-state ";
 constexpr Slice kOperator = "c0";
 constexpr std::uint16_t kMessagePort = 1;
 constexpr Nanos kInitLimit = 10 * kSecond;
-// How long a final request is repeated, and the pause between attempts.
-constexpr Nanos kPatience = 30 * kSecond;
-constexpr Nanos kAttemptPause = 20 * kMillisecond;
 
-class ExerciseDeployment final : public GuestDeployment, private sim::Workload {
+class ExerciseDeployment final : public GuestDeployment, private Transport {
  public:
   explicit ExerciseDeployment(Testbed* testbed);
 
@@ -37,17 +38,18 @@ class ExerciseDeployment final : public GuestDeployment, private sim::Workload {
 
  private:
   struct Parcel {
-    EventIndex event = 0;
+    MessageIndex event = 0;
     std::string line;
   };
   struct Server {
-    std::optional<EventIndex> unanswered;  // `init` or `topology`
+    std::optional<MessageIndex> unanswered;  // `init` or `topology`
     std::vector<Parcel> held;  // requests of clients, until it has answered
   };
 
   // ---- GuestDeployment ----
-  sim::Workload& workload() override { return *this; }
+  sim::Workload& workload() override { return workload_; }
   absl::Status Boot() override;
+  RecoveryPolicy recovery_policy() const override;
   absl::Status Report() override;
   void ShutDown() override;
   void StartServer(Machine* host) override;
@@ -55,71 +57,65 @@ class ExerciseDeployment final : public GuestDeployment, private sim::Workload {
   void OnLogLine(const guest::OutputLine& line) override;
   void OnExit(const guest::CommandExit& exit) override;
 
-  // ---- Workload ----
-  void Start() override {
-    if (!Broken() && !last_exit()) workload_.StartLoad();
+  // ---- Transport ----
+  MessageIndex Send(NodeId client, NodeId node,
+                    const std::string& body) override;
+  void OnWriteAcked(NodeId node) override {
+    Trigger(FaultEvent::kWriteAcked, node);
   }
-  void Stop() override { workload_.StopLoad(); }
-  bool Finished() const override { return true; }
-  WorkloadCounts Counts() const override;
-  CallsView Calls() const override {
-    return {testbed().result.history, nullptr, scenario().workload.clients};
-  }
-  void ReadEverything() override;
+  bool Broken() const override { return log_.error || !status().ok(); }
+  bool HasFailedNode() const override;
+  void AwaitInit() override;
+  void Wait(Nanos time, absl::FunctionRef<bool()> done) override;
 
   // ---- messages ----
   void Listen(NodeId party, guest::NetworkStack* stack);
-  EventIndex Record(std::string from, std::string to, std::string text);
-  void Transmit(NodeId from, NodeId to, EventIndex event, Slice line);
+  MessageIndex Record(std::string from, std::string to, std::string text);
+  void Transmit(NodeId from, NodeId to, MessageIndex event, Slice line);
   void Receive(NodeId party, Parcel parcel);
   void Deliver(NodeId node, const Parcel& parcel);
   void Instruct(NodeId node, const std::string& members, int msg_id);
   void OnMessageLine(NodeId node, const std::string& line);
   std::string OnInstructed(NodeId node, const Json& reply);
-  void Offend(Offence offence);
+  void ReportError(reports::ProtocolError error);
 
-  // ---- phases ----
-  void Wait(Nanos time, absl::FunctionRef<bool()> done);
-  void DemandInit();
-  bool Serve(const FinalRequest& request);
-  bool Broken() const { return transcript_.offence || !status().ok(); }
+  // The first running node that has not responded to `init` or `topology`.
+  const Server* SilentServer() const;
+  // The time of the world by which it must.
+  Nanos InitDeadline() const;
 
   const Scenario& given_;
   const NodeId service_host_;
   std::map<std::string, NodeId> parties_;  // by the names that programs use
   std::map<NodeId, Server> programs_;
   std::map<NodeId, std::unique_ptr<guest::NetworkStack>> stacks_;  // of clients
-  Transcript transcript_;
-  WorkloadClients workload_;
+  reports::MessageLog& log_;
+  ExerciseWorkload workload_;
   Services services_;
-  std::uint32_t final_node_ = 0;  // the last one that has served, from 0
 };
 
-// One more client machine runs the services.
+// Two more client machines make the final requests and run the services.
 ExerciseDeployment::ExerciseDeployment(Testbed* testbed)
     : GuestDeployment(testbed),
       given_(testbed->scenario),
-      service_host_(kClientNodeBase + given_.workload.clients + 1),
-      workload_(&given_, &world(), &transcript_,
-                [this](NodeId client, NodeId node, const std::string& body) {
-                  const std::string name = NodeName(client);
-                  const EventIndex event = Record(name, NodeName(node), body);
-                  Transmit(client, node, event,
-                           EnvelopeLine(name, WireName(given_, node), body));
-                  return event;
-                }),
+      service_host_(FinalClient(given_).value() + 1),
+      log_(testbed->result.history.message_log()),
+      workload_(testbed, &calls(), this),
       services_(world().seed()) {
-  for (const NodeId node : Replicas()) parties_[WireName(given_, node)] = node;
+  for (const NodeId node : Replicas()) {
+    const std::string name = WireName(given_, node);
+    parties_[name] = node;
+    if (name != NodeName(node)) log_.aliases.emplace_back(NodeName(node), name);
+  }
+  parties_[NodeName(FinalClient(given_))] = FinalClient(given_);
   for (const NodeId client : Clients()) parties_[NodeName(client)] = client;
   for (const Slice name : kServiceNames) {
     parties_[std::string(name)] = service_host_;
   }
-  workload_.set_on_write_acked(
-      [this](NodeId node) { Trigger(FaultEvent::kWriteAcked, node); });
 }
 
 absl::Status ExerciseDeployment::Create() {
-  WR_RETURN_IF_ERROR(CreateMachines(/*extra_clients=*/1));
+  WR_RETURN_IF_ERROR(CreateMachines(/*extra_clients=*/2));
   const Exercise& exercise = ExerciseOf(given_);
   const std::vector<std::string> none;
   std::vector<guest::GuestNode> nodes;
@@ -132,6 +128,7 @@ absl::Status ExerciseDeployment::Create() {
   WR_RETURN_IF_ERROR(CreateGuests(
       std::move(nodes), {.host_folders = exercise.folders.value_or(none)}));
   std::vector<NodeId> clients = Clients();
+  clients.push_back(FinalClient(given_));
   clients.push_back(service_host_);
   for (const NodeId client : clients) {
     NodeRuntime& runtime = machine(client).runtime();
@@ -170,26 +167,35 @@ void ExerciseDeployment::Listen(NodeId party, guest::NetworkStack* stack) {
                    Parcel parcel{.line = std::string(parts.second)};
                    // A program could send datagrams of its own to this port.
                    if (!absl::SimpleAtoi(parts.first, &parcel.event) ||
-                       parcel.event >= transcript_.events.size()) {
+                       parcel.event >= log_.messages.size()) {
                      return;
                    }
                    Receive(party, std::move(parcel));
                  });
 }
 
-EventIndex ExerciseDeployment::Record(std::string from, std::string to,
-                                      std::string text) {
-  transcript_.events.push_back(
-      {world().now(), std::move(from), std::move(to), std::move(text)});
-  return transcript_.events.size() - 1;
+MessageIndex ExerciseDeployment::Record(std::string from, std::string to,
+                                        std::string text) {
+  log_.messages.push_back({world().scenario_now(), std::move(from),
+                           std::move(to), std::move(text)});
+  return log_.messages.size() - 1;
 }
 
-void ExerciseDeployment::Transmit(NodeId from, NodeId to, EventIndex event,
+MessageIndex ExerciseDeployment::Send(NodeId client, NodeId node,
+                                      const std::string& body) {
+  const std::string name = NodeName(client);
+  const MessageIndex event = Record(name, NodeName(node), body);
+  Transmit(client, node, event,
+           EnvelopeLine(name, WireName(given_, node), body));
+  return event;
+}
+
+void ExerciseDeployment::Transmit(NodeId from, NodeId to, MessageIndex event,
                                   Slice line) {
   const auto is_caller = [this](NodeId party) {
     return IsClient(party) && party != service_host_;
   };
-  if (!is_caller(from) && !is_caller(to)) ++transcript_.server_messages;
+  if (!is_caller(from) && !is_caller(to)) ++log_.between_servers;
   guest::NetworkStack* const stack =
       IsClient(from) ? stacks_[from].get() : guests().Stack(from);
   stack->SendDatagram({guest::kAnyAddress, kMessagePort},
@@ -201,22 +207,24 @@ void ExerciseDeployment::Receive(NodeId party, Parcel parcel) {
   if (!IsClient(party)) {
     if (!Up(party)) return;
     Server& server = programs_[party];
-    const bool of_client = transcript_.events[parcel.event].from[0] == 'c';
+    const bool of_client = log_.messages[parcel.event].from[0] == 'c';
     if (!server.unanswered || !of_client) return Deliver(party, parcel);
     return server.held.push_back(std::move(parcel));
   }
   const absl::StatusOr<Envelope> message = ParseEnvelope(parcel.line);
   if (!message.ok()) return;
-  transcript_.events[parcel.event].arrivals.push_back(world().now());
+  log_.messages[parcel.event].arrivals_ns.push_back(world().scenario_now());
   if (party != service_host_) {
-    std::string problem = workload_.OnReply(party, parcel.event, message->body);
+    std::string problem =
+        workload_.clients().OnResponse(party, parcel.event, message->body);
     if (problem.empty()) return;
-    return Offend({parcel.event, false, parcel.line, std::move(problem)});
+    return ReportError({parcel.event, false, parcel.line, std::move(problem)});
   }
   const auto asker = parties_.find(message->src);
   if (asker == parties_.end() || IsClient(asker->second)) {
-    return Offend({parcel.event, false, parcel.line,
-                   "the \"src\" of a request to a service must be a node"});
+    return ReportError(
+        {parcel.event, false, parcel.line,
+         "the \"src\" of a request to a service must be a node"});
   }
   const std::string body = services_.Answer(*message);
   Transmit(party, asker->second,
@@ -225,7 +233,7 @@ void ExerciseDeployment::Receive(NodeId party, Parcel parcel) {
 }
 
 void ExerciseDeployment::Deliver(NodeId node, const Parcel& parcel) {
-  transcript_.events[parcel.event].arrivals.push_back(world().now());
+  log_.messages[parcel.event].arrivals_ns.push_back(world().scenario_now());
   guests().WriteLine(guests().MainCommand(node), parcel.line);
 }
 
@@ -233,15 +241,16 @@ void ExerciseDeployment::Instruct(NodeId node, const std::string& members,
                                   int msg_id) {
   const std::string body =
       absl::StrCat("{", members, ",\"msg_id\":", msg_id, "}");
-  const EventIndex event = Record(std::string(kOperator), NodeName(node), body);
+  const MessageIndex event =
+      Record(std::string(kOperator), NodeName(node), body);
   programs_[node].unanswered = event;
   Deliver(node, {event, EnvelopeLine(kOperator, WireName(given_, node), body)});
 }
 
 void ExerciseDeployment::OnMessageLine(NodeId node, const std::string& line) {
   const auto refuse = [&](std::string problem) {
-    Offend({Record(NodeName(node), "", "(stdout) " + line), false, line,
-            std::move(problem)});
+    ReportError({Record(NodeName(node), "", "(stdout) " + line), false, line,
+                 std::move(problem)});
   };
   const absl::StatusOr<Envelope> message = ParseEnvelope(line);
   if (!message.ok()) return refuse(std::string(message.status().message()));
@@ -255,13 +264,13 @@ void ExerciseDeployment::OnMessageLine(NodeId node, const std::string& line) {
   }
   const auto to = parties_.find(message->dest);
   const bool plain = to == parties_.end() || to->second == service_host_;
-  const EventIndex event =
+  const MessageIndex event =
       Record(NodeName(node), plain ? message->dest : NodeName(to->second),
              JsonText(message->body));
   if (to != parties_.end()) return Transmit(node, to->second, event, line);
-  transcript_.events[event].arrivals.push_back(world().now());
+  log_.messages[event].arrivals_ns.push_back(world().scenario_now());
   std::string problem = OnInstructed(node, message->body);
-  if (!problem.empty()) Offend({event, false, line, std::move(problem)});
+  if (!problem.empty()) ReportError({event, false, line, std::move(problem)});
 }
 
 // Takes the reply to `init` or `topology`. Returns what is wrong with it, or
@@ -269,7 +278,7 @@ void ExerciseDeployment::OnMessageLine(NodeId node, const std::string& line) {
 std::string ExerciseDeployment::OnInstructed(NodeId node, const Json& reply) {
   Server& server = programs_[node];
   if (!server.unanswered) return "";
-  const Json request = JsonOf(transcript_.events[*server.unanswered].text);
+  const Json request = JsonOf(log_.messages[*server.unanswered].text);
   const std::string wanted = absl::StrCat(TextMember(request, "type"), "_ok");
   const std::int64_t msg_id = *IntegerMember(request, "msg_id");
   server.unanswered.reset();
@@ -313,9 +322,9 @@ void ExerciseDeployment::OnExit(const guest::CommandExit& exit) {
   GuestDeployment::OnExit(exit);
 }
 
-void ExerciseDeployment::Offend(Offence offence) {
-  if (!transcript_.offence) transcript_.offence = std::move(offence);
-  workload_.StopLoad();
+void ExerciseDeployment::ReportError(reports::ProtocolError error) {
+  if (!log_.error) log_.error = std::move(error);
+  workload_.Stop();
 }
 
 // ---- phases
@@ -330,93 +339,64 @@ void ExerciseDeployment::Wait(Nanos time, absl::FunctionRef<bool()> done) {
   world().Cancel(alarm);
 }
 
-void ExerciseDeployment::DemandInit() {
-  const auto silent = [this] {
-    return absl::c_find_if(programs_, [this](const auto& one) {
-      return Up(one.first) && one.second.unanswered;
-    });
-  };
-  Wait(kInitLimit, [&] { return silent() == programs_.end(); });
-  if (silent() == programs_.end() || loop().over()) return;
-  Offend({*silent()->second.unanswered, /*silent=*/true, "",
-          "did not answer for 10 s"});
+auto ExerciseDeployment::SilentServer() const -> const Server* {
+  for (const auto& [node, server] : programs_) {
+    if (Up(node) && server.unanswered) return &server;
+  }
+  return nullptr;
+}
+
+// Before the load, both times are 0.
+Nanos ExerciseDeployment::InitDeadline() const {
+  const RunResult& result = testbed().result;
+  return result.load_began + result.liveness.healed + kInitLimit;
+}
+
+bool ExerciseDeployment::HasFailedNode() const {
+  return !absl::c_all_of(Replicas(), [this](NodeId node) {
+    return Up(node);
+  }) || (SilentServer() != nullptr && testbed().world.now() >= InitDeadline());
+}
+
+void ExerciseDeployment::AwaitInit() {
+  Wait(std::max<Nanos>(0, InitDeadline() - world().now()),
+       [this] { return SilentServer() == nullptr; });
+  if (SilentServer() == nullptr || loop().over()) return;
+  ReportError({*SilentServer()->unanswered, /*silent=*/true, "",
+               "did not answer for 10 s"});
 }
 
 absl::Status ExerciseDeployment::Boot() {
   RestartNodes();
-  DemandInit();
+  AwaitInit();
   return *status();
 }
 
-// Repeats the request until it is served. Returns false if it never is.
-bool ExerciseDeployment::Serve(const FinalRequest& request) {
-  const Nanos deadline = world().now() + kPatience;
-  std::string error;
-  while (world().now() < deadline) {
-    const NodeId node =
-        request.node != kNoNode ? request.node : NodeId(final_node_ + 1);
-    workload_.CallFinal(request, node);
-    const Call& call = transcript_.calls.back();
-    Wait(given_.workload.timeout, [&call] { return call.reply.has_value(); });
-    if (Broken() || loop().over() || !Up(node)) return false;
-    if (call.served && !workload_.has_more()) return true;
-    if (call.served) continue;
-    error = absl::StrCat(
-        NodeName(node), " answered `",
-        TextMember(RequestOf(transcript_, call), "type"), "` with ",
-        call.reply ? Excerpt(transcript_.events[*call.reply].text) : "nothing");
-    final_node_ = (final_node_ + 1) % given_.cluster.nodes;
-    Wait(kAttemptPause, [] { return false; });
-  }
-  if (transcript_.calls.back().served) return true;  // a very long log
-  const bool reads = request.kind == ScriptKind::kGet;
-  testbed().result.liveness.unanswered.push_back(
-      {{.request = reads ? Request::kGet : Request::kPut}, kPatience, error});
-  return false;
-}
-
-// The final requests are left out if a program has exited again: the halt is
-// then the cause of all that they could show.
-void ExerciseDeployment::ReadEverything() {
-  LivenessFacts& facts = testbed().result.liveness;
-  if (transcript_.calls.empty()) return;
-  facts.final_reads.status = FinalReadFacts::Status::kIncomplete;
-  DemandInit();
-  Wait(RecoveryOf(ExerciseOf(given_)), [] { return false; });
-  const auto up = [this](NodeId node) { return Up(node); };
-  if (Broken() || loop().over() || !absl::c_all_of(Replicas(), up)) return;
-  for (const auto& request : PlanFinalRequests(given_, workload_.Script())) {
-    if (Serve(request)) continue;
-    facts.probed = !facts.unanswered.empty();
-    return;
-  }
-  facts.probed = true;
-  facts.final_reads.status = FinalReadFacts::Status::kComplete;
-}
-
-WorkloadCounts ExerciseDeployment::Counts() const {
-  WorkloadCounts counts;
-  for (const Call& call : transcript_.calls) {
-    ++counts.called;
-    ++(call.served                               ? counts.ok
-       : call.outcome == reports::Outcome::kFail ? counts.failed
-                                                 : counts.unknown);
-  }
-  return counts;
+// Students wait for these runs, and run.settle is long. So the clients stop as
+// soon as the service is back, unless a whole recovery time costs little more.
+// They call at a fixed rate, so their throughput shows nothing new.
+RecoveryPolicy ExerciseDeployment::recovery_policy() const {
+  RecoveryPolicy policy = GuestDeployment::recovery_policy();
+  policy.max_watch = 5 * kSecond;
+  policy.max_grace = policy.grace;
+  policy.compares_throughput = false;
+  return policy;
 }
 
 absl::Status ExerciseDeployment::Report() {
-  RunResult* const result = &testbed().result;
-  transcript_.exited = last_exit().has_value();
-  for (Event& event : transcript_.events) {
-    event.at -= result->load_began;
-    for (Nanos& arrival : event.arrivals) arrival -= result->load_began;
+  workload_.clients().AbandonCalls();
+  guest_result().own.As<ExerciseResult>() = {workload_.clients().script(),
+                                             last_exit().has_value()};
+  const Exercise& exercise = ExerciseOf(given_);
+  reports::Requirements& required = testbed().result.history.requirements();
+  required.isolation = exercise.consistency.value_or("");
+  // A program that has exited says more than the limits that it then misses.
+  if (!last_exit()) {
+    required.min_availability_ppm = exercise.availability;
+    required.max_messages_per_op = exercise.messages_per_op;
+    required.max_median_latency_ns = exercise.median_latency;
+    required.max_latency_ns = exercise.max_latency;
   }
-  ExerciseResult& own = guest_result().own.As<ExerciseResult>();
-  own.script = workload_.Script();
-  own.judgement = JudgeTranscript(ExerciseOf(given_), transcript_,
-                                  result->history.faults());
-  own.transcript = std::move(transcript_);
   return GuestDeployment::Report();
 }
 

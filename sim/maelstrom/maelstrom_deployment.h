@@ -7,17 +7,14 @@
 #include <memory>
 #include <vector>
 
-#include "reports/exchanges/checks.h"
 #include "sim/harness/deployment.h"
-#include "sim/maelstrom/protocol/transcript.h"
 
 namespace wringer::sim::maelstrom {
 
 // The content of GuestRunResult::own.
 struct ExerciseResult {
-  Transcript transcript;
   std::vector<ScriptedOp> script;
-  Judgement judgement;
+  bool exited = false;  // a program has ended by itself
 };
 const ExerciseResult& ExerciseResultOf(const RunResult& result);
 

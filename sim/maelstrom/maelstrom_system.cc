@@ -6,11 +6,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "reports/exchanges/workload_checks.h"
+#include "reports/exchanges/check_exchanges.h"
 #include "sim/guest/deployment/guest_system.h"
 #include "sim/maelstrom/maelstrom_deployment.h"
 #include "sim/maelstrom/protocol/workloads.h"
-#include "sim/maelstrom/sequence_page.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/scenario/schema/schema.h"
@@ -128,13 +127,13 @@ const Table& RequestsTable() {
 }
 
 const Table& LengthTable() {
-  static const Table kTable = Only(RunTable(), {"length", "limits"});
+  static const Table kTable = Only(RunTable(), {"length", "settle", "limits"});
   return kTable;
 }
 
 const Table& ViolationsTable() {
-  static const Table kTable =
-      Only(BlackBoxExpectTable(), {"violation", "also", "crashes"});
+  static const Table kTable = Only(
+      BlackBoxExpectTable(), {"violation", "also", "crashes", "nodes_recover"});
   return kTable;
 }
 
@@ -149,7 +148,9 @@ void CheckExercise(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("maelstrom.consistency",
                        "only transactions have levels to choose from",
                        "leave it out");
-  } else if (!LevelsOf(exercise)) {
+  } else if (exercise.consistency &&
+             (exercise.consistency->empty() ||
+              !reports::ParseIsolation(*exercise.consistency))) {
     diagnostics->Error(
         "maelstrom.consistency", "a level is unknown",
         "known: read-uncommitted, read-committed, read-atomic, causal, "
@@ -224,10 +225,6 @@ class MaelstromSystem final : public GuestSystem {
     return DeployExercise(testbed);
   }
 
-  SystemTraits TraitsOf(const Scenario&) const override {
-    return {.own_history = true};
-  }
-
   SystemWords WordsFor(const Scenario& scenario) const override {
     return {"The program",
             absl::StrCat("workload ", NameOf(ExerciseOf(scenario).workload))};
@@ -235,7 +232,9 @@ class MaelstromSystem final : public GuestSystem {
 
   std::vector<std::pair<std::string, std::string>> Remarks(
       const Scenario& scenario, const RunResult& result) const override {
-    auto remarks = ExerciseResultOf(result).judgement.figures;
+    std::vector<std::pair<std::string, std::string>> remarks;
+    if (!ExerciseResultOf(result).exited)
+      remarks = reports::ExchangeFigures(result.history);
     if (ExerciseOf(scenario).first_node == 0) {
       remarks.emplace_back(
           "names", absl::StrCat("the programs know n", scenario.cluster.nodes,
@@ -244,21 +243,6 @@ class MaelstromSystem final : public GuestSystem {
     absl::c_move(GuestSystem::Remarks(scenario, result),
                  std::back_inserter(remarks));
     return remarks;
-  }
-
-  void AddOwnChecks(const RunResult& result,
-                    std::vector<reports::CheckResult>* checks) const override {
-    absl::c_copy(ExerciseResultOf(result).judgement.checks,
-                 std::back_inserter(*checks));
-  }
-
-  std::string OwnHistoryText(const RunResult& result) const override {
-    return JepsenHistory(ExerciseResultOf(result).transcript);
-  }
-
-  std::string OwnPageSection(const Scenario& scenario, const RunResult& result,
-                             const reports::Finding* finding) const override {
-    return SequenceSection(scenario, result, finding);
   }
 
   std::vector<ScriptedOp> ScriptOf(const Scenario&,

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "reports/check/lost_acks.h"
 #include "reports/history/describe.h"
+#include "reports/history/exchanges.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/liveness_rules.h"
@@ -218,6 +219,12 @@ LoadCounts CountLoad(const RunResult& result) {
     LoadCount& kind = txn.ReadsOnly() ? counts.reads : counts.writes;
     ++kind.asked;
     if (txn.outcome == reports::Outcome::kOk) ++kind.ok;
+  }
+  for (const reports::Exchange& call : result.history.exchanges()) {
+    if (call.phase != reports::Phase::kLoad) continue;
+    LoadCount& kind = call.ReadsOnly() ? counts.reads : counts.writes;
+    ++kind.asked;
+    kind.ok += reports::WasServed(result.history, call);
   }
   return counts;
 }

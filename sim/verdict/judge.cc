@@ -153,9 +153,7 @@ class Judgement {
     JudgeFinalReads();
     // A scenario that expects a violation fails if that does not appear.
     if (expect_.violation) return;
-    const std::uint64_t asked = TraitsOf(scenario_).own_history
-                                    ? result_.metrics.operations.called
-                                    : CountLoad(result_).asked();
+    const std::uint64_t asked = CountLoad(result_).asked();
     if (asked == 0 && result_.invariants.empty()) Undecided(Rule::kHasLoad);
     // A planted bug whose line never ran changed nothing.
     for (std::size_t i = 0; i < result_.mutants.size(); ++i) {

@@ -34,7 +34,7 @@ class LivenessRules {
     const bool has_clients = scenario_.workload.clients > 0;
     if (has_clients) JudgeRequests();
     JudgeNodes();
-    if (has_clients && !TraitsOf(scenario_).own_history) JudgeOutages();
+    if (has_clients) JudgeOutages();
     JudgeConvergenceTime();
     if (!result_.false_suspicion.empty()) {
       Add(Rule::kDetector, kViolated);
@@ -66,8 +66,6 @@ class LivenessRules {
     // These include the final reads.
     const WorkloadCounts& ops = result_.metrics.operations;
     if (ops.called == 0 || ops.ok > 0) return;
-    // A program that has exited says more than the silence that follows.
-    if (TraitsOf(scenario_).own_history && !result_.halts.empty()) return;
     // The patient client has shown what the design must answer.
     const auto waived = [](const Unanswered& one) { return !!one.waived; };
     if (facts_.probed && absl::c_all_of(facts_.unanswered, waived)) return;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "reports/check/check_history.h"
+#include "reports/exchanges/check_exchanges.h"
 #include "reports/transactions/transactions.h"
 #include "sim/harness/system/system.h"
 #include "sim/verdict/evidence.h"
@@ -234,7 +235,8 @@ class SafetyRules {
       checks.push_back(
           CheckExpiry(scenario_, result_, level == reports::TxnLevel::kStrict));
     }
-    SystemOf(scenario_).AddOwnChecks(result_, &checks);
+    absl::c_move(reports::CheckExchanges(result_.history),
+                 std::back_inserter(checks));
     CountLostWrites(scenario_, result_, &checks);
     JudgeUnexplained();
     if (result_.lost_by_logs) ExplainByLogs(result_, &checks);

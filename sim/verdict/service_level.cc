@@ -86,6 +86,7 @@ std::map<std::uint32_t, std::vector<reports::Interval>> CallsByClient(
   add(result.history.ops());
   add(result.history.scans());
   add(result.history.transactions());
+  add(result.history.exchanges());
   return times;
 }
 

@@ -160,6 +160,9 @@ std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
   for (const reports::Scan& scan : result.history.scans()) {
     if (streams.IsOf(scan, stream)) add(scan, /*error=*/0, /*attempts=*/1);
   }
+  for (const reports::Exchange& call : result.history.exchanges()) {
+    if (call.ReadsOnly() == stream.reads) add(call, call.error, /*attempts=*/1);
+  }
   return calls;
 }
 

@@ -84,7 +84,7 @@ wringer_fuzzer(
 wringer_fuzzer(
   maelstrom_fuzz
   SOURCE maelstrom_fuzz.cc
-  DEPS sim_maelstrom_checks
+  DEPS reports_exchanges sim_maelstrom_protocol
   CORPUS tests/testdata/fuzz/maelstrom)
 wringer_fuzzer(
   query_fuzz

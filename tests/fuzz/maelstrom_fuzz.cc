@@ -4,7 +4,8 @@
 #include <cstdint>
 
 #include "engine/base/check.h"
-#include "reports/exchanges/checks.h"
+#include "reports/exchanges/check_exchanges.h"
+#include "reports/history/exchanges.h"
 #include "sim/maelstrom/protocol/services.h"
 #include "sim/maelstrom/protocol/workloads.h"
 
@@ -15,24 +16,29 @@ void JudgeAsReply(Workload workload, const Json& reply) {
   Scenario scenario;
   scenario.own.As<Exercise>().workload = workload;
   RequestMaker maker(&scenario);
-  Transcript transcript;
-  for (const bool final : {false, true}) {
+  reports::History history;
+  history.requirements().fresh_reads = true;
+  for (const auto phase : {reports::Phase::kLoad, reports::Phase::kFinal}) {
     for (const ScriptKind kind : KindsOf(workload)) {
-      const ScriptedOp op{.id = transcript.calls.size() + 1, .kind = kind};
+      const ScriptedOp op{.id = history.call_count() + 1, .kind = kind};
       const std::string text = "{" + maker.Members(op) + "}";
-      Call call{op, NodeId(1), final, transcript.events.size()};
-      transcript.events.push_back({0, "c1", "n1", text});
-      if (TextMember(reply, "type") != "error" &&
-          ProblemOfReply(workload, JsonOf(text), reply).empty()) {
-        maker.Learn(op, JsonOf(text), reply);
-        call.reply = transcript.events.size();
-        call.outcome = reports::Outcome::kOk;
-        transcript.events.push_back({0, "n1", "c1", JsonText(reply)});
-      }
-      transcript.calls.push_back(call);
+      const std::size_t call =
+          history.CallExchange({.op_id = op.id,
+                                .type = DataTypeOf(workload),
+                                .kind = ExchangeKindOf(workload, kind),
+                                .phase = phase,
+                                .request = text},
+                               {2 * op.id, 0});
+      if (TextMember(reply, "type") == "error" ||
+          !reports::ProblemOfResponse(DataTypeOf(workload), JsonOf(text), reply)
+               .empty())
+        continue;
+      maker.Learn(op, JsonOf(text), reply);
+      history.exchange(call).response = JsonText(reply);
+      history.CompleteExchange(call, reports::Outcome::kOk, {2 * op.id + 1, 0});
     }
   }
-  JudgeTranscript(ExerciseOf(scenario), transcript, {});
+  reports::CheckExchanges(history);
 }
 
 void TakeLine(Slice line) {

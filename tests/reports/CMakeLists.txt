@@ -17,6 +17,10 @@ wringer_test(
   DEPS reports_check reports_compare reports_render reports_stats
        reports_transactions)
 wringer_test(
+  reports_exchanges_test
+  SOURCES exchanges_test.cc
+  DEPS reports_exchanges)
+wringer_test(
   reports_property_test
   SOURCES
     foreign_histories_test.cc

@@ -12,6 +12,7 @@
 #include "engine/base/suggest.h"
 #include "reports/check/check_foreign.h"
 #include "reports/check/check_history.h"
+#include "reports/exchanges/check_exchanges.h"
 #include "reports/history/import.h"
 #include "reports/history/json_writer.h"
 #include "reports/history/jsonl.h"
@@ -173,7 +174,9 @@ int PrintOwn(const CommonOptions& common, const reports::History& history,
     });
   }
   const reports::Style style = StyleFor(common, 1);
-  Out(LinesOf(results, history.size() + history.transactions().size(), style));
+  Out(LinesOf(results,
+              history.call_count() + history.message_log().messages.size(),
+              style));
   if (const auto* finding = reports::FirstFinding(results)) {
     Out("\n" + reports::StoryText(history, *finding, style));
     Out("\n" + reports::TimelineText(history, *finding, style));
@@ -218,6 +221,11 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
   }
   std::vector<CheckResult> results = reports::CheckHistory(*history, check);
   reports::AddTransactionChecks(*history, *TxnLevelOf(options), &results);
+  if (std::vector<CheckResult> more = reports::CheckExchanges(*history);
+      !more.empty()) {
+    if (history->call_count() == history->exchanges().size()) results.clear();
+    absl::c_move(more, std::back_inserter(results));
+  }
   return WithPage(PrintOwn(common, *history, results), options, results,
                   [&](const reports::Finding& finding) {
                     return reports::OrderFigure(*history, finding);

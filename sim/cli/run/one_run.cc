@@ -52,9 +52,6 @@ int WriteRunFiles(const RunOptionsCli& options, PrintedRun run, int code) {
 
 // The content of the history file `path`. Warns of what its format leaves out.
 std::string HistoryText(const std::string& path, const PrintedRun& run) {
-  if (sim::TraitsOf(run.scenario).own_history) {
-    return sim::SystemOf(run.scenario).OwnHistoryText(run.result);
-  }
   const reports::History& history = run.result.history;
   const bool edn = absl::EndsWith(path, ".edn");
   const std::size_t txns = history.transactions().size();
@@ -68,6 +65,11 @@ std::string HistoryText(const std::string& path, const PrintedRun& run) {
         Counted(scans, "scan"), "; a .jsonl file has them",
         elle || txns == 0 ? "" : ", and a .elle.edn file the transactions",
         "\n"));
+  }
+  if (edn && !history.exchanges().empty()) {
+    Err(absl::StrCat("warning: \"", path, "\" leaves out ",
+                     Counted(history.exchanges().size(), "operation"),
+                     " that only a .jsonl file can hold\n"));
   }
   return elle  ? reports::WriteElleEdn(history)
          : edn ? reports::WriteJepsenEdn(history)

@@ -167,10 +167,9 @@ void MarkHalts(const PrintedRun& run, RunReport* report) {
 
 // Summarizes the operations of the load, for a run that has no story to show.
 std::string WhatWasDone(const RunReport& report) {
-  const bool own = !report.own_section.empty();  // then the buckets are empty
-  std::uint64_t ok = own ? report.answered : 0;
-  std::uint64_t failed = own ? report.failed : 0;
-  std::uint64_t unknown = own ? report.unknown : 0;
+  std::uint64_t ok = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t unknown = 0;
   for (const reports::ReportBucket& bucket : report.buckets) {
     ok += bucket.reads + bucket.writes;
     failed += bucket.failed;
@@ -288,6 +287,13 @@ std::vector<std::int64_t> PaceOf(const PrintedRun& run, Nanos bucket) {
   return pace;
 }
 
+// Where the sequence diagram ends if no message proves a violation.
+std::optional<Nanos> EndOfSequence(const PrintedRun& run) {
+  if (!run.result.halts.empty()) return run.result.halts[0].at;
+  if (run.verdict.recovery == sim::Recovery::kFailed) return kNever;
+  return std::nullopt;
+}
+
 std::string ScenarioToSend(const PrintedRun& run) {
   sim::Scenario scenario = run.scenario;
   sim::SystemOf(scenario).RemoveSecrets(&scenario);
@@ -396,15 +402,15 @@ RunReport Reporter::Finish(bool repeated) {
   report_.settings = SettingsOf(run_.scenario);
   report_.scenario_text = ScenarioToSend(run_);
   report_.head = Headline(run_);
-  report_.own_section =
-      sim::SystemOf(run_.scenario)
-          .OwnPageSection(run_.scenario, run_.result,
-                          incident_ ? incident_->finding : nullptr);
-  if (!report_.own_section.empty()) report_.what = report_.why = "";
+  report_.sequence = reports::SequenceOf(
+      run_.result.history, incident_ ? incident_->finding : nullptr,
+      EndOfSequence(run_));
+  const bool has_charts = report_.sequence.rows.empty();
+  if (!has_charts) report_.what = report_.why = "";
   if (report_.what.empty()) report_.what = WhatWasDone(report_);
   report_.left_out = LeftOut(report_);
   const bool passed = report_.verdict == reports::ReportVerdict::kPass;
-  if (passed && report_.stories.empty() && report_.own_section.empty()) {
+  if (passed && report_.stories.empty() && has_charts) {
     auto slow = SlowPartsOf(run_, report_);
     if (!slow.empty()) {
       absl::StrAppend(&report_.what, " ", slow[0].text);

@@ -298,8 +298,7 @@ ReportEvidence CheckEvidence(const PrintedRun& run) {
     absl::StrAppend(&one.detail, one.detail.empty() ? "" : "; ", check.name);
   }
   const reports::History& history = run.result.history;
-  const std::string all = CountText(
-      history.size() + history.transactions().size() + history.scans().size());
+  const std::string all = CountText(history.call_count());
   one.text = absl::StrCat("All ", all, " operations were checked.");
   const CheckResult* order = FindCheck(run.verdict, "linearizable");
   if (order != nullptr && order->left_out > 0) {

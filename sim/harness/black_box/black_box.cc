@@ -177,9 +177,7 @@ void BlackBox::Log(NodeId node, Slice text) { Trace(node, kLogWord, text); }
 
 void BlackBox::Note(NodeId node, NodeEventKind kind, Slice note) {
   if (IsClient(node)) return;
-  // Programs that explain themselves have terms of their own.
-  const bool counted =
-      kind == NodeEventKind::kLeader && !TraitsOf(scenario()).own_history;
+  const bool counted = kind == NodeEventKind::kLeader;
   testbed_.result.history.AddNodeEvent(
       {.ns = world().scenario_now(),
        .node = testbed_.result.history.InternName(NodeName(node)),

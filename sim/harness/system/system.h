@@ -18,11 +18,6 @@
 #include "sim/harness/system/nemesis_facts.h"
 #include "sim/scenario/scenario.h"
 
-namespace wringer::reports {
-struct CheckResult;  // reports/check/check_result.h
-struct Finding;
-}  // namespace wringer::reports
-
 namespace wringer::sim {
 
 class Deployment;  // sim/harness/deployment.h
@@ -36,9 +31,6 @@ struct SystemTraits {
   // The simulator sees inside the nodes: their logs, their stores, and which of
   // them the system needs. Otherwise it sees only what they tell.
   bool transparent = false;
-  // Its operations are not in RunResult::history. It checks, writes and draws
-  // them itself: AddOwnChecks, OwnHistoryText and OwnPageSection.
-  bool own_history = false;
   bool has_log = false;     // writes have places in a replicated log
   bool has_leader = false;  // without a leader, nothing is served
   bool votes = false;       // a majority elects that leader
@@ -152,18 +144,6 @@ class System {
   // Changes that may prevent a violation, the cheapest first. Runs try them.
   virtual std::vector<Alternative> Remedies(const Scenario&) const {
     return {};
-  }
-
-  // ---- with SystemTraits::own_history ----
-  // Each check has the id of a rule. Its findings have no `ops` and `calls`.
-  virtual void AddOwnChecks(const RunResult&,
-                            std::vector<reports::CheckResult>*) const {}
-  // The content of a history file.
-  virtual std::string OwnHistoryText(const RunResult&) const { return ""; }
-  // HTML that takes the place of the time line. The finding may be null.
-  virtual std::string OwnPageSection(const Scenario&, const RunResult&,
-                                     const reports::Finding*) const {
-    return "";
   }
 
   // ---- its campaigns ----

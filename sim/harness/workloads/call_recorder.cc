@@ -4,6 +4,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "engine/base/hash.h"
+#include "reports/history/exchanges.h"
+#include "sim/harness/workloads/outcome.h"
 
 namespace wringer::sim {
 namespace {
@@ -103,6 +105,26 @@ void CallRecorder::EndTxn(std::size_t index, NodeId server, Outcome outcome,
   if (outcome == Outcome::kOk && txn(index).Writes()) on_write_acked_(server);
 }
 
+std::size_t CallRecorder::BeginExchange(NodeId client,
+                                        reports::Exchange exchange) {
+  exchange.op_id = NextId();
+  exchange.client = client.value() - kClientNodeBase;
+  return history_->CallExchange(std::move(exchange), Now());
+}
+
+void CallRecorder::EndExchange(std::size_t index, NodeId server,
+                               const absl::StatusOr<std::string>& response) {
+  reports::Exchange& call = history_->exchange(index);
+  if (server != kNoNode) call.node = history_->InternName(NodeName(server));
+  call.error = history_->InternName(response.status().message());
+  call.response = response.value_or("");
+  const Outcome outcome = response.ok()                    ? Outcome::kOk
+                          : HadNoEffect(response.status()) ? Outcome::kFail
+                                                           : Outcome::kUnknown;
+  history_->CompleteExchange(index, outcome, Now());
+  if (response.ok() && !call.ReadsOnly()) on_write_acked_(server);
+}
+
 WorkloadCounts CallRecorder::Counts() const {
   WorkloadCounts counts;
   const auto count = [&counts](Outcome outcome, bool writes) {
@@ -116,6 +138,10 @@ WorkloadCounts CallRecorder::Counts() const {
     count(op.outcome, op.WriteAcknowledged());
   for (const reports::Transaction& txn : history_->transactions())
     count(txn.outcome, txn.Writes());
+  for (const reports::Exchange& call : history_->exchanges()) {
+    const bool served = reports::WasServed(*history_, call);
+    count(served ? Outcome::kOk : call.outcome, call.ok() && !call.ReadsOnly());
+  }
   return counts;
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "reports/history/history.h"
 #include "sim/harness/run.h"
 #include "sim/world/core/world.h"
@@ -49,6 +50,14 @@ class CallRecorder {
   // A transaction that fails without an `error` has met a conflict.
   void EndTxn(std::size_t index, NodeId server, reports::Outcome outcome,
               Slice error = {});
+  // ---- exchanges ----
+  // Fills in the id, client and call time. Returns the index in
+  // History::exchanges().
+  std::size_t BeginExchange(NodeId client, reports::Exchange exchange);
+  // `response` is a JSON object, or an error as in outcome.h.
+  void EndExchange(std::size_t index, NodeId server,
+                   const absl::StatusOr<std::string>& response);
+
   // The id of the write that stored `value`.
   static reports::Tag TagOf(Slice value);
 
@@ -63,9 +72,7 @@ class CallRecorder {
 
  private:
   void End(reports::OpIndex op, NodeId server, reports::Outcome outcome);
-  reports::Tag NextId() const {
-    return history_->size() + history_->transactions().size() + 1;
-  }
+  reports::Tag NextId() const { return history_->call_count() + 1; }
   reports::Moment Now() const {
     return {world_->events_run(), world_->scenario_now()};
   }

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <limits>
-#include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -16,6 +16,11 @@ using enum ScriptKind;
 
 // The values that one transaction writes are id * 100 + 0, 1, 2 ...
 constexpr std::uint64_t kValuesPerTxn = 100;
+constexpr std::uint64_t kWriteOnceEvery = 4;
+// The key of such a write is this number plus the id of its operation.
+constexpr std::uint64_t kFirstWriteOnceKey = 1'000'000;
+// A slow load would need too long to show that the nodes have recovered.
+constexpr Nanos kMaxGapAfterLoad = 200 * kMillisecond;
 
 std::string QuotedNames(const Scenario& scenario,
                         const std::vector<std::uint32_t>& places) {
@@ -41,74 +46,6 @@ bool AreNeighbours(Topology topology, std::uint32_t nodes, std::uint32_t a,
   return b == a + side || (b == a + 1 && b % side != 0);
 }
 
-bool IsInteger(const Json& value) { return IntegerOf(value).has_value(); }
-bool IsList(const Json& value) { return value.type == Json::Type::kArray; }
-bool IsAnything(const Json&) { return true; }
-
-bool IsOffsets(const Json& value) {
-  return value.type == Json::Type::kObject &&
-         absl::c_all_of(value.items, IsInteger);
-}
-
-bool IsPolled(const Json& value) {
-  const auto is_entry = [](const Json& pair) {
-    return IsList(pair) && pair.items.size() == 2 && IsInteger(pair.items[0]);
-  };
-  return value.type == Json::Type::kObject &&
-         absl::c_all_of(value.items, [&](const Json& log) {
-           return IsList(log) && absl::c_all_of(log.items, is_entry);
-         });
-}
-
-struct ReplyField {
-  Slice name{};  // empty: the reply needs none
-  bool (*fits)(const Json&) = nullptr;
-  Slice form{};
-};
-
-ReplyField FieldOfReply(Workload workload, Slice type) {
-  if (type == "echo") return {"echo", IsAnything, "the payload"};
-  if (type == "generate") return {"id", IsAnything, "any value"};
-  if (type == "send") return {"offset", IsInteger, "an integer"};
-  if (type == "txn") return {"txn", IsList, "a list"};
-  if (type == "poll") {
-    return {"msgs", IsPolled, "an object with lists of [offset, message]"};
-  }
-  if (type == "list_committed_offsets") {
-    return {"offsets", IsOffsets, "an object with integers"};
-  }
-  if (type != "read") return {};
-  if (workload == Workload::kBroadcast) return {"messages", IsList, "a list"};
-  if (workload == Workload::kGSet) return {"value", IsList, "a list"};
-  if (IsCounter(workload)) return {"value", IsInteger, "an integer"};
-  return {"value", IsAnything, "the value of the key"};
-}
-
-std::string ProblemOfSteps(bool lists, const Json& asked, const Json& done) {
-  if (asked.items.size() != done.items.size()) {
-    return absl::StrCat("\"txn\" must have the ", asked.items.size(),
-                        " steps of the request");
-  }
-  for (std::size_t i = 0; i < asked.items.size(); ++i) {
-    const bool reads = asked.items[i].items[0].text == "r";
-    Json step = done.items[i];
-    if (reads && IsList(step) && step.items.size() == 3) {
-      const Json& value = step.items[2];
-      const bool fits =
-          lists ? IsList(value) && absl::c_all_of(value.items, IsInteger)
-                : IsInteger(value);
-      if (fits) step.items[2] = {};
-    }
-    if (JsonText(step) == JsonText(asked.items[i])) continue;
-    return absl::StrCat(
-        "step ", i + 1, " of \"txn\" must be ", JsonText(asked.items[i]),
-        !reads  ? ""
-        : lists ? ", with a list of integers or null as its value"
-                : ", with an integer or null as its value");
-  }
-  return "";
-}
-
 }  // namespace
 
 std::vector<ScriptKind> KindsOf(Workload workload) {
@@ -119,60 +56,82 @@ std::vector<ScriptKind> KindsOf(Workload workload) {
   return {kPut, kGet};
 }
 
-std::vector<ScriptedOp> PlanLoad(const Scenario& scenario, std::uint64_t seed) {
-  std::vector<ScriptedOp> ops = scenario.workload.script;
-  absl::c_stable_sort(ops,
-                      [](const auto& a, const auto& b) { return a.at < b.at; });
-  if (!ops.empty()) return ops;
-  const Exercise& exercise = ExerciseOf(scenario);
-  const Workload workload = exercise.workload;
-  std::vector<ScriptKind> kinds = KindsOf(workload);
-  if (workload == Workload::kKafka) kinds.insert(kinds.end(), 3, kPut);
-  if (workload >= Workload::kKafka && kinds.size() > 1) kinds.push_back(kGet);
-  // Lists and logs grow, so new keys replace them after a while.
-  const bool grows = workload == Workload::kKafka || HasTransactions(workload);
-  const std::uint64_t keys = scenario.workload.keys.count;
-  std::uint64_t writes = 0;
-  RandomStream random(seed, Purpose("maelstrom.load"));
-  for (Nanos at = random.Between(0, exercise.gap); at < scenario.run.length;
-       at += random.Between(0, 2 * exercise.gap)) {
-    ScriptedOp& op = ops.emplace_back();
-    op.id = ops.size();
-    op.client = std::uint32_t(random.Below(scenario.workload.clients)) + 1;
-    op.at = at / kMicrosecond * kMicrosecond;
-    op.kind = kinds[random.Below(kinds.size())];
-    if (workload >= Workload::kKafka) op.key = random.Below(keys);
-    if (grows) op.key += writes / (keys * exercise.writes_per_key) * keys;
-    if (IsCounter(workload) || op.kind == kMulti) op.value = random.Below(9999);
-    writes +=
-        op.kind == kMulti ? exercise.max_txn_length / 4 + 1 : op.kind == kPut;
-  }
-  return ops;
+reports::DataType DataTypeOf(Workload workload) {
+  using Type = reports::DataType;
+  constexpr Type kByWorkload[] = {
+      Type::kEcho,         Type::kUniqueIds, Type::kBroadcast, Type::kSet,
+      Type::kCounter,      Type::kCounter,   Type::kLog,       Type::kRegister,
+      Type::kRegisterTxns, Type::kListTxns};
+  static_assert(std::size(kByWorkload) ==
+                std::size_t(Workload::kTxnListAppend) + 1);
+  return kByWorkload[std::size_t(workload)];
 }
 
-std::vector<FinalRequest> PlanFinalRequests(
-    const Scenario& scenario, const std::vector<ScriptedOp>& load) {
-  const Workload workload = ExerciseOf(scenario).workload;
-  std::vector<FinalRequest> requests;
-  if (workload < Workload::kKafka) {
-    for (std::uint32_t i = 1; i <= scenario.cluster.nodes; ++i) {
-      requests.push_back({KindsOf(workload).back(), 0, NodeId(i)});
-    }
-  } else {
-    const std::uint64_t count = scenario.workload.keys.count;
-    std::set<std::uint64_t> keys;
-    for (const ScriptedOp& op : load) {
-      for (std::uint64_t i = 0; i < (op.kind == kMulti ? count : 1); ++i) {
-        keys.insert(op.key / count * count + (op.key + i) % count);
-      }
-    }
-    for (const std::uint64_t key : keys) requests.push_back({kGet, key});
+reports::ExchangeKind ExchangeKindOf(Workload workload, ScriptKind kind) {
+  using Kind = reports::ExchangeKind;
+  if (HasTransactions(workload)) return Kind::kTxn;
+  if (kind == kGet) return Kind::kRead;
+  if (kind == kScan) return Kind::kListOffsets;
+  if (kind != kCas) return Kind::kWrite;
+  return workload == Workload::kKafka ? Kind::kCommitOffsets : Kind::kCas;
+}
+
+LoadGenerator::LoadGenerator(const Scenario* scenario, std::uint64_t seed)
+    : scenario_(*scenario),
+      exercise_(ExerciseOf(*scenario)),
+      script_(scenario->workload.script),
+      kinds_(KindsOf(exercise_.workload)),
+      random_(seed, Purpose("maelstrom.load")),
+      at_(random_.Between(0, exercise_.gap)) {
+  absl::c_stable_sort(script_,
+                      [](const auto& a, const auto& b) { return a.at < b.at; });
+  const Workload workload = exercise_.workload;
+  if (workload == Workload::kKafka) kinds_.insert(kinds_.end(), 3, kPut);
+  if (workload >= Workload::kKafka && kinds_.size() > 1) kinds_.push_back(kGet);
+}
+
+std::uint64_t LoadGenerator::NextKey(ScriptKind kind) {
+  const Workload workload = exercise_.workload;
+  if (workload < Workload::kKafka) return 0;
+  const std::uint64_t keys = scenario_.workload.keys.count;
+  const std::uint64_t key = random_.Below(keys);
+  if (workload != Workload::kLinKv) {
+    // Lists and logs grow, so new keys replace them after a while.
+    const std::uint64_t generation =
+        writes_ / (keys * exercise_.writes_per_key);
+    const bool fresh = after_load_ && workload == Workload::kTxnRwRegister;
+    return key + (generation + fresh) * keys;
   }
-  if (workload <= Workload::kUniqueIds) return requests;
-  for (const ScriptKind kind : KindsOf(workload)) {
-    if (kind != kGet) requests.push_back({kind});
+  // A compare-and-set destroys no evidence, because it shows the old value.
+  if (after_load_) return kind == kPut || count_ % 2 == 0 ? keys + key : key;
+  const bool once = kind == kPut && (writes_ + 1) % kWriteOnceEvery == 0;
+  return once ? kFirstWriteOnceKey + count_ : key;
+}
+
+std::optional<ScriptedOp> LoadGenerator::Next() {
+  const Nanos end = scenario_.run.length;
+  if (!script_.empty()) {
+    if (count_ == script_.size() || script_[count_].at >= end)
+      return std::nullopt;
+    return script_[count_++];
   }
-  return requests;
+  if (at_ >= end && !std::exchange(after_load_, true)) {
+    at_ = std::min(at_, end + kMaxGapAfterLoad);
+  }
+  ScriptedOp op;
+  op.id = ++count_;
+  op.client = std::uint32_t(random_.Below(scenario_.workload.clients)) + 1;
+  op.at = at_ / kMicrosecond * kMicrosecond;
+  op.kind = kinds_[random_.Below(kinds_.size())];
+  op.key = NextKey(op.kind);
+  if (IsCounter(exercise_.workload) || op.kind == kMulti)
+    op.value = random_.Below(9999);
+  writes_ +=
+      op.kind == kMulti ? exercise_.max_txn_length / 4 + 1 : op.kind == kPut;
+  const Nanos gap =
+      after_load_ ? std::min(exercise_.gap, kMaxGapAfterLoad) : exercise_.gap;
+  at_ += random_.Between(0, 2 * gap);
+  return op;
 }
 
 std::string WireName(const Scenario& scenario, NodeId node) {
@@ -204,30 +163,6 @@ std::string TopologyMembers(const Scenario& scenario) {
   }
   return absl::StrCat(R"("type":"topology","topology":{)",
                       absl::StrJoin(rows, ","), "}");
-}
-
-std::string ProblemOfReply(Workload workload, const Json& request,
-                           const Json& reply) {
-  const Slice asked = TextMember(request, "type");
-  const Slice type = TextMember(reply, "type");
-  if (type == "error") {
-    return IntegerMember(reply, "code") ? ""
-                                        : "an error needs an integer \"code\"";
-  }
-  if (type != absl::StrCat(asked, "_ok")) {
-    return absl::StrCat("the reply to \"", asked, "\" must have the type \"",
-                        asked, "_ok\" or \"error\"");
-  }
-  const ReplyField field = FieldOfReply(workload, asked);
-  if (field.name.empty()) return "";
-  const Json* const value = reply.Find(field.name);
-  if (value == nullptr || !field.fits(*value)) {
-    return absl::StrCat("\"", type, "\" needs \"", field.name,
-                        "\": ", field.form);
-  }
-  if (asked != "txn") return "";
-  return ProblemOfSteps(workload == Workload::kTxnListAppend,
-                        Member(request, "txn"), *value);
 }
 
 std::string RequestMaker::Members(const ScriptedOp& op) const {
@@ -299,9 +234,13 @@ std::string RequestMaker::TxnMembers(const ScriptedOp& op) const {
       op.kind == kGet ? 1 : random.Below(exercise.max_txn_length) + 1;
   std::vector<std::string> steps;
   for (std::uint64_t i = 0; i < length; ++i) {
-    const std::uint64_t key =
+    std::uint64_t key =
         i == 0 ? op.key : op.key / keys * keys + random.Below(keys);
     const bool reads = op.kind == kGet || random.Below(2) == 0;
+    if (!reads && i + 1 == length && op.id % kWriteOnceEvery == 0 &&
+        exercise.workload == Workload::kTxnRwRegister) {
+      key = kFirstWriteOnceKey + op.id;
+    }
     steps.push_back(reads ? absl::StrCat("[\"r\",", key, ",null]")
                           : absl::StrCat("[\"", write, "\",", key, ",",
                                          op.id * kValuesPerTxn + i, "]"));

@@ -1,4 +1,4 @@
-// What the clients of each workload ask, and which replies they accept
+// The requests of each workload
 // (see "workloads" in the documents of jepsen-io/maelstrom).
 //
 // A request is made from a ScriptedOp, so that the shrinker can remove it:
@@ -17,9 +17,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "engine/base/random.h"
+#include "reports/history/history.h"
 #include "sim/maelstrom/protocol/exercise.h"
 #include "sim/maelstrom/protocol/message.h"
 
@@ -28,18 +31,35 @@ namespace wringer::sim::maelstrom {
 // The kinds of operation that the workload has. The first one writes.
 std::vector<ScriptKind> KindsOf(Workload workload);
 
-// The operations of the load, by time: workload.script, or drawn from the seed.
-std::vector<ScriptedOp> PlanLoad(const Scenario& scenario, std::uint64_t seed);
+reports::DataType DataTypeOf(Workload workload);
+reports::ExchangeKind ExchangeKindOf(Workload workload, ScriptKind kind);
 
-struct FinalRequest {
-  ScriptKind kind = ScriptKind::kGet;
-  std::uint64_t key = 0;
-  NodeId node{};  // kNoNode: any node may answer
+// Generates the operations of the load, and those that follow run.length.
+//
+// A lost write must stay visible until the final reads. So every fourth write
+// of a register goes to a key that is written only once, and no write after the
+// load goes to a register of the load.
+class LoadGenerator {
+ public:
+  // `scenario` must outlive this object.
+  LoadGenerator(const Scenario* scenario, std::uint64_t seed);
+
+  // The next operation in order of time. Only workload.script has an end.
+  std::optional<ScriptedOp> Next();
+
+ private:
+  std::uint64_t NextKey(ScriptKind kind);
+
+  const Scenario& scenario_;
+  const Exercise& exercise_;
+  std::vector<ScriptedOp> script_;
+  std::vector<ScriptKind> kinds_;  // with repetitions, as weights
+  RandomStream random_;
+  Nanos at_;
+  std::uint64_t count_ = 0;
+  std::uint64_t writes_ = 0;  // an estimate for transactions
+  bool after_load_ = false;
 };
-// What must be answered after the faults: reads of all that `load` has used,
-// and then a request of each other kind.
-std::vector<FinalRequest> PlanFinalRequests(
-    const Scenario& scenario, const std::vector<ScriptedOp>& load);
 
 // The name under which programs know a node. With first_node = 0 the last node
 // is "n0", so that all others have the names of our reports.
@@ -47,10 +67,6 @@ std::string WireName(const Scenario& scenario, NodeId node);
 // The members of a body, without msg_id: "\"type\":\"init\", ...".
 std::string InitMembers(const Scenario& scenario, NodeId node);
 std::string TopologyMembers(const Scenario& scenario);
-
-// Says what is wrong with the form of a reply; "" if nothing is.
-std::string ProblemOfReply(Workload workload, const Json& request,
-                           const Json& reply);
 
 // Makes requests, and remembers what later requests need from the replies.
 class RequestMaker {

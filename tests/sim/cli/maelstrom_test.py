@@ -121,9 +121,10 @@ class Maelstrom(house.InScratch):
         said = self.call(0, "run", scenario, "--log", "node", "--history", self.path("history.json"))
         self.assertRegex(said, "recovered 0 records.*recovered 1 records")
         with open(self.path("history.json"), encoding="utf-8") as file:
-            events = [json.loads(line) for line in file]
-        self.assertEqual([(event["type"], event["f"], event["value"]) for event in events[:4]],
-                         [("invoke", "write", 1), ("ok", "write", 1), ("invoke", "read", None), ("ok", "read", 1)])
+            calls = [line for line in map(json.loads, file) if "exchange" in line]
+        self.assertEqual([(call["kind"], call["outcome"], call["response"].get("value"), call["client"]) for call in calls[:3]],
+                         [("write", "ok", None, 1), ("read", "ok", 1, 1), ("read", "ok", 1, 2)])
+        self.assertIn("✓ linearizable", self.call(0, "check", self.path("history.json")))
         self.call(0, "verify", scenario)
         for setting, words in (
                 ("workload.script.0.do=scan", "lin-kv has no such operation"),
@@ -150,7 +151,9 @@ class Maelstrom(house.InScratch):
                               "--history", self.path("history.json"))
         self.assertRegex(said, r"messages \d\.\d per operation.* latency median \d+ us.* stable latency median [\d.]+ ms")
         with open(self.path("history.json"), encoding="utf-8") as file:
-            self.assertEqual({json.loads(line)["f"] for line in file}, {"broadcast", "read"})
+            self.assertEqual({line["request"]["type"] for line in map(json.loads, file) if "exchange" in line},
+                             {"broadcast", "read"})
+        self.assertIn("✓ final sets", self.call(0, "check", self.path("history.json")))
 
     def test_a_broken_protocol_is_explained(self):
         for dest, body, words in (
@@ -186,8 +189,7 @@ class Maelstrom(house.InScratch):
                      "The log of n1=n0", "recovered 0 records", 'class="band"'):
             self.assertIn(part, page)
         self.assertIn("power-loss on n1", self.call(0, "explain", capsule))
-        self.call(1, "check", capsule.replace("capsule.toml", "history.jsonl"), "--model", "cas-register",
-                  "--nil-reads", "absent")
+        self.assertRegex(self.call(1, "check", capsule.replace("capsule.toml", "history.jsonl")), r"c\d sent `read key")
         self.call(0, "shrink", capsule, "--no-probe", "--for", "15min", "-j", "1", "-o", self.path("small.toml"))
         with open(self.path("small.toml"), encoding="utf-8") as file:
             small = file.read()

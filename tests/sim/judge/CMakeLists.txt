@@ -4,7 +4,7 @@ add_executable(broken_store broken_store.cc)
 target_link_libraries(broken_store PRIVATE wringer_options sim_library)
 target_compile_options(broken_store PRIVATE -Og -g0)
 
-foreach(system library programs)
+foreach(system library programs maelstrom)
   add_test(NAME sim_judge_matrix_${system}_test
            COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/matrix_test.py
                    $<TARGET_FILE:wringer> $<TARGET_FILE:broken_store> ${system})

@@ -83,7 +83,23 @@ run = "exec python3 -S {HERE}/client.py {{servers}}"
 """
 
 
-SYSTEMS = {"library": library, "programs": programs}
+def maelstrom(bug, workload, fault):
+    """Each client is tied to a node, and there is no mix. Slowness shows only as timeouts."""
+    clients, keys = {"few keys": (3, 2), "many keys": (3, 2000), "write-only": (6, 8), "one client": (3, 8)}[workload]
+    return f"""system = "maelstrom"
+name = "{bug}"
+{common(workload, fault).partition("[workload]")[0]}
+cluster.nodes = 3
+workload = {{ clients = {clients}, keys.count = {keys}, timeout = "250ms" }}
+[maelstrom]
+workload = "lin-kv"
+gap = "15ms"
+folders = ["{HERE}"]
+run = "exec python3 -S {HERE}/node.py {bug}"
+"""
+
+
+SYSTEMS = {"library": library, "programs": programs, "maelstrom": maelstrom}
 
 
 def cells(everything):

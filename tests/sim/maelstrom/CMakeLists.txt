@@ -1,4 +1,4 @@
 wringer_test(
   sim_maelstrom_parts_test
-  SOURCES checks_test.cc protocol_test.cc requests_test.cc sequence_figure_test.cc
-  DEPS reports_render sim_maelstrom_checks)
+  SOURCES protocol_test.cc requests_test.cc sequence_figure_test.cc
+  DEPS reports_render sim_maelstrom_protocol)

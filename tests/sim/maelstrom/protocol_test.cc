@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "reports/history/exchanges.h"
 #include "sim/maelstrom/protocol/services.h"
 #include "sim/maelstrom/protocol/workloads.h"
 
@@ -34,7 +35,9 @@ TEST(MaelstromProtocol, AnErrorSaysWhatALineLacks) {
 TEST(MaelstromProtocol, AReplyHasTheFormOfItsWorkload) {
   const Json read = Body("'type':'read'");
   const auto fits = [](Workload workload, const Json& request, Slice reply) {
-    return ProblemOfReply(workload, request, Body(reply)).empty();
+    return reports::ProblemOfResponse(DataTypeOf(workload), request,
+                                      Body(reply))
+        .empty();
   };
   EXPECT_TRUE(
       fits(Workload::kBroadcast, read, "'type':'read_ok','messages':[]"));

@@ -1,4 +1,4 @@
-// What the clients ask: the drawn load, the requests, and the final requests.
+// What the clients ask: the generated load and its requests.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -19,6 +19,16 @@ Scenario LoadOf(Workload workload) {
   scenario.own.As<Exercise>().workload = workload;
   scenario.own.As<Exercise>().gap = 10 * kMillisecond;
   return scenario;
+}
+
+std::vector<ScriptedOp> PlanLoad(const Scenario& scenario, std::uint64_t seed) {
+  LoadGenerator generator(&scenario, seed);
+  std::vector<ScriptedOp> ops;
+  while (const auto op = generator.Next()) {
+    if (op->at >= scenario.run.length) break;
+    ops.push_back(*op);
+  }
+  return ops;
 }
 
 Json Made(const RequestMaker& maker, const ScriptedOp& op) {
@@ -94,24 +104,38 @@ TEST(MaelstromRequests, AppendsAreUniqueAndListsStayShort) {
   EXPECT_GT(values.size(), 500u);
 }
 
-TEST(MaelstromRequests, TheFinalRequestsReadAllThatWasUsed) {
-  const Scenario lists = LoadOf(Workload::kTxnListAppend);
-  std::set<std::int64_t> read;
-  for (const auto& request : PlanFinalRequests(lists, PlanLoad(lists, 1))) {
-    if (request.kind == ScriptKind::kGet) {
-      read.insert(std::int64_t(request.key));
+// The keys that a request overwrites without reading them.
+std::vector<std::int64_t> BlindWrites(const Json& request) {
+  std::vector<std::int64_t> keys;
+  if (TextMember(request, "type") == "write")
+    keys.push_back(*IntegerMember(request, "key"));
+  for (const Json& step : Member(request, "txn").items) {
+    if (step.items[0].text == "w") keys.push_back(*IntegerOf(step.items[1]));
+  }
+  return keys;
+}
+
+TEST(MaelstromRequests, EvidenceOfALostWriteSurvivesUntilTheFinalReads) {
+  for (const Workload workload : {Workload::kLinKv, Workload::kTxnRwRegister}) {
+    const Scenario scenario = LoadOf(workload);
+    const RequestMaker maker(&scenario);
+    LoadGenerator generator(&scenario, 1);
+    std::map<std::int64_t, int> writes_of_load;
+    for (auto op = generator.Next(); op->at < 2 * scenario.run.length;
+         op = generator.Next()) {
+      for (const std::int64_t key : BlindWrites(Made(maker, *op))) {
+        if (op->at < scenario.run.length) {
+          ++writes_of_load[key];
+        } else {
+          EXPECT_FALSE(writes_of_load.contains(key)) << key;
+        }
+      }
     }
+    int written_once = 0;
+    for (const auto& [key, writes] : writes_of_load)
+      written_once += writes == 1;
+    EXPECT_GT(written_once, 50);
   }
-  for (const Json& request : AllRequests(lists)) {
-    for (const Json& step : Member(request, "txn").items) {
-      EXPECT_TRUE(read.contains(*IntegerOf(step.items[1])));
-    }
-  }
-  std::set<NodeId> nodes;
-  for (const auto& request : PlanFinalRequests(LoadOf(Workload::kGSet), {})) {
-    if (request.kind == ScriptKind::kGet) nodes.insert(request.node);
-  }
-  EXPECT_EQ(nodes, (std::set{NodeId(1), NodeId(2), NodeId(3)}));
 }
 
 TEST(MaelstromRequests, ACasExpectsTheLastValueSeen) {

@@ -1,27 +1,25 @@
-// The check of the kafka workload. It first learns from sends and polls which
-// message each offset has, and then compares each call with that.
+// The check of logs with offsets, as in Kafka. It first learns from sends and
+// polls which message each offset has, and then compares each call with that.
 #include <algorithm>
 #include <map>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/counted.h"
 #include "reports/exchanges/proof.h"
 #include "reports/exchanges/workload_checks.h"
 
-namespace wringer::sim::maelstrom {
+namespace wringer::reports {
 namespace {
 
-class KafkaChecker {
+class LogChecker {
  public:
-  explicit KafkaChecker(const Transcript& transcript)
-      : transcript_(transcript) {}
+  explicit LogChecker(const CallsOfType& calls) : calls_(calls) {}
 
-  reports::CheckResult Run() {
-    ForEach(ScriptKind::kPut, &KafkaChecker::Send);
-    ForEach(ScriptKind::kGet, &KafkaChecker::LearnPoll);
-    ForEach(ScriptKind::kGet, &KafkaChecker::CheckPoll);
-    ForEach(ScriptKind::kCas, &KafkaChecker::Commit);
-    ForEach(ScriptKind::kScan, &KafkaChecker::List);
+  CheckResult Run() {
+    ForEach(ExchangeKind::kWrite, &LogChecker::Send);
+    ForEach(ExchangeKind::kRead, &LogChecker::LearnPoll);
+    ForEach(ExchangeKind::kRead, &LogChecker::CheckPoll);
+    ForEach(ExchangeKind::kCommitOffsets, &LogChecker::Commit);
+    ForEach(ExchangeKind::kListOffsets, &LogChecker::List);
     std::size_t unseen = 0;
     for (const auto& [key, log] : logs_) {
       for (const auto& [offset, entry] : log.entries) {
@@ -30,7 +28,7 @@ class KafkaChecker {
     }
     if (!result_.holds()) return std::move(result_);
     result_.summary =
-        absl::StrCat(Counted(result_.coverage, "message"), " polled",
+        absl::StrCat(CountOf(result_.coverage, "message"), " polled",
                      unseen == 0 ? "" : absl::StrCat(", ", unseen, " never"));
     if (result_.coverage == 0) SetUntested("no message was polled", &result_);
     return std::move(result_);
@@ -39,33 +37,33 @@ class KafkaChecker {
  private:
   struct Entry {
     std::int64_t message = 0;
-    const Call* source = nullptr;  // the call that first showed it
+    const Exchange* source = nullptr;  // the call that first showed it
     bool polled = false;
   };
   struct Log {
-    std::map<std::int64_t, const Call*> sends;      // by message
+    std::map<std::int64_t, const Exchange*> sends;  // by message
     std::map<std::int64_t, Entry> entries;          // by offset
     std::map<std::int64_t, std::int64_t> offsets;   // by message
     std::map<std::uint32_t, std::int64_t> last_of;  // each client's last offset
-    std::vector<std::pair<EventIndex, std::int64_t>> commits;
+    std::vector<std::pair<std::uint64_t, std::int64_t>> commits;
   };
 
-  using Visit = void (KafkaChecker::*)(const Call&, const Json&, const Json&);
-  void ForEach(ScriptKind kind, Visit visit) {
-    for (const Call& call : transcript_.calls) {
-      if (call.op.kind != kind) continue;
-      (this->*visit)(call, RequestOf(transcript_, call),
-                     IsOk(call) ? ReplyOf(transcript_, call) : Json());
+  using Visit = void (LogChecker::*)(const Exchange&, const Json&, const Json&);
+  void ForEach(ExchangeKind kind, Visit visit) {
+    for (const Exchange& call : calls_) {
+      if (call.kind != kind) continue;
+      (this->*visit)(call, RequestOf(call),
+                     call.ok() ? ResponseOf(call) : Json());
     }
   }
 
-  Proof Prove(reports::Finding finding, const std::string& key) {
+  Proof Prove(Finding finding, const std::string& key) {
     finding.title += " in the log " + Excerpt(key);
-    return Proof(&transcript_, std::move(finding));
+    return Proof(&calls_.history(), std::move(finding));
   }
 
   Entry& Place(const std::string& key, std::int64_t offset,
-               std::int64_t message, const Call& call) {
+               std::int64_t message, const Exchange& call) {
     Log& log = logs_[key];
     Entry& entry =
         log.entries.try_emplace(offset, Entry{message, &call}).first->second;
@@ -91,18 +89,18 @@ class KafkaChecker {
     return entry;
   }
 
-  void Send(const Call& call, const Json& request, const Json& reply) {
+  void Send(const Exchange& call, const Json& request, const Json& reply) {
     const std::string key(TextMember(request, "key"));
     const std::int64_t message = *IntegerMember(request, "msg");
     Log& log = logs_[key];
     log.sends[message] = &call;
-    if (!IsOk(call)) return;
+    if (!call.ok()) return;
     const std::int64_t offset = *IntegerMember(reply, "offset");
     Place(key, offset, message, call);
-    // The final requests of a client go to other nodes than its load.
-    if (call.final) return;
+    // After the load, a client may switch to another node.
+    if (call.phase != Phase::kLoad) return;
     std::int64_t& last =
-        log.last_of.try_emplace(call.op.client, offset).first->second;
+        log.last_of.try_emplace(call.client, offset).first->second;
     if (offset < last) {
       Prove(
           {.kind = "reordered-writes", .title = "a send got an earlier offset"},
@@ -114,14 +112,14 @@ class KafkaChecker {
     last = offset;
   }
 
-  void LearnPoll(const Call& call, const Json&, const Json& reply) {
+  void LearnPoll(const Exchange& call, const Json&, const Json& reply) {
     const Json& polled = Member(reply, "msgs");
     for (std::size_t i = 0; i < polled.names.size(); ++i) {
       const std::string& key = polled.names[i];
       const auto& sends = logs_[key].sends;
       for (const Json& pair : polled.items[i].items) {
         const auto send = sends.find(IntegerOf(pair.items[1]).value_or(-1));
-        if (send == sends.end() || send->second->request > *call.reply) {
+        if (send == sends.end() || send->second->call_seq > call.return_seq) {
           Prove({.kind = "phantom", .title = "nobody sent a message"}, key)
               .Show(call)
               .Say("No client had sent ", Excerpt(JsonText(pair.items[1])),
@@ -129,7 +127,7 @@ class KafkaChecker {
               .Breaks("a log has only the messages sent to it", &result_);
           continue;
         }
-        if (send->second->outcome == reports::Outcome::kFail) {
+        if (send->second->outcome == Outcome::kFail) {
           Prove({.kind = "dirty-read", .title = "a refused message is"}, key)
               .Show(*send->second)
               .Show(call)
@@ -141,7 +139,7 @@ class KafkaChecker {
     }
   }
 
-  void CheckPoll(const Call& call, const Json& request, const Json& reply) {
+  void CheckPoll(const Exchange& call, const Json& request, const Json& reply) {
     const Json& asked = Member(request, "offsets");
     for (const std::string& key : asked.names) {
       const auto& entries = logs_[key].entries;
@@ -165,15 +163,42 @@ class KafkaChecker {
         last = offset;
         next = entries.upper_bound(offset);
       }
+      if (!MustReachEnd(call, request)) continue;
+      for (; next != entries.end(); ++next) {
+        if (next->second.source->return_seq >= call.call_seq) continue;
+        Truncated(key, next->first, next->second, call);
+        break;
+      }
     }
   }
 
+  bool MustReachEnd(const Exchange& poll, const Json& request) const {
+    return poll.ok() && Member(request, "to_end").boolean &&
+           (poll.phase == Phase::kFinal ||
+            calls_.history().requirements().fresh_reads);
+  }
+
+  void Truncated(const std::string& key, std::int64_t offset,
+                 const Entry& entry, const Exchange& poll) {
+    const Finding stale{.kind = "stale-read",
+                        .title = "a poll misses a recent message"};
+    const Finding lost{.kind = "lost-ack",
+                       .title = "an acknowledged message is missing"};
+    Prove(poll.phase == Phase::kFinal ? lost : stale, key)
+        .Show(*entry.source)
+        .Show(poll)
+        .Say("That poll ends before offset ", offset, ", which has ",
+             entry.message, ".")
+        .Breaks("a poll to the end of a log returns every earlier message",
+                &result_);
+  }
+
   void Skipped(const std::string& key, std::int64_t offset, const Entry& entry,
-               const Call& poll) {
-    const reports::Finding skipped{.kind = "skipped-offset",
-                                   .title = "a poll skips a message"};
-    const reports::Finding lost{.kind = "lost-ack",
-                                .title = "an acknowledged message is missing"};
+               const Exchange& poll) {
+    const Finding skipped{.kind = "skipped-offset",
+                          .title = "a poll skips a message"};
+    const Finding lost{.kind = "lost-ack",
+                       .title = "an acknowledged message is missing"};
     Prove(entry.polled ? skipped : lost, key)
         .Show(*entry.source)
         .Show(poll)
@@ -182,24 +207,24 @@ class KafkaChecker {
         .Breaks("a poll skips no message", &result_);
   }
 
-  void Commit(const Call& call, const Json& request, const Json&) {
-    if (call.outcome == reports::Outcome::kFail) return;
+  void Commit(const Exchange& call, const Json& request, const Json&) {
+    if (call.outcome == Outcome::kFail) return;
     const Json& offsets = Member(request, "offsets");
     for (const std::string& key : offsets.names) {
-      logs_[key].commits.emplace_back(call.request,
+      logs_[key].commits.emplace_back(call.call_seq,
                                       *IntegerMember(offsets, key));
     }
   }
 
   // A consumer begins at the listed offset. So that may be too low, but all
   // messages before it must have been committed.
-  void List(const Call& call, const Json&, const Json& reply) {
+  void List(const Exchange& call, const Json&, const Json& reply) {
     const Json& offsets = Member(reply, "offsets");
     for (const std::string& key : offsets.names) {
       const Log& log = logs_[key];
       auto open = log.entries.begin();
       for (const auto& [request, offset] : log.commits) {
-        while (request < *call.reply && open != log.entries.end() &&
+        while (request < call.return_seq && open != log.entries.end() &&
                open->first <= offset) {
           ++open;
         }
@@ -218,15 +243,15 @@ class KafkaChecker {
     }
   }
 
-  const Transcript& transcript_;
+  const CallsOfType& calls_;
   std::map<std::string, Log> logs_;
-  reports::CheckResult result_{.name = "logs and offsets", .id = "workload"};
+  CheckResult result_{.name = "logs and offsets", .id = "workload"};
 };
 
 }  // namespace
 
-reports::CheckResult CheckKafka(const Transcript& transcript) {
-  return KafkaChecker(transcript).Run();
+CheckResult CheckLog(const CallsOfType& calls) {
+  return LogChecker(calls).Run();
 }
 
-}  // namespace wringer::sim::maelstrom
+}  // namespace wringer::reports

@@ -1,0 +1,177 @@
+#include "reports/report/sequence.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "reports/check/check_result.h"
+#include "reports/history/sort_by.h"
+#include "reports/history/utf8.h"
+
+namespace wringer::reports {
+namespace {
+
+class SequenceBuilder {
+ public:
+  SequenceBuilder(const History& history, const Finding* finding,
+                  std::optional<std::int64_t> until_ns)
+      : history_(history), messages_(history.message_log().messages) {
+    if (finding != nullptr) {
+      proof_ = finding->messages;
+      sequence_.proof = finding->explanation;
+    }
+    end_ = !proof_.empty() ? proof_.back() + 1
+           : until_ns      ? CountUntil(*until_ns)
+                           : std::min(messages_.size(), kLastMessages);
+  }
+
+  ReportSequence Build() && {
+    if (end_ > 0 && end_ < messages_.size())
+      sequence_.until_ns = messages_[end_ - 1].ns;
+    const std::set<MessageIndex> shown = Shown();
+    NameLanes(shown);
+    AddRows(shown);
+    AddFaults();
+    AddLogs();
+    return std::move(sequence_);
+  }
+
+ private:
+  // These keep the HTML report below a few megabytes.
+  static constexpr std::size_t kLastMessages = 1500;
+  static constexpr std::size_t kAroundProof = 60;  // messages before and after
+  static constexpr std::size_t kMaxProofMessages = 16;
+  static constexpr std::size_t kMaxRowBytes = 600;
+  static constexpr std::size_t kMaxLogLines = 400;
+
+  static SequenceRow RowOf(const Message& message) {
+    const bool clipped = message.text.size() > kMaxRowBytes;
+    return {
+        .kind = message.to.empty() ? SequenceRow::kLog : SequenceRow::kMessage,
+        .at_ns = message.ns,
+        .arrivals_ns = message.arrivals_ns,
+        .text = PrintableText(Slice(message.text).substr(0, kMaxRowBytes)) +
+                (clipped ? "..." : "")};
+  }
+
+  std::size_t CountUntil(std::int64_t ns) const {
+    const auto is_earlier = [ns](const Message& one) { return one.ns <= ns; };
+    return std::size_t(absl::c_partition_point(messages_, is_earlier) -
+                       messages_.begin());
+  }
+
+  std::set<MessageIndex> Shown() const {
+    std::set<MessageIndex> shown;
+    const auto add = [&](MessageIndex last, std::size_t count) {
+      for (MessageIndex i = last - std::min(last, count);
+           i < std::min(last, end_); ++i) {
+        shown.insert(i);
+      }
+    };
+    add(end_, kLastMessages);
+    for (std::size_t i = 0; i < proof_.size() && i < kMaxProofMessages; ++i) {
+      add(proof_[i] + kAroundProof, 2 * kAroundProof);
+    }
+    return shown;
+  }
+
+  // Clients, then nodes, then services.
+  void NameLanes(const std::set<MessageIndex>& shown) {
+    std::set<std::tuple<bool, char, std::size_t, std::string>> names;
+    for (const MessageIndex i : shown) {
+      for (const std::string& name : {messages_[i].from, messages_[i].to}) {
+        if (name.empty()) continue;
+        names.emplace(name.find('-') != name.npos, name[0], name.size(), name);
+      }
+    }
+    for (const auto& [service, letter, size, name] : names) {
+      lane_of_[name] = sequence_.lanes.size();
+      sequence_.lanes.push_back(TitleOf(name));
+    }
+  }
+
+  std::string TitleOf(const std::string& name) const {
+    for (const auto& [node, alias] : history_.message_log().aliases) {
+      if (node == name) return absl::StrCat(node, "=", alias);
+    }
+    return name;
+  }
+
+  void AddRows(const std::set<MessageIndex>& shown) {
+    MessageIndex next = 0;
+    for (const MessageIndex i : shown) {
+      const Message& message = messages_[i];
+      if (i > next) {
+        sequence_.rows.push_back(
+            {.kind = SequenceRow::kGap,
+             .at_ns = message.ns,
+             .text =
+                 absl::StrCat("(", i - next, i - next == 1 ? " row" : " rows",
+                              " left out)")});
+      }
+      next = i + 1;
+      SequenceRow& row = sequence_.rows.emplace_back(RowOf(message));
+      row.from = lane_of_[message.from];
+      row.to = lane_of_[message.to];
+      row.marked = absl::c_binary_search(proof_, i);
+    }
+  }
+
+  // At equal times, the end of a fault comes first and the start of one last.
+  void AddFaults() {
+    std::vector<SequenceRow>& rows = sequence_.rows;
+    if (rows.empty()) return;
+    const std::int64_t last = rows.back().at_ns;
+    std::vector<SequenceRow> ends;
+    for (const FaultWindow& fault : history_.faults()) {
+      if (fault.kind == "heal") continue;  // the other fault shows its end
+      const std::string what = fault.kind + " on " + fault.target;
+      if (fault.stop_ns <= last && fault.stop_ns > fault.start_ns) {
+        ends.push_back({.kind = SequenceRow::kFault,
+                        .at_ns = fault.stop_ns,
+                        .text = "end of the " + what});
+      }
+      if (fault.start_ns > last) continue;
+      rows.push_back({.kind = SequenceRow::kFault,
+                      .at_ns = fault.start_ns,
+                      .text = "fault: " + what});
+    }
+    rows.insert(rows.begin(), ends.begin(), ends.end());
+    StableSortBy(rows, &SequenceRow::at_ns);
+  }
+
+  void AddLogs() {
+    std::map<std::string, std::vector<MessageIndex>> logs;
+    for (MessageIndex i = 0; i < end_; ++i) {
+      if (messages_[i].to.empty()) logs[messages_[i].from].push_back(i);
+    }
+    for (const auto& [node, lines] : logs) {
+      ReportSequence::NodeLog log{TitleOf(node), lines.size()};
+      for (std::size_t i = lines.size() - std::min(lines.size(), kMaxLogLines);
+           i < lines.size(); ++i) {
+        log.last_lines.push_back(RowOf(messages_[lines[i]]));
+      }
+      sequence_.logs.push_back(std::move(log));
+    }
+  }
+
+  const History& history_;
+  const std::vector<Message>& messages_;
+  std::size_t end_ = 0;  // later messages are not shown
+  std::vector<MessageIndex> proof_;
+  std::map<std::string, std::size_t> lane_of_;
+  ReportSequence sequence_;
+};
+
+}  // namespace
+
+ReportSequence SequenceOf(const History& history, const Finding* finding,
+                          std::optional<std::int64_t> until_ns) {
+  if (history.message_log().messages.empty()) return {};
+  return SequenceBuilder(history, finding, until_ns).Build();
+}
+
+}  // namespace wringer::reports

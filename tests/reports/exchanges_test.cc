@@ -1,0 +1,378 @@
+// Small histories that the check of each data type must accept or reject. Each
+// is also saved and read back, which must not change its verdict.
+#include <gtest/gtest.h>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "reports/exchanges/check_exchanges.h"
+#include "reports/history/jsonl.h"
+#include "reports/report/sequence.h"
+
+namespace wringer::reports {
+namespace {
+
+constexpr std::int64_t kOneMs = 1'000'000;
+
+// Calls that follow each other, 10 ms apart. Bodies are written with ' for ".
+class CallSequence {
+ public:
+  explicit CallSequence(DataType type) : type_(type) {}
+
+  // An empty response never arrives, and one with a code is a definite error.
+  CallSequence& Ask(Slice type, Slice request, Slice response,
+                    std::uint32_t node = 1) {
+    const std::string client = absl::StrCat("c", node);
+    const std::string server = absl::StrCat("n", node);
+    const Moment sent = Add(client, server, Body(type, request));
+    const std::size_t index =
+        history.CallExchange({.op_id = history.call_count() + 1,
+                              .client = node,
+                              .type = type_,
+                              .kind = KindOf(type),
+                              .phase = phase_,
+                              .node = history.InternName(server),
+                              .request = Body(type, request),
+                              .request_message = sent.seq},
+                             sent);
+    if (response.empty()) return *this;
+    const bool failed = absl::StrContains(response, "'code'");
+    Exchange& call = history.exchange(index);
+    call.response =
+        Body(failed ? "error" : absl::StrCat(type, "_ok"), response);
+    const Moment returned = Add(server, client, call.response);
+    call.response_message = returned.seq;
+    history.CompleteExchange(index, failed ? Outcome::kFail : Outcome::kOk,
+                             returned);
+    return *this;
+  }
+  CallSequence& Enter(Phase phase) {
+    phase_ = phase;
+    return *this;
+  }
+  CallSequence& Log(const char* node, const char* line) {
+    Add(node, "", line);
+    return *this;
+  }
+
+  // The kind of the first finding, or the status of the last check.
+  std::string Verdict() const {
+    const std::string text = WriteJsonl(history);
+    const absl::StatusOr<History> saved = ReadJsonl(text);
+    if (!saved.ok()) return saved.status().ToString();
+    EXPECT_EQ(WriteJsonl(*saved), text);
+    EXPECT_EQ(VerdictOf(*saved), VerdictOf(history));
+    return VerdictOf(history);
+  }
+  Finding FirstFinding() const {
+    return CheckExchanges(history).at(0).findings.at(0);
+  }
+  std::string Words() const {
+    return absl::StrJoin(FirstFinding().explanation, " ");
+  }
+
+  History history;
+
+ private:
+  static std::string VerdictOf(const History& checked) {
+    const std::vector<CheckResult> checks = CheckExchanges(checked);
+    for (const CheckResult& check : checks) {
+      if (!check.findings.empty()) return check.findings[0].kind;
+    }
+    return std::string(CheckStatusName(checks.back().status));
+  }
+  static ExchangeKind KindOf(Slice type) {
+    if (type == "read" || type == "poll") return ExchangeKind::kRead;
+    if (type == "cas") return ExchangeKind::kCas;
+    if (type == "txn") return ExchangeKind::kTxn;
+    if (type == "commit_offsets") return ExchangeKind::kCommitOffsets;
+    return type == "list_committed_offsets" ? ExchangeKind::kListOffsets
+                                            : ExchangeKind::kWrite;
+  }
+  static std::string Body(Slice type, Slice members) {
+    return absl::StrReplaceAll(
+        absl::StrCat("{'type':'", type, members.empty() ? "'" : "',", members,
+                     "}"),
+        {{"'", "\""}});
+  }
+  Moment Add(std::string from, std::string to, std::string text) {
+    std::vector<Message>& messages = history.message_log().messages;
+    const Moment now{messages.size(),
+                     std::int64_t(messages.size()) * 10 * kOneMs};
+    messages.push_back(
+        {now.ns, std::move(from), std::move(to), std::move(text)});
+    return now;
+  }
+
+  DataType type_;
+  Phase phase_ = Phase::kLoad;
+};
+
+constexpr char kAck[] = "'in_reply_to':1";
+
+TEST(Exchanges, EchoNeedsTheSamePayload) {
+  const auto echo = [](Slice reply) {
+    return CallSequence(DataType::kEcho)
+        .Ask("echo", "'echo':{'a':1,'b':2}", reply)
+        .Verdict();
+  };
+  EXPECT_EQ(echo("'echo':{'b':2,'a':1}"), "holds");
+  EXPECT_EQ(echo("'echo':{'a':1}"), "wrong-echo");
+  EXPECT_EQ(echo(""), "not applicable");
+}
+
+TEST(Exchanges, IdsOfAnyTypeMustDiffer) {
+  CallSequence calls(DataType::kUniqueIds);
+  calls.Ask("generate", "", "'id':1")
+      .Ask("generate", "", "'id':'1'")
+      .Ask("generate", "", "'id':[1]");
+  EXPECT_EQ(calls.Verdict(), "holds");
+  EXPECT_EQ(calls.Ask("generate", "", "'id':[1]", 2).Verdict(), "duplicate-id");
+}
+
+TEST(Exchanges, ACounterHasOneOfThePossibleSums) {
+  const auto read = [](int value) {
+    return CallSequence(DataType::kCounter)
+        .Ask("add", "'delta':5", kAck)
+        .Ask("add", "'delta':-3", "")
+        .Ask("add", "'delta':1", "'code':11")
+        .Ask("read", "", "'value':0")
+        .Enter(Phase::kFinal)
+        .Ask("read", "", "'value':5")
+        .Ask("read", "", absl::StrCat("'value':", value), 2)
+        .Verdict();
+  };
+  for (const int value : {2, 5}) EXPECT_EQ(read(value), "holds");
+  for (const int value : {0, 3, 6, 10}) EXPECT_EQ(read(value), "wrong-sum");
+}
+
+// 1 is acknowledged, 2 has no answer, and 3 is refused.
+CallSequence Broadcasts() {
+  CallSequence calls(DataType::kBroadcast);
+  calls.Ask("broadcast", "'message':1", kAck)
+      .Ask("broadcast", "'message':2", "")
+      .Ask("broadcast", "'message':3", "'code':11");
+  return calls;
+}
+
+TEST(Exchanges, EveryNodeEndsWithEveryKnownValue) {
+  const auto reads = [](Slice early, Slice first, Slice second) {
+    return Broadcasts()
+        .Ask("read", "", absl::StrCat("'messages':", early))
+        .Enter(Phase::kFinal)
+        .Ask("read", "", absl::StrCat("'messages':", first), 1)
+        .Ask("read", "", absl::StrCat("'messages':", second), 2)
+        .Verdict();
+  };
+  EXPECT_EQ(reads("[]", "[1]", "[1]"), "holds");
+  EXPECT_EQ(reads("[2]", "[2,1]", "[1,2]"), "holds");
+  EXPECT_EQ(reads("[]", "[]", "[1]"), "lost-ack");
+  EXPECT_EQ(reads("[2]", "[1,2]", "[1]"), "lost-ack");
+  EXPECT_EQ(reads("[]", "[1,2]", "[1]"), "lost-ack");
+  EXPECT_EQ(reads("[]", "[1]", "[1,2]"), "lost-ack");
+  EXPECT_EQ(reads("[3]", "[1]", "[1]"), "dirty-read");
+  EXPECT_EQ(reads("['1']", "[1]", "[1]"), "phantom");
+  EXPECT_EQ(Broadcasts().Verdict(), "not applicable");
+}
+
+TEST(Exchanges, LimitsJudgeTheLoad) {
+  CallSequence calls = Broadcasts();
+  // The acknowledgement is at 10 ms, and this read begins at 50 ms.
+  calls.Ask("read", "", "'messages':[]", 2)
+      .Enter(Phase::kFinal)
+      .Ask("read", "", "'messages':[1]");
+  calls.history.message_log().between_servers = 8;
+  const auto with = [&calls](auto limit, auto value) {
+    CallSequence limited = calls;
+    limited.history.requirements().*limit = value;
+    return limited.Verdict();
+  };
+  EXPECT_EQ(with(&Requirements::max_latency_ns, 40 * kOneMs), "holds");
+  EXPECT_EQ(with(&Requirements::max_latency_ns, 39 * kOneMs), "violated");
+  EXPECT_EQ(with(&Requirements::max_median_latency_ns, 39 * kOneMs),
+            "violated");
+  EXPECT_EQ(with(&Requirements::max_messages_per_op, 2u), "holds");
+  EXPECT_EQ(with(&Requirements::max_messages_per_op, 1u), "violated");
+  EXPECT_EQ(with(&Requirements::min_availability_ppm, 500'000u), "holds");
+  EXPECT_EQ(with(&Requirements::min_availability_ppm, 500'001u), "violated");
+}
+
+// Offsets 0 and 5 have the messages 1 and 2; 3 has no answer, and 4 is refused.
+CallSequence Sends() {
+  CallSequence calls(DataType::kLog);
+  calls.Ask("send", "'key':'k','msg':1", "'offset':0")
+      .Ask("send", "'key':'k','msg':2", "'offset':5")
+      .Ask("send", "'key':'k','msg':3", "")
+      .Ask("send", "'key':'k','msg':4", "'code':11");
+  return calls;
+}
+
+CallSequence Polled(CallSequence calls, int from, Slice log) {
+  calls.Ask("poll", absl::StrCat("'offsets':{'k':", from, "}"),
+            absl::StrCat("'msgs':{'k':", log, "}"));
+  return calls;
+}
+
+TEST(Exchanges, APollIsAPieceOfItsLog) {
+  const auto poll = [](int from, Slice log) {
+    return Polled(Sends(), from, log).Verdict();
+  };
+  EXPECT_EQ(poll(0, "[[0,1],[5,2],[9,3]]"), "holds");
+  EXPECT_EQ(poll(0, "[[0,1]]"), "holds");
+  EXPECT_EQ(poll(1, "[[5,2]]"), "holds");
+  EXPECT_EQ(poll(0, "[]"), "not applicable");
+  EXPECT_EQ(poll(0, "[[0,1],[9,3]]"), "lost-ack");
+  EXPECT_EQ(poll(0, "[[0,3]]"), "offset-conflict");
+  EXPECT_EQ(poll(5, "[[5,2],[6,2]]"), "duplicate-apply");
+  EXPECT_EQ(poll(5, "[[0,1],[5,2]]"), "non-monotonic-read");
+  EXPECT_EQ(poll(0, "[[0,1],[0,1]]"), "non-monotonic-read");
+  EXPECT_EQ(poll(6, "[[6,4]]"), "dirty-read");
+  EXPECT_EQ(poll(6, "[[6,77]]"), "phantom");
+  EXPECT_EQ(Polled(Polled(Sends(), 0, "[[0,1]]"), 0, "[[5,2]]").Verdict(),
+            "skipped-offset");
+}
+
+TEST(Exchanges, SendsAndCommittedOffsets) {
+  EXPECT_EQ(Sends().Ask("send", "'key':'k','msg':5", "'offset':5", 2).Verdict(),
+            "offset-conflict");
+  EXPECT_EQ(Sends().Ask("send", "'key':'k','msg':5", "'offset':3").Verdict(),
+            "reordered-writes");
+  const auto listed = [](int offset) {
+    return Polled(Sends(), 0, "[[0,1]]")
+        .Ask("commit_offsets", "'offsets':{'k':0}", kAck)
+        .Ask("list_committed_offsets", "'keys':['k']",
+             absl::StrCat("'offsets':{'k':", offset, "}"))
+        .Verdict();
+  };
+  EXPECT_EQ(listed(0), "holds");
+  EXPECT_EQ(listed(5), "holds");
+  EXPECT_EQ(listed(6), "skipped-offset");
+}
+
+TEST(Exchanges, RegistersAreExplainedByClientsAndTimes) {
+  const auto read = [](Slice value) {
+    CallSequence calls(DataType::kRegister);
+    calls.Ask("write", "'key':0,'value':1", kAck)
+        .Ask("cas", "'key':0,'from':1,'to':2", kAck)
+        .Ask("write", "'key':0,'value':3", "")
+        .Ask("write", "'key':0,'value':4", "'code':11")
+        .Ask("read", "'key':0", absl::StrCat("'value':", value), 2);
+    return calls;
+  };
+  for (const Slice value : {"2", "3"})
+    EXPECT_EQ(read(value).Verdict(), "holds");
+  for (const Slice value : {"1", "null", "'2'", "[0,2]"}) {
+    EXPECT_EQ(read(value).Verdict(), "non-linearizable") << value;
+  }
+  EXPECT_EQ(read("4").Verdict(), "dirty-read");
+  const std::string words = read("1").Words();
+  EXPECT_TRUE(absl::StrContains(words, "c2 sent `read key 0` to n2")) << words;
+  EXPECT_FALSE(absl::StrContains(words, "line ")) << words;
+}
+
+TEST(Exchanges, TransactionsKeepTheChosenLevels) {
+  for (const bool lists : {false, true}) {
+    CallSequence calls(lists ? DataType::kListTxns : DataType::kRegisterTxns);
+    const std::string write =
+        absl::StrCat("'txn':[['", lists ? "append" : "w", "',1,7]]");
+    const std::string read = "'txn':[['r',1,null]]";
+    calls.Ask("txn", write, write).Ask("txn", read, read, 2);
+    calls.Ask("txn", read, lists ? "'txn':[['r',1,[7]]]" : "'txn':[['r',1,7]]");
+    EXPECT_TRUE(absl::EndsWith(calls.Verdict(), "-realtime"))
+        << calls.Verdict();
+    calls.history.requirements().isolation = "read-committed, serializable";
+    EXPECT_EQ(calls.Verdict(), "holds");
+  }
+}
+
+TEST(Exchanges, StatementsOfOneFactMustAgree) {
+  CallSequence calls(DataType::kEcho);
+  calls.Log("n1", "wringer-agree the leader of term 1 = n1")
+      .Log("n2", "12:00 wringer-agree the leader of term 1 = n1")
+      .Log("n2", "wringer-agree the leader of term 2 = n2");
+  EXPECT_EQ(calls.Verdict(), "holds");
+  EXPECT_EQ(
+      calls.Log("n3", "wringer-agree the leader of term 2 = n3").Verdict(),
+      "disagreement");
+}
+
+TEST(Exchanges, TheRecoveryPhaseDoesNotImproveAvailability) {
+  CallSequence calls = Broadcasts();
+  calls.history.requirements().min_availability_ppm = 500'000;
+  calls.Enter(Phase::kRecovery);
+  for (int i = 0; i < 9; ++i) calls.Ask("read", "", "'messages':[1]");
+  EXPECT_EQ(calls.Verdict(), "violated");
+}
+
+TEST(Exchanges, StaleReadsFailOnlyIfFreshReadsAreRequired) {
+  CallSequence set(DataType::kSet);
+  set.Ask("add", "'element':1", kAck)
+      .Ask("read", "", "'value':[]", 2)
+      .Enter(Phase::kFinal)
+      .Ask("read", "", "'value':[1]");
+  CallSequence counter(DataType::kCounter);
+  counter.Ask("add", "'delta':1", kAck)
+      .Ask("read", "", "'value':0", 2)
+      .Enter(Phase::kFinal)
+      .Ask("read", "", "'value':1");
+  CallSequence log = Sends();
+  log.Ask("poll", "'offsets':{'k':0},'to_end':true", "'msgs':{'k':[[0,1]]}");
+  for (CallSequence* calls : {&set, &counter, &log}) {
+    EXPECT_EQ(calls->Verdict(), "holds");
+    calls->history.requirements().fresh_reads = true;
+    EXPECT_EQ(calls->Verdict(), "stale-read");
+  }
+}
+
+TEST(Exchanges, AFinalPollToTheEndShowsALostTail) {
+  const auto poll = [](Slice log) {
+    return Sends()
+        .Enter(Phase::kFinal)
+        .Ask("poll", "'offsets':{'k':0},'to_end':true",
+             absl::StrCat("'msgs':{'k':", log, "}"))
+        .Verdict();
+  };
+  EXPECT_EQ(poll("[[0,1],[5,2]]"), "holds");
+  EXPECT_EQ(poll("[[0,1]]"), "lost-ack");
+}
+
+TEST(Exchanges, AProtocolErrorIsSavedWithTheHistory) {
+  CallSequence calls(DataType::kEcho);
+  calls.Log("n1", "(stdout) \xff").history.message_log().error = {
+      .line = "\xff", .problem = "it is not JSON"};
+  EXPECT_EQ(calls.Verdict(), "malformed-message");
+}
+
+TEST(Exchanges, TheReaderRejectsWhatTheChecksCannotUse) {
+  const auto verdict = [](Slice request, Slice response) {
+    return CallSequence(DataType::kLog)
+        .Ask("send", request, response)
+        .Verdict();
+  };
+  EXPECT_TRUE(absl::StrContains(verdict("'key':'k'", "'offset':0"),
+                                "needs a valid \"msg\""));
+  EXPECT_TRUE(absl::StrContains(verdict("'key':'k','msg':1", kAck),
+                                "needs \"offset\""));
+  CallSequence calls = Sends();
+  calls.history.exchange(0).response_message = 99;
+  EXPECT_TRUE(absl::StrContains(calls.Verdict(), "earlier message"));
+}
+
+TEST(Exchanges, TheSequenceDiagramEndsWithTheProof) {
+  CallSequence calls(DataType::kEcho);
+  calls.Log("n1", "up").Ask("echo", "'echo':1", "'echo':2").Log("n1", "later");
+  calls.history.message_log().aliases = {{"n1", "n0"}};
+  const Finding finding = calls.FirstFinding();
+  const ReportSequence sequence = SequenceOf(calls.history, &finding, {});
+  EXPECT_EQ(sequence.lanes, (std::vector<std::string>{"c1", "n1=n0"}));
+  ASSERT_EQ(sequence.rows.size(), 3u);
+  EXPECT_FALSE(sequence.rows[0].marked);
+  EXPECT_TRUE(sequence.rows[2].marked);
+  EXPECT_EQ(sequence.until_ns, 20 * kOneMs);
+  EXPECT_EQ(sequence.logs.at(0).line_count, 1u);
+  EXPECT_TRUE(SequenceOf(History(), nullptr, {}).rows.empty());
+}
+
+}  // namespace
+}  // namespace wringer::reports
