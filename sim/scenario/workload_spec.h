@@ -43,10 +43,14 @@ struct MixSpec {
   std::uint32_t multi = 0;
   std::uint32_t pair = 0;
   std::uint32_t lock = 0;
+  // Writes and reads of one set, counter or log (sim/harness/workloads).
+  std::uint32_t set = 0;
+  std::uint32_t counter = 0;
+  std::uint32_t log = 0;
 
   std::uint64_t total() const {
     return std::uint64_t{get} + put + del + cas + scan + merge + transfer +
-           multi + pair + lock;
+           multi + pair + lock + set + counter + log;
   }
   bool has_transactions() const { return transfer + multi + pair + lock > 0; }
   bool operator==(const MixSpec&) const = default;

@@ -6,7 +6,9 @@
 #ifndef WR_SIM_HARNESS_WORKLOADS_STORE_H_
 #define WR_SIM_HARNESS_WORKLOADS_STORE_H_
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
@@ -17,6 +19,11 @@ namespace wringer::sim {
 
 // The message of an error that ends a transaction because of another one.
 inline constexpr char kConflictError[] = "conflict";
+
+struct LogRecord {
+  std::int64_t offset = 0;
+  std::int64_t value = 0;
+};
 
 class Store {
  public:
@@ -43,10 +50,42 @@ class Store {
   }
   virtual absl::Status Commit() { return NoTransactions(); }
 
+  // A set of integers, which is empty at first.
+  virtual absl::Status AddToSet(Slice /*key*/, std::int64_t /*element*/) {
+    return Unsupported("sets");
+  }
+  virtual absl::StatusOr<std::vector<std::int64_t>> ReadSet(Slice /*key*/) {
+    return Unsupported("sets");
+  }
+
+  // A counter, which is 0 at first. `delta` is positive.
+  virtual absl::Status Increment(Slice /*key*/, std::int64_t /*delta*/) {
+    return Unsupported("counters");
+  }
+  virtual absl::StatusOr<std::int64_t> ReadCounter(Slice /*key*/) {
+    return Unsupported("counters");
+  }
+
+  // A log of integers. Offsets ascend, are not negative, and may have gaps.
+  // Returns the offset of the new entry.
+  virtual absl::StatusOr<std::int64_t> AppendToLog(Slice /*key*/,
+                                                   std::int64_t /*value*/) {
+    return Unsupported("logs");
+  }
+  // Returns all entries from the offset `from` to the end of the log.
+  virtual absl::StatusOr<std::vector<LogRecord>> ReadLog(
+      Slice /*key*/, std::int64_t /*from*/) {
+    return Unsupported("logs");
+  }
+
   // The node that the last call has asked; kNoNode if that is not known.
   virtual NodeId server() const { return kNoNode; }
 
  private:
+  static absl::Status Unsupported(const std::string& what) {
+    return NoEffect("this client has no " + what +
+                    "; implement them, or remove them from workload.mix");
+  }
   static absl::Status NoTransactions() {
     return NoEffect("this protocol has no transactions");
   }

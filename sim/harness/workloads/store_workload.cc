@@ -25,6 +25,11 @@ StoreWorkload::StoreWorkload(Testbed* testbed, CallRecorder* calls,
   for (std::uint32_t i = 1; i <= testbed->scenario.workload.clients; ++i) {
     ids_.push_back(NodeId(kClientNodeBase + i));
   }
+  const Scenario& scenario = testbed->scenario;
+  testbed->result.history.requirements().fresh_reads =
+      !CollectionsOf(scenario.workload.mix).empty() &&
+      scenario.expect.consistency.value_or(Consistency::kLinearizable) ==
+          Consistency::kLinearizable;
 }
 
 CallsView StoreWorkload::Calls() const {

@@ -1,5 +1,5 @@
-// The register, list-append and bank workloads, for any system whose clients
-// implement Store. After the clients have stopped:
+// The register, list-append, bank, set, counter and log workloads, for any
+// system whose clients implement Store. After the clients have stopped:
 //
 //   1. A fresh client visits each node. As many nodes must serve reads, and
 //      writes, as before the load; which ones may have changed with the leader.

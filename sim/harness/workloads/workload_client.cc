@@ -22,6 +22,16 @@ std::string Account(std::uint64_t number) {
   return absl::StrCat("account", number);
 }
 
+// A client that is asked only for collections need not implement Get.
+absl::Status PingRead(const MixSpec& mix, Store* store) {
+  if (mix.total() > std::uint64_t{mix.set} + mix.counter + mix.log) {
+    return store->Get(kPingKey, false).status();
+  }
+  return mix.set > 0       ? store->ReadSet(kPingKey).status()
+         : mix.counter > 0 ? store->ReadCounter(kPingKey).status()
+                           : store->ReadLog(kPingKey, 0).status();
+}
+
 }  // namespace
 
 WorkloadClient::WorkloadClient(const Parts& parts)
@@ -30,14 +40,29 @@ WorkloadClient::WorkloadClient(const Parts& parts)
       calls_(*parts.calls),
       store_(*parts.store),
       state_(*parts.state),
+      collections_(parts.calls, parts.store, parts.recorded_as),
       random_(parts.testbed->world.seed(), Purpose("programs.client"),
               parts.recorded_as.value()) {}
 
 absl::Status WorkloadClient::Prepare() {
   parts_.runtime->Sleep(kRetryPause);
   WR_RETURN_IF_ERROR(store_.Prepare());
-  if (workload_.mix.put == 0) return store_.Get(kPingKey, false).status();
+  if (workload_.mix.put == 0) return PingRead(workload_.mix, &store_);
   return store_.Put(kPingKey, "1");
+}
+
+// ---- the set, the counter and the log ----
+
+// A read of the set returns all elements, so reads are the rarer operation.
+void WorkloadClient::UseCollection(reports::DataType type) {
+  const Testbed& testbed = *parts_.testbed;
+  const reports::Phase phase =
+      testbed.world.scenario_now() < testbed.scenario.run.length
+          ? reports::Phase::kLoad
+          : reports::Phase::kRecovery;
+  const bool reads = random_.Below(4) == 0;
+  (reads ? collections_.Read(type, phase) : collections_.Write(type, phase))
+      .IgnoreError();
 }
 
 // ---- registers ----
@@ -149,6 +174,14 @@ void WorkloadClient::CallNext() {
   parts_.runtime->Sleep(random_.Between(think.low, think.high));
   const std::uint64_t kind = random_.Below(mix.total());
   const std::uint64_t of_registers = mix.get + mix.put + mix.cas;
+  std::uint64_t first = mix.total();
+  for (const auto& [weight, type] :
+       {std::pair(mix.set, reports::DataType::kSet),
+        std::pair(mix.counter, reports::DataType::kCounter),
+        std::pair(mix.log, reports::DataType::kLog)}) {
+    first -= weight;
+    if (kind >= first) return UseCollection(type);
+  }
   if (kind >= of_registers) {
     return kind < of_registers + mix.multi ? UseLists() : Transfer();
   }
@@ -189,7 +222,7 @@ auto WorkloadClient::Retry(Request request, Slice key, int attempts,
 auto WorkloadClient::Ping(Request request, int attempts)
     -> std::optional<Failure> {
   return Retry(request, "", attempts, [&] {
-    return request == Request::kGet ? store_.Get(kPingKey, false).status()
+    return request == Request::kGet ? PingRead(workload_.mix, &store_)
                                     : store_.Put(kPingKey, "1");
   });
 }
@@ -227,6 +260,12 @@ auto WorkloadClient::ReadAll(StringMap<std::string>* values)
     });
     if (failure) return failure;
   }
+  for (const reports::DataType type : CollectionsOf(workload_.mix)) {
+    auto failure =
+        Retry(Request::kGet, reports::DataTypeName(type), kMaxAttempts,
+              [&] { return collections_.Read(type, reports::Phase::kFinal); });
+    if (failure) return failure;
+  }
   if (workload_.mix.transfer == 0) return std::nullopt;
   return Retry(Request::kTransaction, "", kMaxAttempts,
                [this] { return CommitFinalRead(ReadAccounts()); });
@@ -251,6 +290,12 @@ auto WorkloadClient::RewriteAll() -> std::optional<Failure> {
   for (const std::string& key : state_.registers) {
     if (workload_.mix.put == 0 || key[0] != 'k') continue;
     if (auto failure = RewriteRegister(key)) return failure;
+  }
+  for (const reports::DataType type : CollectionsOf(workload_.mix)) {
+    auto failure =
+        Retry(Request::kPut, reports::DataTypeName(type), kMaxAttempts,
+              [&] { return collections_.Write(type, reports::Phase::kFinal); });
+    if (failure) return failure;
   }
   // These appends are not recorded, because the final versions are fixed.
   StringSet lists = state_.lists;

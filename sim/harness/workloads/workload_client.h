@@ -18,6 +18,7 @@
 #include "absl/functional/function_ref.h"
 #include "engine/base/random.h"
 #include "sim/harness/deployment.h"
+#include "sim/harness/workloads/collection_client.h"
 #include "sim/harness/workloads/list_transaction.h"
 
 namespace wringer::sim {
@@ -79,6 +80,7 @@ class WorkloadClient {
   // Records a failure of the operation, and returns `status`.
   absl::Status Note(reports::OpIndex op, const absl::Status& status);
   ListTransaction NewTransaction();
+  void UseCollection(reports::DataType type);
   void UseLists();
   void Transfer();
   ListTransaction ReadAccounts();
@@ -90,6 +92,7 @@ class WorkloadClient {
   CallRecorder& calls_;
   Store& store_;
   WorkloadState& state_;
+  CollectionClient collections_;
   RandomStream random_;
   std::uint64_t progress_ = 0;
 };

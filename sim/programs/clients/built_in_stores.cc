@@ -73,9 +73,67 @@ class RedisStore final : public TcpStore {
     return true;
   }
 
+  absl::Status AddToSet(Slice key, std::int64_t element) override {
+    return Change("SADD", key, element).status();
+  }
+
+  absl::StatusOr<std::vector<std::int64_t>> ReadSet(Slice key) override {
+    return ReadNumbers({"SMEMBERS", std::string(key)});
+  }
+
+  absl::Status Increment(Slice key, std::int64_t delta) override {
+    return Change("INCRBY", key, delta).status();
+  }
+
+  absl::StatusOr<std::int64_t> ReadCounter(Slice key) override {
+    WR_ASSIGN_OR_RETURN(const std::string text, Get(key, /*local=*/false));
+    return text.empty() ? 0 : NumberOf(text);
+  }
+
+  // The log is a list, and an offset is an index in it.
+  absl::StatusOr<std::int64_t> AppendToLog(Slice key,
+                                           std::int64_t value) override {
+    WR_ASSIGN_OR_RETURN(const std::int64_t length, Change("RPUSH", key, value));
+    return length - 1;
+  }
+
+  absl::StatusOr<std::vector<LogRecord>> ReadLog(Slice key,
+                                                 std::int64_t from) override {
+    WR_ASSIGN_OR_RETURN(
+        const std::vector<std::int64_t> values,
+        ReadNumbers({"LRANGE", std::string(key), absl::StrCat(from), "-1"}));
+    std::vector<LogRecord> records;
+    for (const std::int64_t value : values) records.push_back({from++, value});
+    return records;
+  }
+
   NodeId server() const override { return NodeAt(redis_.server()); }
 
  private:
+  // No client writes -1, so the checks report a text that is not a number.
+  static std::int64_t NumberOf(Slice text) {
+    std::int64_t number = 0;
+    return absl::SimpleAtoi(text, &number) ? number : -1;
+  }
+
+  absl::StatusOr<std::int64_t> Change(const std::string& command, Slice key,
+                                      std::int64_t argument) {
+    WR_ASSIGN_OR_RETURN(
+        const guest::RedisReply reply,
+        redis_.Call({command, std::string(key), absl::StrCat(argument)}));
+    WR_RETURN_IF_ERROR(AwaitReplicas());
+    return NumberOf(reply.text);
+  }
+
+  absl::StatusOr<std::vector<std::int64_t>> ReadNumbers(
+      const std::vector<std::string>& command) {
+    WR_ASSIGN_OR_RETURN(const guest::RedisReply reply, redis_.Call(command));
+    std::vector<std::int64_t> numbers;
+    for (const guest::RedisReply& item : reply.items)
+      numbers.push_back(NumberOf(item.text));
+    return numbers;
+  }
+
   absl::StatusOr<bool> QueueIfEqual(const std::string& key, Slice expected,
                                     const std::string& value) {
     WR_RETURN_IF_ERROR(redis_.Call({"WATCH", key}).status());

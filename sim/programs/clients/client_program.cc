@@ -3,6 +3,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "reports/history/json_values.h"
 #include "reports/history/json_writer.h"
 #include "sim/guest/net/alarm.h"
 #include "sim/scenario/names.h"
@@ -19,6 +20,16 @@ std::string TextIn(const reports::Json& object, Slice name) {
   return member != nullptr && member->type == reports::Json::Type::kString
              ? member->text
              : "";
+}
+
+// Unset unless `list` is an array of integers.
+std::optional<std::vector<std::int64_t>> IntegersIn(const reports::Json& list) {
+  if (list.type != reports::Json::Type::kArray) return std::nullopt;
+  std::vector<std::int64_t> numbers;
+  for (const reports::Json& item : list.items) {
+    if (!item.GetInt(&numbers.emplace_back())) return std::nullopt;
+  }
+  return numbers;
 }
 
 }  // namespace
@@ -111,7 +122,10 @@ absl::StatusOr<reports::Json> ClientProgram::Ask(Fields request) {
   std::string line;
   reports::JsonWriter json(&line);
   json.Object();
-  for (const auto& [name, value] : request) json.Field(name, value);
+  for (const auto& field : request) {
+    std::visit([&](auto value) { json.Field(field.first, value); },
+               field.second);
+  }
   json.End();
   server_ = kNoNode;
   const absl::StatusOr<std::string> text = Exchange(line);
@@ -138,11 +152,23 @@ absl::StatusOr<std::string> ClientProgram::AskForValue(Fields request) {
   const reports::Json* const value = answer.Find("value");
   if (value == nullptr ||
       (value->type != Type::kString && value->type != Type::kNull)) {
-    return Mistake(absl::StrCat("answered \"", request.begin()->second,
-                                "\" without a \"value\" that is a string or "
-                                "null"));
+    return WrongValue(request, "a string or null");
   }
   return value->text;
+}
+
+absl::StatusOr<std::int64_t> ClientProgram::AskForInteger(Fields request) {
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const std::optional<std::int64_t> value =
+      reports::IntegerMember(answer, "value");
+  if (!value) return WrongValue(request, "an integer");
+  return *value;
+}
+
+absl::Status ClientProgram::WrongValue(Fields request, Slice form) {
+  return Mistake(absl::StrCat("answered \"",
+                              std::get<Slice>(request.begin()->second),
+                              "\" without a \"value\" that is ", form));
 }
 
 absl::Status ClientProgram::Prepare() {
@@ -186,6 +212,48 @@ absl::Status ClientProgram::Commit() {
   const absl::Status committed = Ask({{"op", "commit"}}).status();
   in_transaction_ = false;
   return committed;
+}
+
+absl::Status ClientProgram::AddToSet(Slice key, std::int64_t element) {
+  return Ask({{"op", "set-add"}, {"key", key}, {"value", element}}).status();
+}
+
+absl::StatusOr<std::vector<std::int64_t>> ClientProgram::ReadSet(Slice key) {
+  const Fields request = {{"op", "set-read"}, {"key", key}};
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const auto elements = IntegersIn(reports::Member(answer, "value"));
+  if (!elements) return WrongValue(request, "a list of integers");
+  return *elements;
+}
+
+absl::Status ClientProgram::Increment(Slice key, std::int64_t delta) {
+  return Ask({{"op", "counter-add"}, {"key", key}, {"value", delta}}).status();
+}
+
+absl::StatusOr<std::int64_t> ClientProgram::ReadCounter(Slice key) {
+  return AskForInteger({{"op", "counter-read"}, {"key", key}});
+}
+
+absl::StatusOr<std::int64_t> ClientProgram::AppendToLog(Slice key,
+                                                        std::int64_t value) {
+  return AskForInteger({{"op", "log-append"}, {"key", key}, {"value", value}});
+}
+
+absl::StatusOr<std::vector<LogRecord>> ClientProgram::ReadLog(
+    Slice key, std::int64_t from) {
+  constexpr Slice kForm = "a list of [offset, value], both integers";
+  const Fields request = {{"op", "log-read"}, {"key", key}, {"from", from}};
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const reports::Json& list = reports::Member(answer, "value");
+  if (list.type != reports::Json::Type::kArray)
+    return WrongValue(request, kForm);
+  std::vector<LogRecord> records;
+  for (const reports::Json& item : list.items) {
+    const auto pair = IntegersIn(item);
+    if (!pair || pair->size() != 2) return WrongValue(request, kForm);
+    records.push_back({pair->front(), pair->back()});
+  }
+  return records;
 }
 
 }  // namespace wringer::sim

@@ -11,6 +11,8 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "reports/history/json_reader.h"
 #include "sim/guest/guests.h"
@@ -42,14 +44,25 @@ class ClientProgram final : public Store {
   absl::Status Begin() override;
   absl::StatusOr<std::string> Append(Slice key, Slice text) override;
   absl::Status Commit() override;
+  absl::Status AddToSet(Slice key, std::int64_t element) override;
+  absl::StatusOr<std::vector<std::int64_t>> ReadSet(Slice key) override;
+  absl::Status Increment(Slice key, std::int64_t delta) override;
+  absl::StatusOr<std::int64_t> ReadCounter(Slice key) override;
+  absl::StatusOr<std::int64_t> AppendToLog(Slice key,
+                                           std::int64_t value) override;
+  absl::StatusOr<std::vector<LogRecord>> ReadLog(Slice key,
+                                                 std::int64_t from) override;
   NodeId server() const override { return server_; }
 
  private:
-  using Fields = std::initializer_list<std::pair<Slice, Slice>>;
+  using Fields = std::initializer_list<
+      std::pair<Slice, std::variant<Slice, std::int64_t>>>;
 
   // Returns the answer if its type is "ok".
   absl::StatusOr<reports::Json> Ask(Fields request);
   absl::StatusOr<std::string> AskForValue(Fields request);
+  absl::StatusOr<std::int64_t> AskForInteger(Fields request);
+  absl::Status WrongValue(Fields request, Slice form);
   absl::StatusOr<std::string> Exchange(const std::string& request);
   void Launch();
   void Restart();

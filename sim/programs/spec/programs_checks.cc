@@ -139,6 +139,15 @@ void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("workload.mix", "this client has no transactions",
                        "use get, put and cas");
   }
+  const MixSpec& mix = workload.mix;
+  if (mix.set + mix.counter + mix.log > 0 && !command &&
+      client->protocol != "redis") {
+    diagnostics->Error("workload.mix",
+                       absl::StrCat("the protocol \"", client->protocol,
+                                    "\" has no set, counter or log"),
+                       "remove them, or write a client of your own with "
+                       "protocol = \"command\"");
+  }
   const ReadLevelSpec::Kind read = workload.levels.read.kind;
   const bool has_local = command || client->protocol == "etcd";
   if (read != ReadLevelSpec::Kind::kStrong &&

@@ -40,6 +40,14 @@ const Table& StoreMixTable() {
            .Between(0, kMaxWeight),
        Value<Count32, &S::transfer>(
            "transfer", "transactions that move money, or add up all accounts")
+           .Between(0, kMaxWeight),
+       Value<Count32, &S::set>("set", "adds to one set, and reads of it")
+           .Between(0, kMaxWeight),
+       Value<Count32, &S::counter>("counter",
+                                   "increments of one counter, and reads of it")
+           .Between(0, kMaxWeight),
+       Value<Count32, &S::log>(
+           "log", "appends to one log, and reads of its new entries")
            .Between(0, kMaxWeight)});
   return kTable;
 }

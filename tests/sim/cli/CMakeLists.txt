@@ -53,6 +53,7 @@ foreach(
   program_verdict
   programs
   maelstrom
+  collections
   course
   query
   mutants

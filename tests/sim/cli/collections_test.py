@@ -1,0 +1,93 @@
+"""The set, counter and log workloads of `system = "programs"`, each against a correct and a broken server.
+
+    collections_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import sys
+import unittest
+
+import house
+
+REDIS = "sim/programs/gallery/redis-power-loss.toml"
+VIOLATIONS = {"set": "safety/lost-ack", "counter": "safety/wrong-sum", "log": "safety/"}
+CHECKS = {"set": "✓ final sets", "counter": "✓ final sums", "log": "✓ logs and offsets"}
+# The server keeps a list for each key. The client computes the three data types from it.
+SERVER = """import json, socket, sys
+lists, reads = {}, 0
+listener = socket.create_server(("0.0.0.0", 7000))
+while True:
+    with listener.accept()[0] as link, link.makefile("rw") as file:
+        op = json.loads(file.readline())
+        values = lists.setdefault(op["key"], [])
+        if "value" in op:
+            values.append(op["value"])
+        stale = sys.argv[1] == "stale" and "value" not in op and 5 < len(values) < 20
+        print(json.dumps(values[:-1] if stale else values), file=file)
+"""
+CLIENT = """import json, socket, sys
+for line in sys.stdin:
+    op, value = json.loads(line), None
+    if op["op"] != "prepare":
+        with socket.create_connection(("n1", 7000)) as link, link.makefile("rw") as file:
+            print(json.dumps(op), file=file, flush=True)
+            values = json.loads(file.readline())
+        value = {"set-read": values, "counter-read": sum(values), "log-append": len(values) - 1,
+                 "log-read": list(enumerate(values))[op.get("from", 0):]}.get(op["op"])
+    print(json.dumps({"type": "ok", "value": "x" if sys.argv[1] == "malformed" else value}), flush=True)
+"""
+SCENARIO = """format = 1
+system = "programs"
+name = "lists"
+seed = 1
+variant = "correct"
+run = {{ length = "1s", settle = "1s" }}
+workload = {{ clients = 1, pace = "closed 20ms" }}
+
+[[guests]]
+nodes = ["n1"]
+folders = ["{folder}"]
+run = "exec python3 -S {folder}/server.py {{variant}}"
+ready = {{ port = 7000 }}
+
+[client]
+protocol = "command"
+run = "exec python3 -S {folder}/client.py {{variant}}"
+"""
+
+
+class Collections(house.InScratch):
+    def call(self, code, *words):
+        done = house.wringer(*words, "--out", self.results)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return " ".join((done.stdout + done.stderr).split())
+
+    def run_with(self, code, scenario, kind, *more):
+        return self.call(code, "run", scenario, "--no-keep", "--no-expect", "--cause-runs", "0",
+                         "--set", f"workload.mix={{ get = 0, put = 0, {kind} = 1 }}", *more)
+
+    def test_redis_loses_writes_unless_it_syncs_each(self):
+        history = self.path("history.jsonl")
+        for kind, violation in VIOLATIONS.items():
+            with self.subTest(kind):
+                self.assertIn(CHECKS[kind], self.run_with(0, REDIS, kind, "--set", "variant=always", "--history", history))
+                self.assertIn(CHECKS[kind], self.call(0, "check", history))
+                self.assertIn("FAIL " + violation, self.run_with(1, REDIS, kind, "--history", history))
+                self.call(1, "check", history)
+
+    def test_the_command_protocol(self):
+        self.write("server.py", SERVER)
+        self.write("client.py", CLIENT)
+        scenario = self.write("lists.toml", SCENARIO.format(folder=self.folder))
+        for kind, check in CHECKS.items():
+            with self.subTest(kind):
+                self.assertIn(check, self.run_with(0, scenario, kind))
+                self.assertIn("safety/stale-read", self.run_with(1, scenario, kind, "--set", "variant=stale"))
+                self.run_with(0, scenario, kind, "--set", "variant=stale", "--set", "expect.consistency=eventual")
+                self.assertIn(f'answered "{kind}-read" without a "value" that is',
+                              self.run_with(2, scenario, kind, "--set", "variant=malformed"))
+
+    def test_a_protocol_without_collections_is_refused(self):
+        self.assertIn('protocol = "command"', self.run_with(2, REDIS, "set", "--set", "client.protocol=etcd"))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv))
