@@ -13,7 +13,7 @@
 #include "absl/strings/strip.h"
 #include "engine/base/counted.h"
 #include "reports/report/figures.h"
-#include "sim/explain/why_unserved.h"
+#include "sim/explain/explainer.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
@@ -36,8 +36,8 @@ constexpr std::size_t kKeysShown = 8;
 std::string NameOf(const Stream& stream, bool exact) {
   constexpr const char* kExact[] = {"put", "delete", "compare-and-set",
                                     "get", "scan",   "transaction"};
-  constexpr const char* kLoose[] = {"writes", "writes", "writes",
-                                    "reads",  "scans",  "transactions"};
+  constexpr const char* kLoose[] = {"writes", "deletes", "compare-and-sets",
+                                    "reads",  "scans",   "transactions"};
   return absl::StrCat(
       (exact ? kExact : kLoose)[std::size_t(stream.request)],
       stream.group == 0 ? "" : absl::StrCat(" of group ", stream.group));
@@ -97,8 +97,9 @@ std::string CauseText(const JudgedRun& run, const Outage& outage) {
         stream.spanning != spanning) {
       continue;
     }
-    return absl::StrCat(": ", WhyUnserved(run.scenario, run.result, streams,
-                                          stream, outage.time)
+    return absl::StrCat(": ", ExplainerOf(run.scenario)
+                                  .WhyUnserved(run.scenario, run.result,
+                                               streams, stream, outage.time)
                                   .text);
   }
   return "";
@@ -186,7 +187,8 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
   const UnreadyNode& first = facts.unready[result.evidence];
   std::vector<NodeId> others;
   for (const UnreadyNode& one : facts.unready) {
-    if (one.late == first.late && one.node != first.node) {
+    if (one.late == first.late && one.node != first.node &&
+        !absl::c_linear_search(others, one.node)) {
       others.push_back(one.node);
     }
   }
@@ -199,10 +201,11 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
         " after the faults were healed, but the recovery time is ",
         ShortDuration(facts.recovery_time), AllowanceText(facts, first.waited));
   }
-  return absl::StrCat(NodeName(first.node), also, " ", first.why, ", ",
-                      ShortDuration(first.waited),
-                      " after the faults were healed",
-                      result.waiver ? "; allowed by expect.nodes_recover" : "");
+  return absl::StrCat(
+      first.node == kNoNode ? "the system" : NodeName(first.node), also, " ",
+      first.why, ", ", ShortDuration(first.waited),
+      " after the faults were healed",
+      result.waiver ? "; allowed by expect.nodes_recover" : "");
 }
 
 std::string UnansweredText(const JudgedRun& run, const Unanswered& one) {
@@ -465,7 +468,8 @@ void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
   if (worst == nullptr) return;
   const Interval time = worst->service.longest_wait();
   const Reason why =
-      WhyUnserved(run.scenario, run.result, streams, *worst, time);
+      ExplainerOf(run.scenario)
+          .WhyUnserved(run.scenario, run.result, streams, *worst, time);
   lines->push_back(
       {time.length() >= kLongOutage ? LineSign::kWarning : LineSign::kNeutral,
        "longest outage",

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/marks.h"
 #include "reports/report/figures.h"
+#include "sim/explain/explainer.h"
 #include "sim/explain/liveness_words.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/service_level_words.h"
@@ -63,7 +64,14 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
       return Undecided(
           "planted", UnreachedText(run.result.mutants[result.evidence].first));
     default:
-      return Undecided("checks", "none of them had anything to check");
+      return Undecided("checks",
+                       absl::c_any_of(run.result.invariants,
+                                      [](const Invariant& one) {
+                                        return one.rule == Rule::kAlways &&
+                                               one.held > 0;
+                                      })
+                           ? "no assertion was checked after the first fault"
+                           : "none of them had anything to check");
   }
 }
 
@@ -101,7 +109,7 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
       if (IsOfCheck(result)) return std::nullopt;
       return VerdictLine{
           violated && !result.waiver ? LineSign::kViolated : LineSign::kNeutral,
-          "conflicts", ConflictsText(*run.result.conflicts),
+          "conflicts", ExplainerOf(run.scenario).Describe(run, result),
           violated && !result.waiver ? "SAFETY" : ""};
     case RuleKind::kOracle: {
       if (!violated) return std::nullopt;

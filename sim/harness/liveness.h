@@ -61,6 +61,7 @@ class Liveness {
   void NoteUnreadyNodes();
   void NoteUnservedStreams();
   bool LastedToTheEnd(const reports::Interval& time) const;
+  void FindOutagesOf(const Stream& stream, const StreamCalls& calls);
   void FindOutages();
   void FindSuspects();
 
@@ -78,6 +79,11 @@ class Liveness {
   Nanos stage_began_ = 0;
   Nanos next_stage_look_ = 0;
   std::vector<Nanos> gave_up_;  // when stages ended at their time limit
+  struct Readiness {
+    bool ready = false;
+    std::size_t relapses = 0;  // since the harness last restarted a node
+  };
+  std::map<NodeId, Readiness> readiness_;
   std::map<NodeId, UnreadyNode> unready_;  // as last seen unready
   std::vector<Outage> suspects_;
 };

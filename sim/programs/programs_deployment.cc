@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/guest/deployment/guest_deployment.h"
+#include "sim/guest/python_client.h"
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/harness/workloads/store_workload.h"
 #include "sim/programs/clients/built_in_stores.h"
@@ -108,6 +109,7 @@ guest::GuestOptions ProgramsDeployment::OptionsForGuests() const {
   for (const GuestSpec& row : spec_.guests) show(row.folders);
   if (spec_.client) show(spec_.client->folders);
   options.host_folders.assign(folders.begin(), folders.end());
+  options.files[guest::kPythonClientName] = guest::kPythonClientText;
   for (const FileSpec& file : spec_.files) options.files[file.name] = file.text;
   return options;
 }
@@ -164,7 +166,8 @@ std::string ProgramsDeployment::StartGroups() {
                                             row.ready.port, " (ready.port)")
                              : absl::StrCat(" has not printed \"",
                                             row.ready.says, "\" (ready.says)"),
-          kStepLimitText, ". Its last lines:", output(node).Tail());
+          kStepLimitText, ". Its last lines:", output(node).Tail(),
+          guests().ExplainFailedStart(node));
     }
   }
   return "";
@@ -198,10 +201,14 @@ absl::Status ProgramsDeployment::Boot() {
   if (const std::optional<Halt>& exit = last_exit()) {
     problem = absl::StrCat(NodeName(exit->node), " did not start: ",
                            exit->why.substr(0, exit->why.find(" after: ")),
-                           ". Its last lines:", output(exit->node).Tail());
+                           ". Its last lines:", output(exit->node).Tail(),
+                           guests().ExplainFailedStart(exit->node));
   }
   if (!problem.empty() && !loop().over()) {
     return absl::FailedPreconditionError(problem);
+  }
+  for (const NodeId node : Replicas()) {
+    if (spec_.sync_before_load) guests().SyncDisk(node);
   }
   return *status();
 }

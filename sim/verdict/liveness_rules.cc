@@ -152,6 +152,7 @@ class LivenessRules {
         absl::c_any_of(result_.ledger.entries(),
                        [](const LedgerEntry& entry) { return entry.fired; });
     if (!outage.remains_without.empty()) return Rule::kAvailable;
+    if (outage.kind != Outage::Kind::kDown) return Rule::kCarriesLoad;
     if (outage.open && (disturbed || outage.waiver)) return Rule::kCarriesLoad;
     return outage.follows_fault && !outage.waiver ? Rule::kRecoversInTime
                                                   : Rule::kAvailable;
@@ -199,6 +200,8 @@ class LivenessRules {
         !absl::c_linear_search(entry.nodes, halt.node)) {
       return false;
     }
+    const bool active = entry.ended_at < 0 || entry.ended_at >= halt.at;
+    if (!active && entry.verdict() != FaultVerdict::kEffective) return false;
     const FaultKind kind = entry.fault.kind;
     if (InfoOf(kind).breaks == FaultClass::kPowerLoss) {
       return !TraitsOf(scenario_).syncs_before_ack ||
@@ -233,7 +236,6 @@ class LivenessRules {
   // Why no background work need end.
   std::optional<Waiver> WorkWaiver() const {
     if (result_.stuck_waived) return StuckWaiver();
-    if (result_.term_reused) return Waiver::kSilentLoss;
     const auto dead = absl::c_find_if(facts_.unanswered, ShowsDeath);
     if (dead == facts_.unanswered.end()) return std::nullopt;
     return dead->waived->waiver;

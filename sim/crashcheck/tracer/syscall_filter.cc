@@ -113,6 +113,7 @@ class FilterWriter {
     for (const int call : {SYS_sendto, SYS_sendmsg, SYS_sendmmsg, SYS_kill}) {
       Trace(call, kSendingCall);
     }
+    Trace(SYS_socketpair, 0);
     constexpr std::uint32_t kCreates = O_CREAT | O_TRUNC;
 #ifdef SYS_open
     TraceIfAnyBit(SYS_open, 1, kCreates | (O_TMPFILE & ~O_DIRECTORY));
@@ -183,12 +184,13 @@ std::vector<sock_filter> MakeFilterOfCalls(const std::vector<int>& calls) {
   return FilterWriter().Write(calls);
 }
 
-bool StartTracing(pid_t process) {
+bool StartTracing(pid_t process, bool stop_at_exit) {
   constexpr long kFollow = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP |
                            PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
                            PTRACE_O_TRACECLONE | PTRACE_O_TRACEEXEC |
                            PTRACE_O_EXITKILL;
-  return ::ptrace(PTRACE_SEIZE, process, nullptr, kFollow) == 0;
+  const long options = kFollow | (stop_at_exit ? PTRACE_O_TRACEEXIT : 0);
+  return ::ptrace(PTRACE_SEIZE, process, nullptr, options) == 0;
 }
 
 void ResumeThread(pid_t thread, int status) {

@@ -73,13 +73,13 @@ class CallRecorder {
  private:
   void End(reports::OpIndex op, NodeId server, reports::Outcome outcome);
   reports::Tag NextId() const { return history_->call_count() + 1; }
-  reports::Moment Now() const {
-    return {world_->events_run(), world_->scenario_now()};
-  }
+  // A call that follows a return in the same event must be ordered after it.
+  reports::Moment Now() { return {++last_seq_, world_->scenario_now()}; }
 
   const World* const world_;
   reports::History* const history_;
   std::function<void(NodeId)> on_write_acked_;
+  std::uint64_t last_seq_ = 0;
 };
 
 }  // namespace wringer::sim

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
@@ -14,7 +15,7 @@ using reports::OpKind;
 constexpr Nanos kRetryPause = 100 * kMillisecond;
 // With long timeouts, a request gets fewer attempts.
 constexpr Nanos kMaxRetryTime = 60 * kSecond;
-constexpr std::uint64_t kWriteOnceEvery = 4;
+constexpr std::uint64_t kKeptPutEvery = 4;
 constexpr std::int64_t kFirstBalance = 100;
 constexpr char kPingKey[] = "ready";
 
@@ -115,8 +116,8 @@ std::string WorkloadClient::NextRegister(bool blind_write) {
     const bool fresh = blind_write || random_.Below(2) == 0;
     return absl::StrCat(fresh ? "f" : "k", number);
   }
-  if (blind_write && ++state_.puts % kWriteOnceEvery == 0) {
-    return absl::StrCat("w", state_.puts / kWriteOnceEvery);
+  if (blind_write && ++state_.puts % kKeptPutEvery == 0) {
+    return absl::StrCat("w", state_.puts / kKeptPutEvery * 2 / 3);
   }
   return absl::StrCat("k", number);
 }
@@ -225,6 +226,38 @@ auto WorkloadClient::Ping(Request request, int attempts)
     return request == Request::kGet ? PingRead(workload_.mix, &store_)
                                     : store_.Put(kPingKey, "1");
   });
+}
+
+absl::Status WorkloadClient::ReadUnrecorded(Request request,
+                                            const std::string& key) {
+  ++progress_;
+  if (request != Request::kTransaction) return store_.Get(key, false).status();
+  WR_RETURN_IF_ERROR(store_.Begin());
+  for (std::uint32_t i = 0; i < (key.empty() ? workload_.accounts : 1); ++i) {
+    WR_RETURN_IF_ERROR(
+        store_.Get(key.empty() ? Account(i) : key, false).status());
+  }
+  return store_.Commit();
+}
+
+NodeSample WorkloadClient::Sample(const NodeSample& kind, int calls,
+                                  Nanos pause) {
+  const World& world = parts_.testbed->world;
+  const Nanos end = world.now() + kMaxRetryTime;
+  NodeSample sample{kind.node, kind.request, kind.key};
+  std::vector<Nanos> latencies;
+  for (int i = 0; i < calls && world.now() < end; ++i) {
+    const Nanos began = world.now();
+    ++sample.calls.all;
+    const bool ok = kind.key ? ReadUnrecorded(kind.request, *kind.key).ok()
+                             : !Ping(kind.request, 1);
+    if (ok) latencies.push_back(world.now() - began);
+    if (pause > 0) parts_.runtime->Sleep(pause);
+  }
+  sample.calls.ok = latencies.size();
+  std::ranges::sort(latencies);
+  if (!latencies.empty()) sample.latency = latencies[latencies.size() / 2];
+  return sample;
 }
 
 auto WorkloadClient::WriteOnce(const std::string& key, int attempts)

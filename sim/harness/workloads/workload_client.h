@@ -6,7 +6,8 @@
 // of registers:
 //
 //   k3    the keys of the load, which clients contend for
-//   w17   written once: every fourth put of the load goes to a new such key
+//   w17   written once or twice, and then left alone: every fourth put of the
+//         load goes to such a key. The second write shows a rollback
 //   f3    a fresh copy of the key space, which takes all puts after the load
 #ifndef WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
 #define WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
@@ -57,8 +58,13 @@ class WorkloadClient {
   // Waits as workload.pace says, and makes one operation of workload.mix.
   void CallNext();
 
-  // ---- these retry each request, and return the first that never succeeds
-  // ---- Reads or writes a key that the workload does not use. Records nothing.
+  // Makes the request of `kind` `calls` times, for at most 60 s. Records
+  // nothing.
+  NodeSample Sample(const NodeSample& kind, int calls, Nanos pause);
+
+  // The next four retry each request, and return the first that never succeeds.
+  //
+  // Reads or writes a key that the workload does not use. Records nothing.
   std::optional<Failure> Ping(Request request, int attempts);
   // Writes a register that nobody else writes.
   std::optional<Failure> WriteOnce(const std::string& key, int attempts);
@@ -73,6 +79,7 @@ class WorkloadClient {
  private:
   std::optional<Failure> Retry(Request request, Slice key, int attempts,
                                absl::FunctionRef<absl::Status()> send);
+  absl::Status ReadUnrecorded(Request request, const std::string& key);
   std::string NextRegister(bool blind_write);
   absl::StatusOr<std::string> Get(const std::string& key, bool local);
   absl::Status Put(const std::string& key);

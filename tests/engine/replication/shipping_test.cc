@@ -102,15 +102,42 @@ TEST_F(ShippingTest, AFollowerThatLacksAcknowledgedEntriesHasLostThem) {
   EXPECT_EQ(shipping_.next, Index(1));
 }
 
-TEST_F(ShippingTest, WithoutAnswersSendingRestartsAfterTheDurableEntries) {
+TEST_F(ShippingTest, EntriesAreSentAgainOnlyAfterARejection) {
+  const LogView log = LogOf(9);
+  shipping_.OnAccepted(Index(3), Index(3));
+  EXPECT_EQ(Ship(log), Ends({6, 9}));
+  for (int i = 0; i < 100; ++i) {
+    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+    ASSERT_EQ(Ship(log), Ends());
+  }
+  EXPECT_EQ(Ship(log, /*probe=*/true), Ends({9}));  // without entries
+  EXPECT_TRUE(shipping_.OnRejected(Index(9), {Term(1), Index(3)}, log));
+  EXPECT_EQ(Ship(log), Ends({6}));
+}
+
+TEST_F(ShippingTest, HeartbeatsRevealALostProbe) {
+  const LogView log = LogOf(9);
+  shipping_.next = Index(4);
+  EXPECT_EQ(Ship(log), Ends({6}));
+  shipping_.OnAccepted(Index(2), Index(2));  // a late acknowledgement
+  EXPECT_EQ(shipping_.next, Index(7));
+  EXPECT_TRUE(shipping_.OnRejected(Index(6), {Term(1), Index(3)}, log));
+  EXPECT_EQ(Ship(log), Ends({6}));
+}
+
+TEST_F(ShippingTest, ARelayedFollowerIsProbedAfterATimeout) {
+  shipping_.relayed = true;
   const LogView log = LogOf(9);
   shipping_.OnAccepted(Index(3), Index(3));
   EXPECT_EQ(Ship(log), Ends({6, 9}));
   // There was progress since the last heartbeat.
   shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
   EXPECT_EQ(Ship(log), Ends());
-  shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
-  EXPECT_EQ(shipping_.next, Index(4));
+  for (int i = 0; i < 2; ++i)
+    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+  EXPECT_TRUE(shipping_.probing);
+  EXPECT_EQ(Ship(log, /*probe=*/true), Ends({9}));  // without entries
+  EXPECT_TRUE(shipping_.OnRejected(Index(9), {Term(1), Index(3)}, log));
   EXPECT_EQ(Ship(log), Ends({6}));
   EXPECT_TRUE(ready_.snapshot_reads.empty());
 }
@@ -162,7 +189,7 @@ TEST_F(ShippingTest, ASnapshotInManyPartsSurvivesLosses) {
 }
 
 // The delay has grown while a follower was away. Its first prompt answer
-// resets it, so the next loss costs only two heartbeats.
+// resets it, so the next loss costs only three heartbeats.
 TEST_F(ShippingTest, APromptAnswerEndsTheBackoff) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
   shipping_.snapshot_at = {Term(1), Index(9)};
@@ -174,7 +201,7 @@ TEST_F(ShippingTest, APromptAnswerEndsTheBackoff) {
   // Answers a message that was sent once.
   shipping_.ContinueSnapshot(kPeer, 128, 64, ready_);
   const std::size_t asked = ready_.snapshot_reads.size();
-  for (int i = 0; i < 2; ++i) {
+  for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(ready_.snapshot_reads.size(), asked);
     SnapshotHeartbeat();
   }
@@ -199,8 +226,7 @@ TEST_F(ShippingTest, ASnapshotContinuesAfterTheStoredPart) {
   shipping_.snapshot_at = {Term(1), Index(7)};
   shipping_.ContinueSnapshot(kPeer, 64, 64, ready_);
   EXPECT_FALSE(shipping_.OnRejected(Index(2), {}, LogOf(9)));
-  SnapshotHeartbeat();
-  SnapshotHeartbeat();
+  for (int i = 0; i < 3; ++i) SnapshotHeartbeat();
   ASSERT_EQ(ready_.snapshot_reads.size(), 3u);
   EXPECT_EQ(ready_.snapshot_reads.back().offset, 64u);
   // Repeated answers and old ones.
@@ -211,7 +237,7 @@ TEST_F(ShippingTest, ASnapshotContinuesAfterTheStoredPart) {
   ASSERT_EQ(ready_.snapshot_reads.size(), 4u);
   // A follower that has lost its part of the snapshot reports that when the
   // part is sent again.
-  for (int i = 0; i < 4; ++i) {
+  for (int i = 0; i < 6; ++i) {
     SnapshotHeartbeat();
   }
   const std::size_t reads = ready_.snapshot_reads.size();

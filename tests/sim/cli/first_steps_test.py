@@ -35,6 +35,11 @@ class FirstSteps(InScratch):
         self.call(0, "init", "programs", "-o", "redis.toml")
         self.call(0, "scenario", "check", "redis.toml")
 
+    def test_init_starts_from_a_supported_system(self):
+        self.call(0, "init", "mongodb", "-o", "mine.toml")
+        self.call(0, "scenario", "check", "mine.toml")
+        self.assertIn("mongodb", self.call(2, "init", "mongo"))
+
     def test_the_gallery_is_inside_the_program(self):
         path = "scenarios/gallery/async-failover.toml"
         self.assertIn("init gallery", self.call(2, path))
@@ -75,6 +80,9 @@ class FirstSteps(InScratch):
     def test_help_begins_with_init_and_ends_with_the_maintainers(self):
         commands = re.findall(r"(?m)^  ([a-z]+)  ", self.call(0, "--help"))
         self.assertEqual((commands[0], commands[-1]), ("init", "score"))
+
+    def test_no_arguments_print_the_help(self):
+        self.assertEqual(self.call(0), self.call(0, "--help"))
 
     def test_internal_detail_needs_v(self):
         for words in ["run", self.tiny], ["sweep", self.tiny, "--seeds", "1"]:

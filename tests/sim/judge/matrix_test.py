@@ -20,6 +20,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 CORRECT = {
     "sound": "has no bug",
     "leader-only": "followers always refuse, and clients move on",
+    "noisy": "refuses every third write, with or without faults",
+    "collects-garbage": "refuses everything for 0.8 of every 3 seconds, with or without faults",
 }
 # Each bug begins when the servers restart.
 BROKEN = {
@@ -27,6 +29,8 @@ BROKEN = {
     "loses-tail": "loses the last eight writes",
     "most-writes-fail": "refuses 99 % of the writes",
     "some-writes-fail": "refuses every third write",
+    "few-writes-fail": "refuses every seventh write",
+    "rolls-back": "restores the first value of each key",
     "reads-fail": "refuses all reads",
     "slow": "takes 300 ms for each request",
     "stalls": "stalls for 2.4 of every 3 seconds",
@@ -36,6 +40,9 @@ BROKEN = {
     "old-keys-frozen": "refuses writes to existing keys",
     "old-keys-ignored": "acknowledges writes to existing keys without making them",
     "followers-hang": "two of three nodes never respond again",
+    "follower-flaky": "one node refuses every second request",
+    "follower-lacks-keys": "one node refuses to read the keys of the load",
+    "follower-slow": "one node takes 300 ms for each request",
     "follower-refuses": "one node refuses everything",
     "follower-is-empty": "one node responds that no key has a value",
     "follower-drops-writes": "one node acknowledges writes without forwarding them",
@@ -123,6 +130,16 @@ def judge(program, system, cell):
     return f"{'ok   ' if right else 'WRONG'} {system}, {', '.join(cell)}: {result}", right
 
 
+def notices_nondeterminism(broken_store):
+    """A sweep replays some passing seeds, so code that calls rand() must not pass."""
+    with tempfile.TemporaryDirectory() as directory:
+        done = subprocess.run([broken_store, "sweep", "--swarm", "--seeds", "1..4"], check=False, cwd=directory,
+                              capture_output=True, text=True, env=dict(os.environ, BUG="uses-rand"))
+    right = done.returncode != 0 and "determin" in done.stdout + done.stderr
+    print("ok    library, uses-rand" if right else f"WRONG library, uses-rand: {done.stdout}{done.stderr}")
+    return right
+
+
 def main(wringer, broken_store, system, *flags):
     program = broken_store if system == "library" else wringer
     everything = "--all" in flags
@@ -132,6 +149,8 @@ def main(wringer, broken_store, system, *flags):
             print(line, flush=True)
             wrong += not right
     print(f"{system}: {count - wrong} of {count} cells have the right verdict")
+    if system == "library":
+        wrong += not notices_nondeterminism(broken_store)
     return 1 if wrong else 0
 
 

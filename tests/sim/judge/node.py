@@ -34,7 +34,7 @@ def main(bug):
         if request["type"] == "init":
             store, response = Store(bug, request["node_id"]), {"type": "init_ok"}
         else:
-            response = serve(store.execute if store.node == "n1" else lambda _, value: store.intercept(value), request)
+            response = serve(store.execute if store.node == "n1" else store.intercept, request)
         if response is None:
             send(message["src"], "n1", request)
         else:

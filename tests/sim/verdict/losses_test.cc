@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "sim/kv/scenario/kv_spec.h"
+#include "sim/kv/verdict/lost_writes.h"
 
 namespace wringer::sim {
 namespace {
@@ -25,7 +26,7 @@ TEST(CorrectByConflicts, NothingIsLostIfEveryValueIsKnownAtTheEnd) {
   EXPECT_EQ(checks[1].status, CheckStatus::kHolds);
   EXPECT_EQ(checks[1].violations, 0u);
   EXPECT_TRUE(checks[1].findings.empty());
-  EXPECT_EQ(checks[1].summary, "9 acknowledged");
+  EXPECT_EQ(checks[1].summary, "9 of 9 acknowledged writes verified");
 }
 
 TEST(CorrectByConflicts, CountsTheWritesThatGaveWay) {
