@@ -187,7 +187,7 @@ CheckResult CheckFreshReads(const CallsOfType& calls, Collection model) {
   const auto history =
       ImportCalls(JepsenHistory(calls), EdnDialect::kJson, EventOrder::kLines);
   if (!history.ok()) return NotImported("workload", history.status());
-  auto result = CheckCollection(*history, model);
+  auto result = CheckCollection(*history, model, /*initial=*/0);
   if (!result.ok()) return NotImported("workload", result.status());
   result->name =
       absl::StrCat("fresh reads of the ", DataTypeName(calls.type()));

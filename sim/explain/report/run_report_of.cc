@@ -290,7 +290,7 @@ std::vector<std::int64_t> PaceOf(const PrintedRun& run, Nanos bucket) {
 // Where the sequence diagram ends if no message proves a violation.
 std::optional<Nanos> EndOfSequence(const PrintedRun& run) {
   if (!run.result.halts.empty()) return run.result.halts[0].at;
-  if (run.verdict.recovery == sim::Recovery::kFailed) return kNever;
+  if (run.verdict.recovery == sim::Recovery::kFailed) return sim::kNever;
   return std::nullopt;
 }
 
