@@ -213,6 +213,13 @@ class MaelstromSystem final : public GuestSystem {
     return kTable;
   }
 
+  // Students' solutions often have election timeouts of several seconds.
+  void SetDefaults(const settings::DocValue& document,
+                   Scenario* scenario) const override {
+    GuestSystem::SetDefaults(document, scenario);
+    if (!IsWritten(document, "run.settle")) scenario->run.settle = 30 * kSecond;
+  }
+
   std::vector<CrossCheck> Checks() const override {
     std::vector<CrossCheck> checks = BlackBoxSystem::Checks();
     checks.push_back({CheckExercise, {"maelstrom", "workload"}});

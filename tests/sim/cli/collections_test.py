@@ -61,16 +61,18 @@ class Collections(house.InScratch):
         return " ".join((done.stdout + done.stderr).split())
 
     def run_with(self, code, scenario, kind, *more):
-        return self.call(code, "run", scenario, "--no-keep", "--no-expect", "--cause-runs", "0",
-                         "--set", f"workload.mix={{ get = 0, put = 0, {kind} = 1 }}", *more)
+        return self.call(code, "run", scenario, "--no-keep", "--cause-runs", "0",
+                         "--set", "workload.mix.get=0", "--set", "workload.mix.put=0",
+                         "--set", f"workload.mix.{kind}=1", *more)
 
     def test_redis_loses_writes_unless_it_syncs_each(self):
         history = self.path("history.jsonl")
         for kind, violation in VIOLATIONS.items():
             with self.subTest(kind):
-                self.assertIn(CHECKS[kind], self.run_with(0, REDIS, kind, "--set", "variant=always", "--history", history))
+                self.assertIn(CHECKS[kind], self.run_with(0, REDIS, kind, "--no-expect", "--set", "variant=always",
+                                                          "--history", history))
                 self.assertIn(CHECKS[kind], self.call(0, "check", history))
-                self.assertIn("FAIL " + violation, self.run_with(1, REDIS, kind, "--history", history))
+                self.assertIn("FAIL " + violation, self.run_with(1, REDIS, kind, "--no-expect", "--history", history))
                 self.call(1, "check", history)
 
     def test_the_command_protocol(self):
