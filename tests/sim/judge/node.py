@@ -14,7 +14,7 @@ def send(src, dest, body):
 
 def serve(ask, request):
     """Returns the response, or None if `ask(key, value)` leaves the request to n1."""
-    key, kind = str(request["key"]), request["type"]
+    key, kind = f"k{request['key']}", request["type"]
     result = ask(key, str(request["value"]) if kind == "write" else "")
     if kind == "cas" and result == str(request["from"]):
         result = ask(key, str(request["to"]))
