@@ -17,7 +17,6 @@ using enum ScriptKind;
 // The values that one transaction writes are id * 100 + 0, 1, 2 ...
 constexpr std::uint64_t kValuesPerTxn = 100;
 constexpr std::uint64_t kWriteOnceEvery = 4;
-// The key of such a write is this number plus the id of its operation.
 constexpr std::uint64_t kFirstWriteOnceKey = 1'000'000;
 // A slow load would need too long to show that the nodes have recovered.
 constexpr Nanos kMaxGapAfterLoad = 200 * kMillisecond;
@@ -105,7 +104,8 @@ std::uint64_t LoadGenerator::NextKey(ScriptKind kind) {
   // A compare-and-set destroys no evidence, because it shows the old value.
   if (after_load_) return kind == kPut || count_ % 2 == 0 ? keys + key : key;
   const bool once = kind == kPut && (writes_ + 1) % kWriteOnceEvery == 0;
-  return once ? kFirstWriteOnceKey + count_ : key;
+  // Every other such key gets a second write, which shows a rollback.
+  return once ? kFirstWriteOnceKey + writes_ / kWriteOnceEvery * 2 / 3 : key;
 }
 
 std::optional<ScriptedOp> LoadGenerator::Next() {

@@ -37,8 +37,8 @@ reports::ExchangeKind ExchangeKindOf(Workload workload, ScriptKind kind);
 // Generates the operations of the load, and those that follow run.length.
 //
 // A lost write must stay visible until the final reads. So every fourth write
-// of a register goes to a key that is written only once, and no write after the
-// load goes to a register of the load.
+// of a register goes to a key that is written at most twice, and no write after
+// the load goes to a register of the load.
 class LoadGenerator {
  public:
   // `scenario` must outlive this object.

@@ -131,10 +131,9 @@ TEST(MaelstromRequests, EvidenceOfALostWriteSurvivesUntilTheFinalReads) {
         }
       }
     }
-    int written_once = 0;
-    for (const auto& [key, writes] : writes_of_load)
-      written_once += writes == 1;
-    EXPECT_GT(written_once, 50);
+    int left_alone = 0;
+    for (const auto& [key, writes] : writes_of_load) left_alone += writes <= 2;
+    EXPECT_GT(left_alone, 30);
   }
 }
 
