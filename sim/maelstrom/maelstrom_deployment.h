@@ -8,16 +8,13 @@
 #include <vector>
 
 #include "sim/harness/deployment.h"
-#include "sim/maelstrom/checks/checks.h"
-#include "sim/maelstrom/protocol/transcript.h"
 
 namespace wringer::sim::maelstrom {
 
 // The content of GuestRunResult::own.
 struct ExerciseResult {
-  Transcript transcript;
   std::vector<ScriptedOp> script;
-  Judgement judgement;
+  bool exited = false;  // a program has ended by itself
 };
 const ExerciseResult& ExerciseResultOf(const RunResult& result);
 

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
+#include "reports/history/exchanges.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/inspector.h"
@@ -155,6 +156,12 @@ LoadCounts CountLoad(const RunResult& result) {
     LoadCount& kind = txn.ReadsOnly() ? counts.reads : counts.writes;
     ++kind.asked;
     if (txn.outcome == reports::Outcome::kOk) ++kind.ok;
+  }
+  for (const reports::Exchange& call : result.history.exchanges()) {
+    if (call.phase != reports::Phase::kLoad) continue;
+    LoadCount& kind = call.ReadsOnly() ? counts.reads : counts.writes;
+    ++kind.asked;
+    kind.ok += reports::WasServed(result.history, call);
   }
   return counts;
 }

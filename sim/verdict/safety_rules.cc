@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "reports/check/check_history.h"
+#include "reports/exchanges/check_exchanges.h"
 #include "reports/transactions/transactions.h"
 #include "sim/harness/system/system.h"
 #include "sim/verdict/evidence.h"
@@ -225,7 +226,8 @@ class SafetyRules {
     reports::AddTransactionChecks(result_.history, level, &checks);
     inspector_.AddChecks(scenario_, result_,
                          level == reports::TxnLevel::kStrict, &checks);
-    SystemOf(scenario_).AddOwnChecks(result_, &checks);
+    absl::c_move(reports::CheckExchanges(result_.history),
+                 std::back_inserter(checks));
     CountLostWrites(scenario_, result_, &checks);
     JudgeUnexplained();
     if (verdict_.stopped) return;

@@ -8,7 +8,7 @@ set(matrix python3 ${CMAKE_CURRENT_SOURCE_DIR}/matrix_test.py
            $<TARGET_FILE:wringer> $<TARGET_FILE:broken_store>)
 add_test(NAME sim_judge_matrix_library_test COMMAND ${matrix} library)
 set_tests_properties(sim_judge_matrix_library_test PROPERTIES LABELS sim)
-foreach(system programs)
+foreach(system programs maelstrom)
   add_test(NAME sim_judge_matrix_${system}_test COMMAND with_guests ${matrix} ${system})
   set_tests_properties(sim_judge_matrix_${system}_test PROPERTIES LABELS sim SKIP_RETURN_CODE 77)
 endforeach()
