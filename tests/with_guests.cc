@@ -11,7 +11,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "sim/guest/guests.h"
+#include "sim/linux/guests.h"
 
 int main(int argc, char** argv) {
   constexpr int kSkipped = 77;

@@ -47,7 +47,7 @@ struct FailureRates {
 std::string ParseRates(Slice text, FailureRates* rates);
 
 // The behaviour of one design in one failure. The values come from
-// sim/kv/design, and from runs with one failure each.
+// sim/systems/kv/design, and from runs with one failure each.
 struct OneFailure {
   std::uint32_t nodes = 1;
   std::uint32_t groups = 1;

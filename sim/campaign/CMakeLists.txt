@@ -5,7 +5,7 @@ if(WASI)
   wringer_library(
     sim_campaign
     SOURCES fingerprint.cc materialise.cc shrink/ddmin.cc shrink/settings_list.cc
-    DEPS engine_base sim_run sim_scenario absl::str_format)
+    DEPS engine_base sim_harness sim_scenario absl::str_format)
   return()
 endif()
 
@@ -42,7 +42,7 @@ wringer_library(
     reports_history
     sim_core
     sim_fault
-    sim_run
+    sim_harness
     sim_scenario
   PRIVATE_DEPS
     SQLite::SQLite3)

@@ -44,7 +44,8 @@ struct FaultCounts {
 
 using NamedCounts = std::vector<std::pair<std::string, std::uint64_t>>;
 
-// How many answers of a run were checked; see sim/kv/verdict/waived_answers.h.
+// How many answers of a run were checked; see
+// sim/systems/kv/verdict/waived_answers.h.
 struct RunCoverage {
   std::uint64_t answers = 0;
   std::uint64_t judged = 0;

@@ -50,7 +50,7 @@ wringer_library(
     reports_transactions
     sim_core
     sim_campaign
-    sim_run
+    sim_harness
     sim_scenario
     sim_sweep
     sim_verdict)
@@ -84,8 +84,8 @@ wringer_library(
 wringer_embed(
   sim_cli_tools EmbeddedScenarios scenarios/first.toml scenarios/deploy/*.toml
   scenarios/gallery/*.toml scenarios/mutants/*.toml scenarios/questions/*.toml
-  scenarios/smoke/*.toml scenarios/swarm/*.toml sim/programs/first.toml
-  sim/programs/gallery/* sim/programs/gallery/systems/*.toml)
+  scenarios/smoke/*.toml scenarios/swarm/*.toml sim/systems/programs/first.toml
+  sim/systems/programs/gallery/* sim/systems/programs/gallery/systems/*.toml)
 
 add_subdirectory(compare)
 add_subdirectory(deploy)

@@ -1,5 +1,5 @@
 // The entry to the command line, for programs that test a
-// system of their own (sim/library).
+// system of their own (sim/systems/library).
 #ifndef WR_SIM_CLI_COMMAND_LINE_H_
 #define WR_SIM_CLI_COMMAND_LINE_H_
 

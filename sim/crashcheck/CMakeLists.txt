@@ -6,6 +6,5 @@ wringer_library(
   DEPS engine_base engine_env engine_fiber engine_storage sim_core sim_disk absl::function_ref absl::status absl::statusor
   PRIVATE_DEPS absl::flat_hash_map absl::strings)
 
-add_subdirectory(tracer)
 add_subdirectory(program)
 add_subdirectory(verdict)

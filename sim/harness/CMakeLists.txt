@@ -1,5 +1,5 @@
 wringer_library(
-  sim_run
+  sim_harness
   SOURCES
     assertions.cc
     deployment.cc

@@ -26,9 +26,9 @@
 #include "sim/explain/report/program.h"
 #include "sim/explain/report/run_report_of.h"
 #include "sim/harness/run.h"
-#include "sim/kv/record/cluster_scene.h"
 #include "sim/playground/scene_json.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/systems/kv/record/cluster_scene.h"
 #include "sim/verdict/judge.h"
 
 #ifdef __wasi__

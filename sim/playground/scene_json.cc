@@ -6,8 +6,8 @@
 #include "reports/history/json_writer.h"
 #include "reports/render/html_data.h"
 #include "sim/explain/verdict_words.h"
-#include "sim/kv/run/kv_result.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/kv/run/kv_result.h"
 
 namespace wringer::playground {
 namespace {

@@ -20,8 +20,8 @@ enum class FaultKind : std::uint8_t {
 #undef WR_FAULT_KIND
 };
 
-// Classes of faults that a design survives in the same way. sim/kv/design says,
-// for each class, which promises a design keeps.
+// Classes of faults that a design survives in the same way.
+// sim/systems/kv/design says, for each class, which promises a design keeps.
 enum class FaultClass : std::uint8_t {
   kNone,       // the normal losses and delays of the network
   kCrash,      // process crashes, hanging file calls, another node's disk

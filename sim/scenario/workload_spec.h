@@ -35,10 +35,11 @@ struct MixSpec {
   std::uint32_t del = 0;   // written `delete`
   std::uint32_t cas = 0;   // not under a quorum model: no consensus per key
   std::uint32_t scan = 0;  // of many keys at once; not under a quorum model
-  // Changes of counters and sets (sim/kv/workload/merge_plan.h). They need a
-  // design in which several regions accept writes.
+  // Changes of counters and sets (sim/systems/kv/workload/merge_plan.h). They
+  // need a design in which several regions accept writes.
   std::uint32_t merge = 0;
-  // Transactions (sim/kv/workload/txn_source.h). They use separate keys.
+  // Transactions (sim/systems/kv/workload/txn_source.h). They use separate
+  // keys.
   std::uint32_t transfer = 0;
   std::uint32_t multi = 0;
   std::uint32_t pair = 0;

@@ -14,9 +14,9 @@
 #include "engine/base/check.h"
 #include "engine/query/parser.h"
 #include "reports/history/history.h"
-#include "sim/kv/cluster/cluster.h"
-#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/scenario.h"
+#include "sim/systems/kv/cluster/cluster.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/world/core/trace.h"
 #include "sim/world/core/world.h"
 

@@ -6,8 +6,8 @@
 #include "engine/base/check.h"
 #include "reports/exchanges/check_exchanges.h"
 #include "reports/history/exchanges.h"
-#include "sim/maelstrom/protocol/services.h"
-#include "sim/maelstrom/protocol/workloads.h"
+#include "sim/systems/maelstrom/protocol/services.h"
+#include "sim/systems/maelstrom/protocol/workloads.h"
 
 namespace wringer::sim::maelstrom {
 namespace {

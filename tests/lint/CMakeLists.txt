@@ -82,11 +82,11 @@ wringer_layer_test(world "^(${world})$")
 # All that a user's program links. It has nothing of our database.
 wringer_layer_test(
   simulator
-  "^(${world}|engine_posix|engine_posix_calls|reports_.*|sim_(run|record|black_box|nemesis|workloads|verdict|explain|report|campaign|sweep|compare|score|cli|cli_main|library))$")
+  "^(${world}|engine_posix|engine_posix_calls|reports_.*|sim_(harness|record|black_box|nemesis|workloads|verdict|explain|report|campaign|sweep|compare|score|cli|cli_main|library))$")
 # The runs of our database call no checker.
 wringer_layer_test(
   sim
-  "^(${world}|engine_.*|reports_(history|scene|stats)|sim_(run|nemesis|design|workload|oracle|cluster|swarm|kv_scenario|kv_check|kv_run))$")
+  "^(${world}|engine_.*|reports_(history|scene|stats)|sim_(harness|nemesis|design|workload|oracle|cluster|swarm|kv_scenario|kv_check|kv_run))$")
 wringer_layer_test(reports "^reports_")
 
 # The same link refuses an engine that calls up into sim.

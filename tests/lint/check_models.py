@@ -1,10 +1,10 @@
-"""Only sim/kv/design tells replication models apart, and it forgets none.
+"""Only sim/systems/kv/design tells replication models apart, and it forgets none.
 
 A `default:` or an `if` on a model somewhere in sim/ would judge a new model by
 the rules of another one, without a word from the compiler. So:
 
-* outside sim/kv/design no code of sim/ compares a ReplicationModel or switches on
-  it; it asks a question of sim/kv/design/design.h. Choosing a model is free;
+* outside sim/systems/kv/design no code of sim/ compares a ReplicationModel or switches on
+  it; it asks a question of sim/systems/kv/design/design.h. Choosing a model is free;
 * no switch on a ReplicationModel has a `default:`: the compiler then names the
   switches that lack a new model;
 * no code of sim/ compares the name of a storage engine with a literal, or
@@ -14,7 +14,7 @@ import re
 
 import house
 
-HOME = "sim/kv/design/"
+HOME = "sim/systems/kv/design/"
 MODEL = r"(?:\w+::)*ReplicationModel::k\w+"
 TOLD_APART = re.compile(
     rf"\bcase\s+{MODEL}|[!=]=\s*{MODEL}|{MODEL}\s*[!=]=")
@@ -49,7 +49,7 @@ def find(name, text):
         for pattern in (TOLD_APART, ALIAS):
             for match in pattern.finditer(code):
                 yield (match.start(), "replication models are told apart here",
-                       "ask a question of sim/kv/design/design.h")
+                       "ask a question of sim/systems/kv/design/design.h")
     for match in SWITCH.finditer(code):
         body = own_cases(code, match.end() - 1)
         if re.search(rf"\bcase\s+{MODEL}", body) and "default:" in body:

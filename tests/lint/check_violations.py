@@ -25,13 +25,13 @@ LISTED = re.compile(r'"((?:safety|engine|liveness|expectation|crash)/[a-z-]+)"')
 # These folders write whole ids, such as "safety/lost-ack".
 WHOLE_FOLDERS = ("sim/cli", "sim/campaign", "sim/verdict")
 # These name a rule by its enumerator.
-JUDGE_FOLDERS = ("sim/kv", "sim/library", "sim/harness", "sim/verdict")
+JUDGE_FOLDERS = ("sim/systems/kv", "sim/systems/library", "sim/harness", "sim/verdict")
 # The text before an id that the code reports, and does not only compare with.
 MADE = re.compile(r"(?:\bAdd\(|[^=!<>]=|\?|:)\s*$")
 # Kinds of findings, to which sim/verdict/judge.cc puts "safety/": as
 # `.kind = "lost-ack"`, `return {"lost-ack", ...}`, or a row of a table.
-KIND_FOLDERS = ("reports/check", "reports/exchanges", "reports/transactions", "sim/kv/oracle",
-                "sim/kv/verdict", "sim/verdict")
+KIND_FOLDERS = ("reports/check", "reports/exchanges", "reports/transactions", "sim/systems/kv/oracle",
+                "sim/systems/kv/verdict", "sim/verdict")
 KIND = re.compile(r'\bkind\s*=\s*"([a-z-]+)"|return\s*\{\s*"([a-z-]+)",'
                   r'|\bDamage\s+\w+\{\s*"([a-z-]+)"')
 KIND_TABLE = re.compile(r'\{"[^"]+",\s*"[a-z-]+",\s*"([a-z-]+)",\s*"Rule')

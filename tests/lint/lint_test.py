@@ -443,7 +443,7 @@ class Models(LintTest):
     def test_choosing_a_model_is_free(self):
         self.tree.write("sim/harness/a.cc", "m = ReplicationModel::kRaft;\n"
                         "// if (m == ReplicationModel::kRaft)\n")
-        self.tree.write("sim/kv/design/a.cc", self.SWITCH % "")
+        self.tree.write("sim/systems/kv/design/a.cc", self.SWITCH % "")
         self.expect_clean("models")
 
     def test_a_model_that_is_told_apart_elsewhere_is_found(self):
@@ -454,12 +454,12 @@ class Models(LintTest):
             with self.subTest(code):
                 self.tree.write("sim/harness/a.cc", f"\n{code}\n")
                 self.expect_finding("models", "sim/harness/a.cc:2",
-                                    "sim/kv/design/design.h")
+                                    "sim/systems/kv/design/design.h")
 
     def test_a_default_for_a_model_is_found(self):
-        self.tree.write("sim/kv/design/a.cc",
+        self.tree.write("sim/systems/kv/design/a.cc",
                         self.SWITCH % "    default:\n      return;\n")
-        self.expect_finding("models", "sim/kv/design/a.cc:2", "`default:`")
+        self.expect_finding("models", "sim/systems/kv/design/a.cc:2", "`default:`")
 
     def test_a_storage_engine_that_is_told_apart_is_found(self):
         self.tree.write("sim/harness/a.cc", 's.storage.engine = "lsm";\n'
@@ -483,7 +483,7 @@ class Violations(LintTest):
         self.tree.write("sim/scenario/names.cc", self.NAMES)
         self.tree.write("reports/check/lost.cc",
                         'Finding finding{.kind = "lost-ack", .key = 1};\n')
-        self.tree.write("sim/kv/oracle/lease_oracle.cc",
+        self.tree.write("sim/systems/kv/oracle/lease_oracle.cc",
                         'log_->Add(view.id,\n          "lease", "two");\n')
         self.tree.write("sim/verdict/judge.cc", 'Add("liveness/stuck", "why");\n')
 
@@ -500,7 +500,7 @@ class Violations(LintTest):
     def test_a_finding_that_no_scenario_can_expect_is_found(self):
         for path, text in (
                 ("reports/check/more.cc", 'finding.kind = "phantom";\n'),
-                ("sim/kv/oracle/view_oracle.cc", 'log_->Add(node, "view", "x");\n'),
+                ("sim/systems/kv/oracle/view_oracle.cc", 'log_->Add(node, "view", "x");\n'),
                 ("sim/cli/more.cc", 'id = "expectation/latency";\n')):
             with self.subTest(path):
                 self.tree.write(path, text)

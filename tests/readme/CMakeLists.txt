@@ -6,7 +6,7 @@ wringer_readme_program(
   ARGUMENTS ${CMAKE_CURRENT_BINARY_DIR}/store)
 wringer_readme_program(
   readme_cluster_test ${CMAKE_SOURCE_DIR}/engine/README.md 1
-  DEPS sim_kv sim_run sim_scenario sim_verdict)
+  DEPS sim_kv sim_harness sim_scenario sim_verdict)
 
 add_test(
   NAME readme_install_test

@@ -34,7 +34,7 @@ recipe_line(engine/storage/engines.def ""
             "WR_STORAGE_ENGINE(toy, \"one map, one file\")")
 
 # A replication model: its line in the factory, its enumerator, its name, and its
-# case in the switch of sim/kv/design.
+# case in the switch of sim/systems/kv/design.
 recipe_line(engine/replication/factory.cc "\nnamespace wringer::replication {"
             "#include \"tests/recipes/engine/replication/toy/toy.h\"")
 recipe_line(engine/replication/factory.cc "    {\"single\", "
@@ -45,9 +45,9 @@ recipe_line(engine/design/names.cc "    {\"chain\","
 # The last enumerator stands beside the names.
 string(REPLACE "ReplicationModel, kQuorum," "ReplicationModel, kToy,"
                text_of_engine/design/names.cc "${text_of_engine/design/names.cc}")
-recipe_line(sim/kv/design/design.cc "const Design& SingleDesign();"
+recipe_line(sim/systems/kv/design/design.cc "const Design& SingleDesign();"
             "const Design& ToyDesign();")
-recipe_line(sim/kv/design/design.cc "    case ReplicationModel::kSingle:"
+recipe_line(sim/systems/kv/design/design.cc "    case ReplicationModel::kSingle:"
             "    case ReplicationModel::kToy:\n      return ToyDesign();")
 
 # A checker: its enumerator, and its case.
@@ -103,7 +103,7 @@ foreach(library engine_design sim_scenario_format sim_scenario sim_design sim_fa
 endforeach()
 recipe_sources(toys
   ${CMAKE_SOURCE_DIR}/engine/replication/factory.cc ${CMAKE_SOURCE_DIR}/engine/storage/factory.cc
-  engine/storage/toy/toy_engine.cc engine/replication/toy/toy.cc sim/kv/design/toy.cc
+  engine/storage/toy/toy_engine.cc engine/replication/toy/toy.cc sim/systems/kv/design/toy.cc
   sim/world/fault/toy.cc)
 
 add_library(recipes_with_toys OBJECT ${sources})
@@ -119,7 +119,7 @@ wringer_compile_fast(recipes_with_toys)
 
 add_executable(recipes_test recipes_test.cc
   ${CMAKE_SOURCE_DIR}/tests/engine/storage/conformance_test.cc
-  ${CMAKE_SOURCE_DIR}/tests/sim/kv/design/design_test.cc
+  ${CMAKE_SOURCE_DIR}/tests/sim/systems/kv/design/design_test.cc
   ${CMAKE_SOURCE_DIR}/tests/sim/world/fault/injector_test.cc
   ${CMAKE_SOURCE_DIR}/tests/sim/scenario/fault_kind_test.cc)
 target_link_libraries(recipes_test PRIVATE wringer_options recipes_with_toys

@@ -1,9 +1,9 @@
 // A cluster with the toy model on the toy engine, in the simulator. The suites
 // for all engines and all models are linked with this file.
-#include "sim/kv/design/design.h"
-#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/file/scenario_file.h"
-#include "tests/sim/kv/run/scenarios.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "tests/sim/systems/kv/run/scenarios.h"
 
 namespace wringer::sim {
 namespace {

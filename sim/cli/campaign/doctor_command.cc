@@ -9,8 +9,8 @@
 #include "reports/history/json_writer.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/terminal.h"
-#include "sim/guest/guests.h"
-#include "sim/kv/doctor/doctor_checks.h"
+#include "sim/linux/guests.h"
+#include "sim/systems/kv/doctor/doctor_checks.h"
 
 namespace wringer::cli {
 namespace {

@@ -32,10 +32,10 @@
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/harness/system/system.h"
-#include "sim/kv/design/design.h"
-#include "sim/kv/design/risk.h"
-#include "sim/kv/design/spare.h"
-#include "sim/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/design/risk.h"
+#include "sim/systems/kv/design/spare.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 
 namespace wringer::cli {
 namespace {

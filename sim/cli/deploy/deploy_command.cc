@@ -22,13 +22,13 @@
 #include "sim/cli/deploy/show.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
-#include "sim/kv/design/design.h"
-#include "sim/kv/scenario/kv_spec.h"
-#include "sim/kv/scenario/schema.h"
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/file/settings.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/schema.h"
 
 namespace wringer::cli {
 namespace {

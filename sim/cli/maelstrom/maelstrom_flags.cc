@@ -105,7 +105,8 @@ void AddMaelstrom(CommandLine* line) {
                 TestMaelstrom, options);
   app->footer(
       "Each node runs the program, which reads and writes JSON lines; its "
-      "working folder\nis its disk. See sim/maelstrom/README.md, and the "
+      "working folder\nis its disk. See sim/systems/maelstrom/README.md, and "
+      "the "
       "course "
       "in scenarios/course.");
   app->add_option("--bin", options->program, "The program of a node")

@@ -14,10 +14,10 @@
 #include "sim/cli/run/wall_limit.h"
 #include "sim/cli/terminal.h"
 #include "sim/harness/run.h"
-#include "sim/kv/cluster/translate.h"
-#include "sim/kv/run/kv_deployment.h"
-#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/kv/cluster/translate.h"
+#include "sim/systems/kv/run/kv_deployment.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 
 namespace wringer::cli {
 namespace {

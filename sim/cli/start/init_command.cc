@@ -62,7 +62,7 @@ int WriteGallery(const std::filesystem::path& folder) {
   Out(absl::StrCat(
       "Wrote ", Plural(EmbeddedScenarios().size() - kept, "file"), " into ",
       (folder / "scenarios").string(), " and ",
-      (folder / "sim/programs").string(),
+      (folder / "sim/systems/programs").string(),
       kept == 0 ? "" : absl::StrCat("; kept ", kept, " that were there"),
       ". To see them by topic:\n  ", ProgramName(), " scenario list ",
       ShellQuoted((folder / "scenarios/gallery").string()), "\n"));
@@ -81,11 +81,11 @@ int Init(const CommonOptions&, const InitOptions& options) {
   if (named || options.what == "kv")
     return WriteFirst("scenarios/first.toml", path);
   if (options.what == "programs")
-    return WriteFirst("sim/programs/first.toml", path);
+    return WriteFirst("sim/systems/programs/first.toml", path);
   std::vector<Slice> known = {"kv", "programs", "gallery"};
   for (const EmbeddedFile& file : EmbeddedScenarios()) {
     Slice system = file.path;
-    if (!absl::ConsumePrefix(&system, "sim/programs/gallery/systems/"))
+    if (!absl::ConsumePrefix(&system, "sim/systems/programs/gallery/systems/"))
       continue;
     absl::ConsumeSuffix(&system, ".toml");
     if (system == options.what) return WriteFirst(file.path, path);

@@ -9,7 +9,6 @@ wringer_library(
     moments.cc
     replay.cc
     saved_case.cc
-    state_folder.cc
     verifier.cc
   DEPS
     engine_base

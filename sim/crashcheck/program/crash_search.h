@@ -19,8 +19,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/program/replay.h"
-#include "sim/crashcheck/tracer/read_set.h"
-#include "sim/crashcheck/tracer/recording.h"
+#include "sim/linux/tracer/read_set.h"
+#include "sim/linux/tracer/recording.h"
 #include "sim/world/disk/durable_image.h"
 
 namespace wringer::sim {

@@ -11,7 +11,7 @@
 
 #include "sim/crashcheck/program/crash_search.h"
 #include "sim/crashcheck/program/moments.h"
-#include "sim/crashcheck/tracer/recording.h"
+#include "sim/linux/tracer/recording.h"
 #include "sim/world/disk/durable_image.h"
 
 namespace wringer::sim {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "sim/crashcheck/tracer/read_set.h"
-#include "sim/crashcheck/tracer/recording.h"
+#include "sim/linux/tracer/read_set.h"
+#include "sim/linux/tracer/recording.h"
 #include "sim/world/disk/crash_choice.h"
 
 namespace wringer::sim {

@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "sim/crashcheck/tracer/recording.h"
+#include "sim/linux/tracer/recording.h"
 #include "sim/world/disk/untimed_disk.h"
 
 namespace wringer::sim {

@@ -23,9 +23,9 @@
 #include "engine/base/check.h"
 #include "engine/base/hash.h"
 #include "engine/base/status_macros.h"
-#include "sim/crashcheck/program/state_folder.h"
-#include "sim/crashcheck/tracer/host_io.h"
-#include "sim/crashcheck/tracer/sandbox.h"
+#include "sim/linux/tracer/host_io.h"
+#include "sim/linux/tracer/sandbox.h"
+#include "sim/linux/tracer/state_folder.h"
 
 namespace wringer::sim {
 namespace {

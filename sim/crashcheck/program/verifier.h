@@ -17,7 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/program/budget.h"
-#include "sim/crashcheck/tracer/read_set.h"
+#include "sim/linux/tracer/read_set.h"
 #include "sim/world/disk/durable_image.h"
 
 namespace wringer::sim {

@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/moments.h"
-#include "sim/crashcheck/tracer/stack_reader.h"
 #include "sim/crashcheck/verdict/cure.h"
 #include "sim/crashcheck/verdict/explain.h"
 #include "sim/crashcheck/verdict/smallest_loss.h"
+#include "sim/linux/tracer/stack_reader.h"
 
 namespace wringer::sim {
 namespace {

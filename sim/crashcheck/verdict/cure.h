@@ -8,8 +8,8 @@
 
 #include <string>
 
-#include "sim/crashcheck/tracer/recording.h"
 #include "sim/crashcheck/verdict/smallest_loss.h"
+#include "sim/linux/tracer/recording.h"
 
 namespace wringer::sim {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sim/crashcheck/program/replay.h"
-#include "sim/crashcheck/tracer/recording.h"
+#include "sim/linux/tracer/recording.h"
 #include "sim/world/disk/crash_choice.h"
 
 namespace wringer::sim {

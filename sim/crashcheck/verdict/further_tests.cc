@@ -11,9 +11,9 @@
 #include "engine/base/hash.h"
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/file_times.h"
-#include "sim/crashcheck/program/state_folder.h"
 #include "sim/crashcheck/verdict/causes.h"
 #include "sim/crashcheck/verdict/real_file_system.h"
+#include "sim/linux/tracer/state_folder.h"
 
 namespace wringer::sim {
 namespace {

@@ -16,9 +16,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "sim/crashcheck/program/state_folder.h"
-#include "sim/crashcheck/tracer/host_io.h"
-#include "sim/crashcheck/tracer/script_lines.h"
+#include "sim/linux/tracer/host_io.h"
+#include "sim/linux/tracer/script_lines.h"
+#include "sim/linux/tracer/state_folder.h"
 
 namespace wringer::sim {
 namespace {

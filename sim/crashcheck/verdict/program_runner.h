@@ -12,8 +12,8 @@
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/program/check_states.h"
 #include "sim/crashcheck/program/home.h"
-#include "sim/crashcheck/tracer/tracer.h"
 #include "sim/crashcheck/verdict/program_check.h"
+#include "sim/linux/tracer/tracer.h"
 
 namespace wringer::sim {
 

@@ -20,10 +20,10 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "sim/crashcheck/program/saved_case.h"
-#include "sim/crashcheck/tracer/host_io.h"
-#include "sim/crashcheck/tracer/sandbox.h"
-#include "sim/crashcheck/tracer/tracer.h"
 #include "sim/crashcheck/verdict/late_disk.h"
+#include "sim/linux/tracer/host_io.h"
+#include "sim/linux/tracer/sandbox.h"
+#include "sim/linux/tracer/tracer.h"
 
 namespace wringer::sim {
 namespace {

@@ -20,7 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sim/crashcheck/program/verifier.h"
-#include "sim/crashcheck/tracer/tracer.h"
+#include "sim/linux/tracer/tracer.h"
 
 namespace wringer::sim {
 

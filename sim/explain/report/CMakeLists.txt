@@ -51,7 +51,7 @@ wringer_library(
     sim_core
     sim_explain
     sim_record
-    sim_run
+    sim_harness
     sim_scenario
     sim_verdict)
 set_source_files_properties(${built_commit} PROPERTIES

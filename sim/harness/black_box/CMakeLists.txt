@@ -5,5 +5,5 @@ wringer_library(
   SOURCES black_box.cc black_box_system.cc
   HEADERS later.h
   DEPS engine_base reports_history sim_core sim_fault sim_machine sim_nemesis sim_record
-       sim_run sim_system sim_workloads absl::statusor
+       sim_harness sim_system sim_workloads absl::statusor
   PRIVATE_DEPS absl::strings)

@@ -13,5 +13,5 @@ wringer_library(
     reports_report
     reports_scene
     sim_disk
-    sim_run
+    sim_harness
     absl::flat_hash_map)

@@ -1,6 +1,6 @@
 // The interface of a system under test. Scenario files, runs, verdicts,
 // campaigns and reports reach a system through it. Our database is one system
-// (sim/kv), and a user's own C++ code is another (sim/library).
+// (sim/systems/kv), and a user's own C++ code is another (sim/systems/library).
 //
 // A system is stateless: all that belongs to one run is in its Deployment.
 #ifndef WR_SIM_HARNESS_SYSTEM_SYSTEM_H_

@@ -4,5 +4,5 @@ wringer_library(
   sim_workloads
   SOURCES call_recorder.cc collection_client.cc list_transaction.cc store_workload.cc workload_client.cc
   HEADERS outcome.h store.h
-  DEPS engine_base reports_history sim_run absl::flat_hash_map absl::statusor
+  DEPS engine_base reports_history sim_harness absl::flat_hash_map absl::statusor
   PRIVATE_DEPS absl::strings)

@@ -47,7 +47,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   bool alive() const { return gate_.open(); }
   bool paused() const { return gate_.paused(); }
 
-  // ---- start, stop and pause; called by sim/kv/cluster ----
+  // ---- start, stop and pause; called by sim/systems/kv/cluster ----
   // Starts a new incarnation. REQUIRES: !alive(), and CheckNothingLeft() was
   // called for the previous incarnation.
   void Boot();

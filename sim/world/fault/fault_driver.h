@@ -76,7 +76,8 @@ class FaultDriver {
   // Grows whenever a fault fires or ends.
   std::uint64_t changes() const { return changes_; }
 
-  // ---- triggers: sim/kv/cluster reports them; cheap if no fault uses them
+  // ---- triggers: sim/systems/kv/cluster reports them; cheap if no fault uses
+  // them
   // ----
   bool WaitsFor(FaultEvent event) const {
     return !by_event_[std::size_t(event)].empty();

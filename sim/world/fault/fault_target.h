@@ -1,6 +1,6 @@
 // The interface through which faults act on the cluster: which nodes exist,
 // which one leads, and what can be done to a node. Implemented by
-// sim/kv/cluster and, for tests, by a small fake.
+// sim/systems/kv/cluster and, for tests, by a small fake.
 //
 // The functions that change a node are never called from a node's handler or
 // fiber, so the node is always between two of its steps.

@@ -4,10 +4,10 @@
 
 #include "gtest/gtest.h"
 #include "sim/campaign/shrink/settings_list.h"
-#include "sim/kv/scenario/kv_spec.h"
-#include "sim/kv/swarm/swarm.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/file/scenario_folder.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/swarm/swarm.h"
 #include "tests/source_path.h"
 
 namespace wringer::sim {

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "sim/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 #include "tests/sim/campaign/campaign_fixture.h"
 
 namespace wringer::sim {

@@ -1,6 +1,6 @@
 // Tests the checks of `wringer doctor`: every fault has an effect, and a
 // disabled one is noticed.
-#include "sim/kv/doctor/self_test.h"
+#include "sim/systems/kv/doctor/self_test.h"
 
 #include "gtest/gtest.h"
 #include "sim/scenario/file/scenario_file.h"

@@ -12,11 +12,11 @@
 #include "sim/campaign/shrink/edits.h"
 #include "sim/campaign/shrink/parallel_prober.h"
 #include "sim/campaign/shrink/ranges.h"
-#include "sim/kv/scenario/kv_spec.h"
-#include "sim/kv/scenario/schema.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/schema.h"
 
 namespace wringer::sim {
 namespace {

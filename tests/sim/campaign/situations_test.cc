@@ -8,8 +8,8 @@
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
 #include "sim/harness/run.h"
-#include "sim/kv/scenario/kv_spec.h"
-#include "sim/kv/swarm/swarm.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/swarm/swarm.h"
 
 namespace wringer::sim {
 namespace {

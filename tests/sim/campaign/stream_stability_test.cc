@@ -10,9 +10,9 @@
 
 #include "gtest/gtest.h"
 #include "sim/harness/run.h"
-#include "sim/kv/cluster/translate.h"
-#include "sim/kv/swarm/swarm.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/kv/cluster/translate.h"
+#include "sim/systems/kv/swarm/swarm.h"
 
 namespace wringer::sim {
 namespace {

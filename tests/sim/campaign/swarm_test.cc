@@ -1,4 +1,4 @@
-#include "sim/kv/swarm/swarm.h"
+#include "sim/systems/kv/swarm/swarm.h"
 
 #include <functional>
 #include <map>
@@ -10,13 +10,13 @@
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
 #include "sim/harness/run.h"
-#include "sim/kv/design/design.h"
-#include "sim/kv/design/expectation.h"
-#include "sim/kv/run/settling.h"
-#include "sim/kv/scenario/kv_spec.h"
-#include "sim/kv/swarm/features.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/random_kinds.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/design/expectation.h"
+#include "sim/systems/kv/run/settling.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/swarm/features.h"
 
 namespace wringer::sim {
 namespace {

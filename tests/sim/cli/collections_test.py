@@ -7,7 +7,7 @@ import unittest
 
 import house
 
-REDIS = "sim/programs/gallery/redis-power-loss.toml"
+REDIS = "sim/systems/programs/gallery/redis-power-loss.toml"
 VIOLATIONS = {"set": "safety/lost-ack", "counter": "safety/wrong-sum", "log": "safety/"}
 CHECKS = {"set": "✓ final sets", "counter": "✓ final sums", "log": "✓ logs and offsets"}
 # The server keeps a list for each key. The client computes the three data types from it.

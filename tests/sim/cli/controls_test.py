@@ -51,7 +51,7 @@ def matrix():
     """(design, class of faults) -> what may be violated; only cells where
     something may."""
     cells = {}
-    designs = "".join(read("sim", "kv", "design", model + ".cc")
+    designs = "".join(read("sim", "systems", "kv", "design", model + ".cc")
                       for model in ("single", "primary_backup", "raft", "quorum"))
     rows = re.findall(r'\{"([^"]+)",\s*\{\{([^}]+)\}\}(?:,\s*\w+)?\}',
                       designs)

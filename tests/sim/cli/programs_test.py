@@ -12,9 +12,9 @@ import unittest
 
 import house
 
-FIRST = "sim/programs/first.toml"
-POWER = "sim/programs/gallery/redis-power-loss.toml"
-TRANSACTIONS = "tests/sim/programs/transactions.toml"
+FIRST = "sim/systems/programs/first.toml"
+POWER = "sim/systems/programs/gallery/redis-power-loss.toml"
+TRANSACTIONS = "tests/sim/systems/programs/transactions.toml"
 SHELL = """format = 1
 system = "programs"
 name = "shell"
@@ -46,10 +46,10 @@ class Gallery(WithPrograms):
         self.assertEqual((done.returncode, done.stdout.count("ok  ")), (0, 4), done.stdout + done.stderr)
 
     def test_all_files_are_valid(self):
-        self.call(0, "scenario", "check", *glob.glob(house.SOURCE + "/sim/programs/**/*.toml", recursive=True))
+        self.call(0, "scenario", "check", *glob.glob(house.SOURCE + "/sim/systems/programs/**/*.toml", recursive=True))
 
     def test_the_reference_is_that_of_the_schema(self):
-        page = pathlib.Path(house.SOURCE, "sim/programs/reference.md").read_text(encoding="utf-8")
+        page = pathlib.Path(house.SOURCE, "sim/systems/programs/reference.md").read_text(encoding="utf-8")
         self.assertEqual(page.split("-->\n")[1], house.wringer("scenario", "reference", "programs").stdout)
 
 
@@ -84,7 +84,7 @@ serve(Client)
                       {"op": "cas", "expected": "w"}, {"op": "put", "key": "rejected"}, {"op": "put", "key": "k"}]
         done = subprocess.run([sys.executable, "-B", client, "down", "n1", "n2"], capture_output=True, text=True,
                               input="".join(json.dumps(operation) + "\n" for operation in operations), check=True,
-                              env=house.environment({"PYTHONPATH": house.SOURCE + "/sim/guest"}))
+                              env=house.environment({"PYTHONPATH": house.SOURCE + "/sim/linux"}))
         results = [json.loads(line) for line in done.stdout.splitlines()]
         self.assertEqual([(result["type"], result["node"]) for result in results],
                          [("fail", "down"), ("ok", "n1"), ("ok", "n1"), ("fail", "n1"), ("fail", "n1"), ("unknown", "n2")])
@@ -151,7 +151,7 @@ class Clients(WithPrograms):
         self.assertIn("✗ lists only grow", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
 
     def test_redis_cluster_redirects(self):
-        said = self.call(0, "run", "tests/sim/programs/redis-cluster.toml", "--history", self.path("h.jsonl"))
+        said = self.call(0, "run", "tests/sim/systems/programs/redis-cluster.toml", "--history", self.path("h.jsonl"))
         self.assertRegex(said, "reset [1-9] connections on n1")
         history = pathlib.Path(self.path("h.jsonl")).read_text(encoding="utf-8")
         self.assertNotIn("MOVED", history)
@@ -233,7 +233,7 @@ timeline = [{ id = "f", at = "1500ms", do = "power-loss", node = "n1", for = "10
         self.assertEqual(self.call(0, "verify", path), before)
 
     def test_every_fault_has_an_effect(self):
-        said = self.call(0, "run", "tests/sim/programs/every-fault.toml")
+        said = self.call(0, "run", "tests/sim/systems/programs/every-fault.toml")
         for text in "23 fired, 23 had an effect", "✓ Input/output error", "✓ No space left on device":
             self.assertIn(text, said)
 

@@ -4,8 +4,8 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
-#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/file/scenario_file.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 
 namespace wringer::cli {
 namespace {

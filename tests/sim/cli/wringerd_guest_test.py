@@ -12,7 +12,7 @@ import house
 class WringerdAsGuest(house.InScratch):
     def passes(self, name, *words):
         build = pathlib.Path(house.WRINGER).resolve().parents[2]
-        done = house.wringer("run", f"tests/sim/programs/{name}.toml", "--set", f"variant={build}",
+        done = house.wringer("run", f"tests/sim/systems/programs/{name}.toml", "--set", f"variant={build}",
                              "--out", self.results, *words)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout

@@ -18,9 +18,9 @@
 #include "sim/crashcheck/program/home.h"
 #include "sim/crashcheck/program/replay.h"
 #include "sim/crashcheck/program/saved_case.h"
-#include "sim/crashcheck/program/state_folder.h"
-#include "sim/crashcheck/tracer/printed_acks.h"
-#include "sim/crashcheck/tracer/tracer.h"
+#include "sim/linux/tracer/printed_acks.h"
+#include "sim/linux/tracer/state_folder.h"
+#include "sim/linux/tracer/tracer.h"
 #include "tests/source_path.h"
 
 namespace wringer::sim {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/library/wringer.h"
+#include "sim/systems/library/wringer.h"
 
 namespace wringer {
 namespace {

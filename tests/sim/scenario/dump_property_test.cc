@@ -4,8 +4,8 @@
 
 #include "engine/base/random.h"
 #include "gtest/gtest.h"
-#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/file/scenario_folder.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 #include "tests/sim/scenario/random_scenario.h"
 #include "tests/sim/scenario/testing.h"
 

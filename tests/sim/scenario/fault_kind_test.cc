@@ -7,9 +7,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/substitute.h"
-#include "sim/kv/scenario/schema.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/systems/kv/scenario/schema.h"
 
 namespace wringer::sim {
 namespace {

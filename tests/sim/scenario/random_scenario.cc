@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
-#include "sim/kv/design/design.h"
-#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {

@@ -6,8 +6,8 @@
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
 #include "gtest/gtest.h"
-#include "sim/kv/scenario/schema.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/systems/kv/scenario/schema.h"
 #include "tests/sim/scenario/testing.h"
 
 namespace wringer::sim {

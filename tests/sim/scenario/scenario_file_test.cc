@@ -6,9 +6,9 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
-#include "sim/kv/scenario/kv_spec.h"
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 #include "tests/sim/scenario/testing.h"
 
 namespace wringer::sim {

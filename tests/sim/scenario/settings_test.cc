@@ -2,7 +2,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
-#include "sim/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 #include "tests/sim/scenario/testing.h"
 
 namespace wringer::sim {

@@ -1,9 +1,9 @@
-#include "sim/kv/verdict/expiry.h"
+#include "sim/systems/kv/verdict/expiry.h"
 
 #include <string>
 
 #include "gtest/gtest.h"
-#include "sim/kv/run/kv_result.h"
+#include "sim/systems/kv/run/kv_result.h"
 
 namespace wringer::sim {
 namespace {

@@ -4,10 +4,10 @@
 
 #include "gtest/gtest.h"
 #include "sim/explain/verdict_words.h"
-#include "sim/kv/run/kv_result.h"
-#include "sim/kv/scenario/kv_spec.h"
-#include "sim/kv/verdict/waived_answers.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/kv/run/kv_result.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/verdict/waived_answers.h"
 #include "tests/reports/sketch.h"
 
 namespace wringer::sim {

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "sim/kv/scenario/kv_spec.h"
-#include "sim/kv/verdict/lost_writes.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/verdict/lost_writes.h"
 
 namespace wringer::sim {
 namespace {

@@ -1,9 +1,9 @@
 // "toy": one node, which knows strong reads only. See tests/recipes.
 #include <string>
 
-#include "sim/kv/design/common.h"
-#include "sim/kv/oracle/promises.h"
-#include "sim/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/design/common.h"
+#include "sim/systems/kv/oracle/promises.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
 namespace {

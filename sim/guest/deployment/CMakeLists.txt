@@ -1,7 +1,0 @@
-add_compile_options(${WR_RARE_FLAGS})
-
-wringer_library(
-  sim_guest_deployment
-  SOURCES guest_deployment.cc guest_system.cc host_record.cc node_output.cc
-  DEPS sim_black_box sim_guest
-  PRIVATE_DEPS sim_program_check absl::strings)

@@ -1,0 +1,102 @@
+#include "sim/linux/audit.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "engine/base/hash.h"
+#include "engine/base/random.h"
+#include "sim/linux/tracer/host_io.h"
+#include "sim/world/core/event.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr std::size_t kShownDataBytes = 60;
+
+std::uint64_t HashOfCall(const CallRecord& call) {
+  std::uint64_t hash = Hash64(call.name, call.data_hash);
+  for (const std::int64_t value : {call.at, std::int64_t{call.node.value()},
+                                   std::int64_t{call.thread}, call.result}) {
+    hash = Mix64(hash ^ std::uint64_t(value));
+  }
+  for (const std::uint64_t value : call.arguments) hash = Mix64(hash ^ value);
+  return hash;
+}
+
+}  // namespace
+
+std::string CallText(const CallRecord& call) {
+  std::string text =
+      absl::StrCat(TimeText(call.at), " s  ", NodeName(call.node), " ",
+                   call.program, "[", call.thread, "]  ", call.name);
+  const char* separator = "(0x";
+  for (const std::uint64_t argument : call.arguments) {
+    absl::StrAppend(&text, std::exchange(separator, ", 0x"),
+                    absl::Hex(argument));
+  }
+  absl::StrAppend(&text, ") = ", call.result);
+  if (call.data_start.empty()) return text;
+  return absl::StrCat(text, "  \"", absl::CHexEscape(call.data_start),
+                      "\" (hash ", absl::Hex(call.data_hash), ")");
+}
+
+std::optional<CallDifference> FirstDifference(
+    const std::vector<CallRecord>& first,
+    const std::vector<CallRecord>& second) {
+  CallDifference difference;
+  std::size_t& i = difference.index;
+  while (i < first.size() && i < second.size() &&
+         HashOfCall(first[i]) == HashOfCall(second[i])) {
+    ++i;
+  }
+  if (i < first.size()) difference.first = first[i];
+  if (i < second.size()) difference.second = second[i];
+  if (!difference.first && !difference.second) return std::nullopt;
+  return difference;
+}
+
+std::vector<std::string> ChangedHostFiles(const std::vector<HostFile>& files) {
+  std::vector<std::string> changed;
+  for (const HostFile& file : files) {
+    if (Hash64(ReadText(file.path)) != file.hash) changed.push_back(file.path);
+  }
+  return changed;
+}
+
+std::string MachineText() {
+  const std::string release = ReadText("/proc/sys/kernel/osrelease");
+  const std::string cpus = ReadText("/proc/cpuinfo");
+  Slice model = "an unknown CPU";
+  for (const Slice line : absl::StrSplit(cpus, '\n')) {
+    if (!absl::StartsWith(line, "model name")) continue;
+    model = line.substr(line.find(':') + 1);
+    break;
+  }
+  return absl::StrCat("Linux ", absl::StripAsciiWhitespace(release), ", ",
+                      absl::StripAsciiWhitespace(model));
+}
+
+std::vector<HostFile> Audit::HostFiles() const {
+  std::vector<HostFile> files;
+  for (const std::string& path : host_files_) {
+    files.push_back({path, Hash64(ReadText(path))});
+  }
+  return files;
+}
+
+void Audit::Add(std::uint64_t value) { digest_ = Mix64(digest_ ^ value); }
+
+void Audit::AddBytes(Slice bytes) { Add(Hash64(bytes)); }
+
+void Audit::AddCall(CallRecord call, Slice data) {
+  call.data_hash = Hash64(data);
+  call.data_start = std::string(data.substr(0, kShownDataBytes));
+  full_digest_ = Mix64(full_digest_ ^ HashOfCall(call));
+  calls_.push_back(std::move(call));
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,84 @@
+// Evidence that a run of guests is deterministic, and for finding out why one
+// is not: two digests, the system calls, and the files of the host.
+#ifndef WR_SIM_LINUX_AUDIT_H_
+#define WR_SIM_LINUX_AUDIT_H_
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+
+namespace wringer::sim::guest {
+
+// A system call that has returned.
+struct CallRecord {
+  Nanos at = 0;
+  NodeId node{};
+  int thread = 0;  // as the guest knows it
+  std::string program{};
+  const char* name = "";  // "openat"
+  std::array<std::uint64_t, 6> arguments{};
+  std::int64_t result = 0;
+  // Of the bytes that the call has read, written or been given as a path.
+  std::uint64_t data_hash = 0;
+  std::string data_start{};
+};
+// "1.000204000 s  n1 redis-server[3]  write(0x7, ...) = 5  "+OK\r\n"".
+std::string CallText(const CallRecord& call);
+
+struct CallDifference {
+  std::size_t index = 0;
+  // Empty if that run has no more calls.
+  std::optional<CallRecord> first{};
+  std::optional<CallRecord> second{};
+};
+// Returns nothing if two audited runs have made the same calls.
+std::optional<CallDifference> FirstDifference(
+    const std::vector<CallRecord>& first,
+    const std::vector<CallRecord>& second);
+
+struct HostFile {
+  std::string path{};
+  std::uint64_t hash = 0;  // of its contents
+  bool operator==(const HostFile&) const = default;
+};
+// The paths of those `files` that this machine has with other contents, or not
+// at all.
+std::vector<std::string> ChangedHostFiles(const std::vector<HostFile>& files);
+
+// "Linux 6.1.0-13-amd64, AMD EPYC 7R13 Processor". Guests can see both.
+std::string MachineText();
+
+class Audit {
+ public:
+  // Covers time, node, thread and number of each trapped call, the bytes sent
+  // over the network, and all output. GuestOptions::audit does not change it.
+  std::uint64_t digest() const { return digest_; }
+  // With GuestOptions::audit: all calls, and a digest that also covers their
+  // arguments, results and data. Otherwise empty, and 0.
+  const std::vector<CallRecord>& calls() const { return calls_; }
+  std::uint64_t full_digest() const { return full_digest_; }
+  // The files of the host that guests have opened or executed, sorted. Reads
+  // them all, to compute the hashes.
+  std::vector<HostFile> HostFiles() const;
+
+  // ---- for the supervisor ----
+  void Add(std::uint64_t value);
+  void AddBytes(Slice bytes);
+  void AddCall(CallRecord call, Slice data);
+  void AddHostFile(std::string path) { host_files_.insert(std::move(path)); }
+
+ private:
+  std::uint64_t digest_ = 0;
+  std::uint64_t full_digest_ = 0;
+  std::vector<CallRecord> calls_;
+  StringSet host_files_;
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_AUDIT_H_

@@ -1,0 +1,18 @@
+#include "sim/linux/calls/calls.h"
+
+namespace wringer::sim::guest {
+
+CallTable MakeCallTable() {
+  CallTable table;
+  for (const auto add :
+       {AddProcessCalls, AddSignalCalls, AddTimeCalls, AddFutexCalls,
+        AddPollCalls, AddTransferCalls, AddSocketCalls, AddFileCalls,
+        AddStatCalls, AddMachineCalls, AddPrivilegedCalls, AddIoctlCalls,
+        AddAioCalls}) {
+    add(&table);
+  }
+  table.data_of = DataOfCall;
+  return table;
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,349 @@
+// System calls that open, name, map, lock and sync files.
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "sim/linux/calls/calls.h"
+#include "sim/linux/calls/proc_files.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr long kFchmodat2 = 452;
+
+// The path on the node's disk; nothing if `path` is not in the data folder.
+std::optional<std::string> PathOnDisk(Slice path) {
+  if (!absl::ConsumePrefix(&path, kDataFolder)) return std::nullopt;
+  if (path.empty()) return "/";
+  if (path.front() != '/') return std::nullopt;
+  return std::string(path);
+}
+
+Outcome ChangeName(Thread& thread, const std::string& guest_path) {
+  const Outcome outcome =
+      RunOnDisk(thread, [&](DataFolder& data, const TracedCall& call) {
+        const std::optional<std::string> path = PathOnDisk(guest_path);
+        return path ? data.AdmitName(call, *path) : nullptr;
+      });
+  if (outcome.blocks()) return outcome;
+  const std::int64_t result = outcome.kind == Outcome::Kind::kPass
+                                  ? thread.tracee.Run()
+                                  : outcome.result;
+  return NotePathError(thread, guest_path, result);
+}
+
+// CallReader follows symbolic links from the root of the host. So it would miss
+// a change whose path leads into the data folder through an absolute one.
+bool IsHiddenFromMirror(const Kernel& kernel, const std::string& path) {
+  if (kernel.data() == nullptr) return false;
+  const std::string folder = path.substr(0, path.rfind('/') + 1);
+  const std::optional<struct stat> meant = kernel.sandbox().Stat(folder);
+  if (!meant || kernel.data()->Find(*meant) == nullptr) return false;
+  struct stat seen{};
+  ::stat(kernel.sandbox().HostPath(folder).c_str(), &seen);
+  return KeyOf(seen) != KeyOf(*meant);
+}
+
+// The arguments kPaths are the paths that the call changes. If kAt, the
+// descriptor of its folder comes before each.
+template <bool kAt, std::size_t... kPaths>
+Outcome ChangeNamesIn(Thread& thread) {
+  if (thread.call.begun) return RunOnDisk(thread);
+  std::string path;
+  for (const std::size_t argument : {kPaths...}) {
+    const int folder = kAt ? thread.int_arg(argument - 1) : AT_FDCWD;
+    path = GuestPath(thread, folder, thread.arg(argument));
+    if (IsHiddenFromMirror(thread.kernel, path)) {
+      return thread.Unsupported(
+          "a change of a name through an absolute symbolic link", EIO);
+    }
+  }
+  return ChangeName(thread, path);
+}
+
+// --------------------------------------------------------------------- open
+
+bool IsFileOfHost(const Thread& thread, const struct stat& status) {
+  const Sandbox& sandbox = thread.kernel.sandbox();
+  return S_ISREG(status.st_mode) && status.st_nlink > 0 &&
+         sandbox.NumberOfDevice(status.st_dev) == 0;
+}
+
+Outcome Open(Thread& thread) {
+  if (thread.call.begun) return RunOnDisk(thread);
+  const long number = thread.call.number;
+  const std::size_t at = number == SYS_openat ? 1 : 0;
+  const int flags =
+      number == SYS_creat ? O_WRONLY | O_TRUNC : thread.int_arg(at + 1);
+  const std::string path =
+      GuestPath(thread, at == 1 ? thread.int_arg(0) : AT_FDCWD, thread.arg(at));
+  if (const std::optional<Outcome> outcome =
+          OpenProcFile(thread, path, flags)) {
+    return *outcome;
+  }
+  if ((flags & O_TRUNC) != 0 || (flags & O_TMPFILE) == O_TMPFILE ||
+      ((flags & O_CREAT) != 0 && !thread.kernel.sandbox().Stat(path))) {
+    return ChangeName(thread, path);
+  }
+  const std::int64_t result = NotePathError(thread, path, thread.tracee.Run());
+  if (result >= 0 &&
+      IsFileOfHost(thread, OpenFile(thread, int(result)).status)) {
+    thread.kernel.run().audit.AddHostFile(GuestPath(thread, int(result), ""));
+  }
+  return result;
+}
+
+// ------------------------------------------------------------- other changes
+
+Outcome Resize(Thread& thread) {
+  return RunOnDisk(thread, [&](DataFolder& data, const TracedCall& call) {
+    const bool allocates = call.number == SYS_fallocate &&
+                           (thread.arg(1) & FALLOC_FL_PUNCH_HOLE) == 0;
+    return data.AdmitWrite(*call.file,
+                           allocates ? thread.arg(2) + thread.arg(3) : 0);
+  });
+}
+
+Outcome SetTimes(Thread& thread) {
+  const std::int64_t result = thread.tracee.Run();
+  const std::optional<struct stat> status = thread.kernel.sandbox().Stat(
+      GuestPath(thread, thread.int_arg(0), thread.arg(1)));
+  DataFolder* data = thread.kernel.data();
+  const MirrorFile* file =
+      data != nullptr && status ? data->Find(*status) : nullptr;
+  if (result != 0 || file == nullptr) return result;
+  const timespec modified =
+      thread.arg(2) == 0
+          ? timespec{0, UTIME_NOW}
+          : thread.tracee.Read<timespec>(thread.arg(2) + sizeof(timespec));
+  if (modified.tv_nsec == UTIME_OMIT) return 0;
+  data->SetModified(*file, modified.tv_nsec == UTIME_NOW
+                               ? thread.kernel.clocks().Read(CLOCK_REALTIME)
+                               : ToNanos(modified));
+  return 0;
+}
+
+Outcome ChangeOwner(Thread& thread) {
+  const Outcome outcome = RunOnDisk(thread);
+  return DenyOtherIds(thread, outcome.kind == Outcome::Kind::kPass
+                                  ? thread.tracee.Run()
+                                  : outcome);
+}
+
+// The real calls would sync the disks of the host.
+Outcome SyncEverything(Thread& thread) {
+  if (DataFolder* data = thread.kernel.data()) data->SyncAll();
+  return 0;
+}
+
+Outcome Map(Thread& thread) {
+  if ((thread.arg(3) & MAP_ANONYMOUS) != 0) return Outcome::Pass();
+  if ((thread.arg(3) & MAP_SHARED) != 0) return RunOnDisk(thread);
+  const std::int64_t address = thread.tracee.Run();
+  if (address < 0) return address;
+  NoteCode(thread, {.path = GuestPath(thread, thread.int_arg(4), ""),
+                    .address = std::uint64_t(address),
+                    .size = thread.arg(1),
+                    .offset = thread.arg(5)});
+  return address;
+}
+
+Outcome Close(Thread& thread) {
+  thread.kernel.WakeAll(Change::kUnlock);
+  return thread.call.number == SYS_close_range ? Outcome::Pass()
+                                               : RunOnDisk(thread);
+}
+
+// -------------------------------------------------------------------- locks
+
+// `trying` is the call that fails where the guest's would wait.
+Outcome WaitForLock(Thread& thread, const Arguments& trying) {
+  const std::int64_t result = thread.tracee.RunAs(thread.call.number, trying);
+  if (result == -EAGAIN) return thread.TryAgainAfter(Change::kUnlock);
+  thread.kernel.WakeAll(Change::kUnlock);
+  return result;
+}
+
+Outcome LockWholeFile(Thread& thread) {
+  if ((thread.arg(1) & LOCK_NB) == 0) {
+    return WaitForLock(thread, {thread.arg(0), thread.arg(1) | LOCK_NB});
+  }
+  thread.kernel.WakeAll(Change::kUnlock);
+  return Outcome::Pass();
+}
+
+Outcome ControlFile(Thread& thread) {
+  switch (thread.int_arg(1)) {
+    case F_SETLKW:
+      return WaitForLock(thread, {thread.arg(0), F_SETLK, thread.arg(2)});
+    case F_OFD_SETLKW:
+      return WaitForLock(thread, {thread.arg(0), F_OFD_SETLK, thread.arg(2)});
+    case F_SETLK:
+    case F_OFD_SETLK:
+      thread.kernel.WakeAll(Change::kUnlock);
+      break;
+    case F_SETLEASE:
+    case F_NOTIFY:
+      return thread.Unsupported("fcntl with F_SETLEASE or F_NOTIFY", EINVAL);
+    case F_SETFL:
+      if ((thread.arg(2) & O_ASYNC) == 0) break;
+      return thread.Unsupported("fcntl with O_ASYNC", EINVAL);
+    default:
+      break;
+  }
+  return Outcome::Pass();
+}
+
+}  // namespace
+
+std::string GuestPath(const Thread& thread, int folder,
+                      const std::string& path) {
+  std::filesystem::path full = path;
+  if (!full.is_absolute()) {
+    std::error_code error;
+    const std::string link =
+        folder == AT_FDCWD ? "cwd" : absl::StrCat("fd/", folder);
+    full = std::filesystem::read_symlink(thread.tracee.ProcPath(link), error) /
+           full;
+  }
+  std::string normal = full.lexically_normal();
+  if (normal.size() > 1 && normal.back() == '/') normal.pop_back();
+  return normal;
+}
+
+std::string GuestPath(const Thread& thread, int folder, std::uint64_t path) {
+  return GuestPath(thread, folder, thread.tracee.ReadPath(path));
+}
+
+std::int64_t NotePathError(Thread& thread, const std::string& path,
+                           std::int64_t result) {
+  if (result == -EROFS) thread.Refuse(absl::StrCat("write to ", path), EROFS);
+  if (result == -ENOENT) {
+    thread.kernel.log().AddMissingPath(thread.process.program, path);
+  }
+  return result;
+}
+
+std::int64_t RunOnPath(Thread& thread, bool has_folder) {
+  const std::int64_t result = thread.tracee.Run();
+  if (result != -ENOENT && result != -EROFS) return result;
+  const int folder = has_folder ? thread.int_arg(0) : AT_FDCWD;
+  return NotePathError(
+      thread, GuestPath(thread, folder, thread.arg(has_folder ? 1 : 0)),
+      result);
+}
+
+void NoteCode(Thread& thread, const CodeMapping& mapping) {
+  const std::optional<struct stat> status =
+      thread.kernel.sandbox().Stat(mapping.path);
+  if (!status || !IsFileOfHost(thread, *status)) return;
+  RunState& run = thread.kernel.run();
+  run.audit.AddHostFile(mapping.path);
+  run.random_devices.Patch(thread.tracee, mapping);
+}
+
+std::shared_ptr<DiskRequest> EndOnDisk(Thread& thread, const TracedCall& call,
+                                       std::int64_t result) {
+  DataFolder& data = *thread.kernel.data();
+  std::shared_ptr<DiskRequest> request = data.End(call, result);
+  if (const std::string problem = data.Problem(); !problem.empty()) {
+    thread.kernel.Report(
+        thread.process,
+        "a change that the simulated disk does not follow: " + problem);
+  }
+  return request;
+}
+
+Outcome RunOnDisk(Thread& thread, Admission admit) {
+  DataFolder* data = thread.kernel.data();
+  if (data == nullptr) return Outcome::Pass();
+  Call& call = thread.call;
+  if (!call.begun) {
+    TracedCall traced;
+    traced.thread = thread.tracee.id();
+    traced.number = call.number;
+    traced.arguments = call.arguments;
+    if (!data->Begin(&traced)) return Outcome::Pass();
+    if (call.disk == nullptr) call.disk = admit(*data, traced);
+    if (call.disk != nullptr && !call.disk->done) return thread.WaitForDisk();
+    if (call.disk != nullptr && call.disk->error != 0) return -call.disk->error;
+    call.begun = true;
+    call.result = thread.tracee.Run();
+    call.disk =
+        call.result < 0 ? nullptr : EndOnDisk(thread, traced, call.result);
+  }
+  if (call.disk == nullptr) return call.result;
+  if (!call.disk->done) return thread.WaitForDisk();
+  return call.disk->error != 0 ? -call.disk->error : call.result;
+}
+
+Outcome RunOnDisk(Thread& thread) {
+  return RunOnDisk(thread, [](DataFolder&, const TracedCall&) {
+    return std::shared_ptr<DiskRequest>();
+  });
+}
+
+void AddFileCalls(CallTable* table) {
+  const CallTable::Handler on_disk = RunOnDisk;
+  table->Handle({SYS_open, SYS_openat, SYS_creat}, Open,
+                Partial("Waiting for the other end of a FIFO is unsupported."));
+  table->Handle({SYS_mkdir, SYS_rmdir, SYS_unlink, SYS_mknod, SYS_truncate},
+                ChangeNamesIn<false, 0>);
+  table->Handle({SYS_link, SYS_symlink}, ChangeNamesIn<false, 1>);
+  table->Handle({SYS_rename}, ChangeNamesIn<false, 0, 1>);
+  table->Handle({SYS_mkdirat, SYS_unlinkat, SYS_mknodat},
+                ChangeNamesIn<true, 1>);
+  table->Handle({SYS_symlinkat}, ChangeNamesIn<true, 2>);
+  table->Handle({SYS_linkat}, ChangeNamesIn<true, 3>);
+  table->Handle({SYS_renameat, SYS_renameat2}, ChangeNamesIn<true, 1, 3>);
+  table->Handle({SYS_ftruncate, SYS_fallocate}, Resize);
+  table->Handle(
+      {SYS_fsync, SYS_fdatasync, SYS_msync, SYS_chmod, SYS_fchmod, SYS_fchmodat,
+       kFchmodat2, SYS_setxattr, SYS_lsetxattr, SYS_fsetxattr, SYS_removexattr,
+       SYS_lremovexattr, SYS_fremovexattr},
+      on_disk);
+  table->Handle({SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat}, ChangeOwner);
+  table->Handle(
+      {SYS_utimensat}, SetTimes,
+      Partial("Sets only the modification time of files on the disk. `stat` "
+              "reports it as the access and change time too."));
+  table->Handle({SYS_sync, SYS_syncfs}, SyncEverything,
+                Partial("Takes no simulated time, and never fails."));
+  table->Handle({SYS_close, SYS_close_range, SYS_dup2, SYS_dup3}, Close);
+  table->Handle({SYS_flock}, LockWholeFile);
+  table->Handle(
+      {SYS_fcntl}, ControlFile,
+      Partial("`F_SETLEASE`, `F_NOTIFY` and `O_ASYNC` are unsupported."));
+  table->HandleIf(
+      SYS_mmap,
+      {{3, MAP_SHARED | MAP_ANONYMOUS, MAP_SHARED}, {2, PROT_EXEC, PROT_EXEC}},
+      Map,
+      Partial("Reads through a mapping bypass the simulated disk. Writes reach "
+              "it at the next sync, rename or crash."));
+  // It may make a shared mapping of a file writable.
+  table->HandleIf(SYS_mprotect, {{2, PROT_WRITE, PROT_WRITE}}, on_disk);
+  table->Ignore({SYS_sync_file_range, SYS_fadvise64, SYS_readahead},
+                "It is a hint, and guarantees nothing about durability.");
+  table->LeaveFree({SYS_lseek, SYS_getcwd});
+  table->Handle({SYS_access, SYS_chdir}, [](Thread& thread) {
+    return Outcome(RunOnPath(thread, /*has_folder=*/false));
+  });
+  table->Handle({SYS_faccessat, SYS_faccessat2}, [](Thread& thread) {
+    return Outcome(RunOnPath(thread, /*has_folder=*/true));
+  });
+  table->Pass({SYS_dup, SYS_fchdir, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr,
+               SYS_listxattr, SYS_llistxattr, SYS_flistxattr, SYS_memfd_create,
+               SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch,
+               SYS_inotify_rm_watch});
+  table->Pass({SYS_utime, SYS_utimes, SYS_futimesat},
+              Ignored("glibc uses `utimensat`, which is supported."));
+  table->Refuse({SYS_openat2, SYS_name_to_handle_at}, kHasOlderAlternative);
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,125 @@
+// System calls about the machine: its one CPU, its memory, and random numbers.
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <sys/sysinfo.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "sim/linux/calls/calls.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+// The headers of Linux 5.12 do not have these.
+constexpr long kLandlockCreateRuleset = 444;  // and two more
+constexpr long kSetMempolicyHomeNode = 450;
+constexpr long kCachestat = 451;
+constexpr long kMapShadowStack = 453;
+
+Outcome GetRandom(Thread& thread) {
+  constexpr std::uint64_t kMostBytes = 32 << 20;
+  const std::string bytes =
+      thread.kernel.RandomBytes(std::min(thread.arg(1), kMostBytes));
+  if (!thread.tracee.WriteBytes(thread.arg(0), bytes)) return -EFAULT;
+  return std::int64_t(bytes.size());
+}
+
+Outcome DescribeSystem(Thread& thread) {
+  struct sysinfo facts{};
+  facts.uptime = thread.kernel.clocks().Monotonic() / kSecond;
+  facts.totalram = kGuestMemoryBytes;
+  facts.freeram = kGuestMemoryBytes / 2;
+  facts.procs = 1;
+  facts.mem_unit = 1;
+  return thread.tracee.Write(thread.arg(0), facts) ? 0 : -EFAULT;
+}
+
+Outcome GetAffinity(Thread& thread) {
+  constexpr std::uint64_t kFirstCpu = 1;
+  if (thread.arg(1) < sizeof kFirstCpu) return -EINVAL;
+  thread.tracee.Write(thread.arg(2), kFirstCpu);
+  return std::int64_t{sizeof kFirstCpu};
+}
+
+Outcome GetCpu(Thread& thread) {
+  thread.tracee.Write(thread.arg(0), 0);
+  thread.tracee.Write(thread.arg(1), 0);
+  return 0;
+}
+
+Outcome GetUsage(Thread& thread) {
+  const int who = thread.int_arg(0);
+  if (who != RUSAGE_SELF && who != RUSAGE_CHILDREN && who != RUSAGE_THREAD) {
+    return -EINVAL;
+  }
+  rusage usage{};
+  usage.ru_utime =
+      ToTimeval(who == RUSAGE_SELF     ? thread.process.cpu_time
+                : who == RUSAGE_THREAD ? thread.cpu_time
+                                       : thread.process.children_cpu_time);
+  usage.ru_maxrss = kReportedResidentBytes >> 10;
+  return thread.tracee.Write(thread.arg(1), usage) ? 0 : -EFAULT;
+}
+
+void AddRefusedCalls(CallTable* table) {
+  table->Refuse({SYS_get_mempolicy, SYS_set_mempolicy, SYS_mbind,
+                 SYS_migrate_pages, SYS_move_pages, kSetMempolicyHomeNode},
+                "The machine has no NUMA.");
+  table->Refuse({SYS_mincore, kCachestat, SYS_perf_event_open},
+                "The result would depend on the host.");
+  table->Refuse({SYS_pkey_alloc, SYS_pkey_free, SYS_pkey_mprotect,
+                 kMapShadowStack, SYS_modify_ldt, SYS_add_key, SYS_request_key,
+                 SYS_keyctl, SYS_kcmp, SYS_seccomp, kLandlockCreateRuleset,
+                 kLandlockCreateRuleset + 1, kLandlockCreateRuleset + 2},
+                "An optional feature of the kernel or the CPU.");
+  table->Refuse({SYS_sched_getattr, SYS_sched_setattr}, kHasOlderAlternative);
+  table->Refuse(
+      {SYS_uselib, SYS_ustat, SYS_sysfs, SYS__sysctl, SYS_create_module,
+       SYS_get_kernel_syms, SYS_query_module, SYS_nfsservctl, SYS_getpmsg,
+       SYS_putpmsg, SYS_afs_syscall, SYS_tuxcall, SYS_security,
+       SYS_set_thread_area, SYS_get_thread_area, SYS_lookup_dcookie,
+       SYS_epoll_ctl_old, SYS_epoll_wait_old, SYS_vserver},
+      "Obsolete, or not implemented by Linux on x86-64.");
+  // From quotactl_fd to mseal. The headers of Linux 5.12 do not name them.
+  table->Refuse(
+      {443, 447, 448, 449, 454, 455, 456, 457, 458, 459, 460, 461, 462},
+      "Newer than Linux 5.12, so programs cannot rely on it.");
+}
+
+}  // namespace
+
+void AddMachineCalls(CallTable* table) {
+  table->Handle({SYS_getrandom}, GetRandom);
+  table->Handle({SYS_sysinfo}, DescribeSystem);
+  table->Handle({SYS_sched_getaffinity}, GetAffinity);
+  table->Handle({SYS_getcpu}, GetCpu);
+  table->Handle({SYS_getrusage}, GetUsage,
+                Partial("Reports CPU time and a fixed memory size. All other "
+                        "counters are 0."));
+  // The raw call returns 20 minus the niceness.
+  table->Handle({SYS_getpriority}, [](Thread&) { return Outcome(20); });
+  table->Handle({SYS_ioprio_get, SYS_getgroups},
+                [](Thread&) { return Outcome(0); });
+  table->Ignore({SYS_sched_setaffinity, SYS_sched_setparam},
+                "There is one CPU, and the seed decides the schedule.");
+  table->Ignore(
+      {SYS_mlock, SYS_mlock2, SYS_munlock, SYS_mlockall, SYS_munlockall},
+      "The machine never swaps.");
+  table->LeaveFree({SYS_brk, SYS_munmap, SYS_mremap, SYS_madvise});
+  table->Pass({SYS_uname, SYS_membarrier, SYS_shmget, SYS_shmat, SYS_shmdt,
+               SYS_sched_getscheduler, SYS_sched_getparam,
+               SYS_sched_get_priority_min, SYS_sched_get_priority_max});
+  table->Pass({SYS_shmctl}, Partial("`IPC_STAT` reports the host's times."));
+  table->MarkUnsupported(
+      {SYS_semget, SYS_semop, SYS_semtimedop, SYS_semctl, SYS_msgget,
+       SYS_msgsnd, SYS_msgrcv, SYS_msgctl, SYS_mq_open, SYS_mq_unlink,
+       SYS_mq_timedsend, SYS_mq_timedreceive, SYS_mq_notify, SYS_mq_getsetattr},
+      "Waiting on System V semaphores and on message queues is not simulated.");
+  table->MarkUnsupported({SYS_sched_rr_get_interval, SYS_remap_file_pages,
+                          SYS_process_madvise, SYS_restart_syscall},
+                         kNotImplemented);
+  AddRefusedCalls(table);
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,193 @@
+// System calls that describe files. They are real, but times, device numbers
+// and inode numbers differ from run to run, and are replaced.
+#include <dirent.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "sim/linux/calls/calls.h"
+#include "sim/linux/calls/proc_files.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr unsigned kOtherDevice = 100;
+constexpr std::uint64_t kBytesWithoutDisk = std::uint64_t{16} << 30;
+
+struct FileIdentity {
+  dev_t device = 0;
+  std::uint64_t inode = 0;
+  timespec modified{};
+  std::optional<timespec> created{};  // unset: the same
+  // Of the host's users, a sandbox knows only the one who runs the supervisor.
+  // So that it does not matter who that is, root owns all files of the host.
+  unsigned owner = kGuestUser;
+  // A backup of the host may add links to its files, so each shows one.
+  nlink_t links = 1;
+};
+
+// What guests see in place of the real values in `status`.
+FileIdentity IdentityOf(Kernel& kernel, const struct stat& status) {
+  const int own = kernel.sandbox().NumberOfDevice(status.st_dev);
+  const bool in_procfs = kernel.sandbox().IsProcfs(status.st_dev);
+  FileIdentity identity{
+      .device = makedev(0, own == 0 ? kOtherDevice : unsigned(own)),
+      .inode = in_procfs  ? 1
+               : own != 0 ? status.st_ino  // a new tmpfs counts from 1
+                          : kernel.InodeNumber(KeyOf(status)),
+      .modified = ToTimespec(kernel.started_at())};
+  const DataFolder* data = kernel.data();
+  if (const MirrorFile* file = data == nullptr ? nullptr : data->Find(status)) {
+    identity.modified = ToTimespec(data->ModifiedAt(*file));
+    if (const std::optional<FileOrigin> origin = data->OriginOf(*file)) {
+      identity.inode = origin->inode;
+      identity.created = ToTimespec(origin->created);
+    }
+  }
+  // Files of the host keep their times, because caches such as Python's compare
+  // them.
+  const bool stored = S_ISDIR(status.st_mode) || S_ISLNK(status.st_mode) ||
+                      (S_ISREG(status.st_mode) && status.st_nlink > 0);
+  if (own == 0 && stored) identity.modified = status.st_mtim;
+  if ((own != 0 && !in_procfs) || !stored) identity.links = status.st_nlink;
+  if (own == 0 && (stored || S_ISCHR(status.st_mode))) identity.owner = 0;
+  return identity;
+}
+
+Outcome Stat(Thread& thread) {
+  // fstat never fails because of a path.
+  const std::int64_t result =
+      RunOnPath(thread, thread.call.number == SYS_newfstatat);
+  if (result != 0) return result;
+  const std::uint64_t at =
+      thread.arg(thread.call.number == SYS_newfstatat ? 2 : 1);
+  auto status = thread.tracee.Read<struct stat>(at);
+  const FileIdentity identity = IdentityOf(thread.kernel, status);
+  status.st_dev = identity.device;
+  status.st_ino = identity.inode;
+  status.st_nlink = identity.links;
+  status.st_uid = status.st_gid = identity.owner;
+  status.st_atim = status.st_ctim = status.st_mtim = identity.modified;
+  thread.tracee.Write(at, status);
+  return 0;
+}
+
+Outcome StatExtended(Thread& thread) {
+  const std::int64_t result = RunOnPath(thread, /*has_folder=*/true);
+  if (result != 0) return result;
+  auto extended = thread.tracee.Read<struct statx>(thread.arg(4));
+  struct stat status{};
+  status.st_dev = makedev(extended.stx_dev_major, extended.stx_dev_minor);
+  status.st_ino = extended.stx_ino;
+  status.st_mode = extended.stx_mode;
+  status.st_nlink = extended.stx_nlink;
+  status.st_mtim = {extended.stx_mtime.tv_sec, extended.stx_mtime.tv_nsec};
+  const FileIdentity identity = IdentityOf(thread.kernel, status);
+  extended.stx_mask &= STATX_BASIC_STATS | STATX_BTIME;
+  extended.stx_dev_major = major(identity.device);
+  extended.stx_dev_minor = minor(identity.device);
+  extended.stx_ino = identity.inode;
+  extended.stx_nlink = std::uint32_t(identity.links);
+  extended.stx_uid = extended.stx_gid = identity.owner;
+  extended.stx_mtime.tv_sec = identity.modified.tv_sec;
+  extended.stx_mtime.tv_nsec = std::uint32_t(identity.modified.tv_nsec);
+  extended.stx_atime = extended.stx_btime = extended.stx_ctime =
+      extended.stx_mtime;
+  if (identity.created) {
+    extended.stx_btime.tv_sec = identity.created->tv_sec;
+    extended.stx_btime.tv_nsec = std::uint32_t(identity.created->tv_nsec);
+  }
+  // The id of the mount, and newer fields, follow the device.
+  std::string bytes(reinterpret_cast<const char*>(&extended),
+                    offsetof(struct statx, stx_dev_minor) + 4);
+  bytes.resize(sizeof extended);
+  thread.tracee.WriteBytes(thread.arg(4), bytes);
+  return 0;
+}
+
+// Every file system looks like the node's disk.
+Outcome StatFileSystem(Thread& thread) {
+  const std::int64_t result = thread.tracee.Run();
+  if (result != 0) return result;
+  const DataFolder* data = thread.kernel.data();
+  const std::uint64_t all =
+      data == nullptr ? kBytesWithoutDisk : data->TotalBytes();
+  struct statfs facts{};
+  facts.f_type = EXT4_SUPER_MAGIC;
+  facts.f_bsize = facts.f_frsize = kPageBytes;
+  facts.f_blocks = facts.f_files = all / kPageBytes;
+  facts.f_bfree = facts.f_bavail = facts.f_ffree =
+      (data == nullptr ? all : data->FreeBytes()) / kPageBytes;
+  facts.f_namelen = NAME_MAX;
+  thread.tracee.Write(thread.arg(1), facts);
+  return 0;
+}
+
+Outcome ListFolder(Thread& thread) {
+  const std::int64_t size = thread.tracee.Run();
+  const OpenFile folder(thread, thread.int_arg(0));
+  if (thread.kernel.sandbox().NumberOfDevice(folder.status.st_dev) == 0) {
+    return size;
+  }
+  struct stat listed = folder.status;
+  for (std::int64_t at = 0; at < size;) {
+    const std::uint64_t entry = thread.arg(1) + std::uint64_t(at);
+    listed.st_ino = thread.tracee.Read<ino64_t>(entry);
+    thread.tracee.Write(entry,
+                        ino64_t{IdentityOf(thread.kernel, listed).inode});
+    at +=
+        thread.tracee.Read<std::uint16_t>(entry + offsetof(dirent64, d_reclen));
+  }
+  return size;
+}
+
+// A link in /proc/PID/fd may be "pipe:[1234]", with a real inode number. Its
+// length depends on the host, so the guest's buffer is restored first.
+Outcome ReadLink(Thread& thread) {
+  const bool has_folder = thread.call.number == SYS_readlinkat;
+  const std::uint64_t at = thread.arg(has_folder ? 2 : 1);
+  constexpr std::size_t kMaxTargetBytes = 32;
+  const std::string before = thread.tracee.ReadBytes(
+      at, std::min<std::size_t>(kMaxTargetBytes,
+                                std::uint32_t(thread.arg(has_folder ? 3 : 2))));
+  const std::int64_t size = RunOnPath(thread, has_folder);
+  if (size <= 0) return size;
+  const std::string target = thread.tracee.ReadBytes(at, std::size_t(size));
+  if (!absl::StartsWith(target, "pipe:[") &&
+      !absl::StartsWith(target, "socket:[")) {
+    return size;
+  }
+  const std::optional<struct stat> status = StatOfDescriptorLink(
+      thread, GuestPath(thread, has_folder ? thread.int_arg(0) : AT_FDCWD,
+                        thread.arg(has_folder ? 1 : 0)));
+  if (!status) return size;
+  const std::string replaced =
+      absl::StrCat(target.substr(0, target.find('[') + 1),
+                   thread.kernel.InodeNumber(KeyOf(*status)), "]")
+          .substr(0, before.size());
+  thread.tracee.WriteBytes(at, replaced + before.substr(replaced.size()));
+  return std::int64_t(replaced.size());
+}
+
+}  // namespace
+
+void AddStatCalls(CallTable* table) {
+  table->Handle({SYS_stat, SYS_lstat, SYS_fstat, SYS_newfstatat}, Stat);
+  table->Handle({SYS_statx}, StatExtended);
+  table->Handle(
+      {SYS_statfs, SYS_fstatfs}, StatFileSystem,
+      Partial("Every file system looks like the node's disk, with ext4."));
+  table->MarkUnsupported({SYS_getdents}, kNotImplemented);
+  table->Handle({SYS_getdents64}, ListFolder);
+  table->Handle({SYS_readlink, SYS_readlinkat}, ReadLink);
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,149 @@
+// A guest's UDP socket. There is no ICMP, so a datagram to a closed port is
+// lost without an error.
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <netinet/udp.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <deque>
+
+#include "sim/linux/calls/internet_socket.h"
+#include "sim/linux/calls/network_interfaces.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr std::uint64_t kLargestDatagram = 65507;
+constexpr std::size_t kMostWaitingDatagrams = 256;
+
+class UdpSocket final : public InternetSocket {
+ public:
+  explicit UdpSocket(Kernel* kernel) : InternetSocket(kernel, SOCK_DGRAM) {}
+  ~UdpSocket() override {
+    if (bound_.port != 0) kernel_.network().StopReceiving(bound_, serial());
+  }
+
+  std::optional<Endpoint> peer() const override { return peer_; }
+  int state() const override { return peer_ ? TCP_ESTABLISHED : TCP_CLOSE; }
+  std::size_t BytesToRead(const OpenFile&) const override {
+    return waiting_.empty() ? 0 : waiting_.front().bytes.size();
+  }
+
+  Outcome Connect(Thread& thread, OpenFile&) override {
+    if (thread.tracee.Read<sa_family_t>(thread.arg(1)) == AF_UNSPEC) {
+      peer_.reset();
+      local_ = bound_;
+      return 0;
+    }
+    std::optional<Endpoint> to = ReadEndpoint(thread, thread.arg(1));
+    if (!to) return -EAFNOSUPPORT;
+    if (bound_.port == 0 && !BindTo(bound_)) return -EAGAIN;
+    if (to->address == kAnyAddress) to->address = kLoopbackAddress;
+    peer_ = to;
+    if (bound_.address == kAnyAddress) {
+      local_.address = kernel_.network().SourceFor(to->address);
+    }
+    return 0;
+  }
+
+  Outcome Write(Thread& thread, OpenFile&, const Transfer& from) override {
+    if ((from.flags & MSG_MORE) != 0) {
+      return thread.Refuse("MSG_MORE on a UDP socket", EOPNOTSUPP);
+    }
+    const std::optional<Endpoint> to =
+        from.peer != 0 ? ReadEndpoint(thread, from.peer) : peer_;
+    if (!to) return -EDESTADDRREQ;
+    if (from.size > kLargestDatagram) return -EMSGSIZE;
+    const std::string bytes = from.Gather(thread, 0, from.size);
+    if (bytes.size() < from.size) return -EFAULT;
+    if (bound_.port == 0 && !BindTo(bound_)) return -EAGAIN;
+    kernel_.run().audit.AddBytes(bytes);
+    const std::size_t segment = SegmentBytes(thread, from);
+    std::size_t sent = 0;
+    do {
+      kernel_.network().SendDatagram(local_, *to,
+                                     Slice(bytes).substr(sent, segment));
+      sent += segment;
+    } while (sent < bytes.size());
+    return std::int64_t(bytes.size());
+  }
+
+  Outcome Read(Thread& thread, OpenFile& file, const Transfer& into) override {
+    if (waiting_.empty()) return file.Wait(thread, POLLIN, into.flags);
+    const Datagram& datagram = waiting_.front();
+    const std::uint64_t size = datagram.bytes.size();
+    if (!into.Scatter(thread, 0, datagram.bytes)) return -EFAULT;
+    const bool cut = size > into.size;
+    into.SetSender(thread, SocketAddress(datagram.from), cut ? MSG_TRUNC : 0,
+                   PacketInfo(datagram.from));
+    if ((into.flags & MSG_PEEK) == 0) waiting_.pop_front();
+    if (waiting_.empty()) MakeUnreadable(file);
+    return std::int64_t(cut && (into.flags & MSG_TRUNC) == 0 ? into.size
+                                                             : size);
+  }
+
+ private:
+  struct Datagram {
+    Endpoint from;
+    std::string bytes;
+  };
+
+  bool IsTaken(Endpoint wanted) const override {
+    bool is_shared = false;
+    for (const UdpSocket* other : kernel_.files().All<UdpSocket>()) {
+      if (!Overlap(other->bound_, wanted)) continue;
+      if (!BothHave(SO_REUSEPORT, *other) && !BothHave(SO_REUSEADDR, *other)) {
+        return true;
+      }
+      is_shared = true;
+    }
+    // The simulator itself may receive on the node.
+    return !is_shared && kernel_.network().IsReceiving(wanted);
+  }
+
+  void OnBound() override {
+    const auto receive = [this](Endpoint from, Slice bytes) {
+      if (peer_ && *peer_ != from) return;
+      if (waiting_.size() == kMostWaitingDatagrams) return;
+      waiting_.push_back({from, std::string(bytes)});
+      MakeReadable();
+      kernel_.ScheduleTurn();
+    };
+    kernel_.network().Receive(bound_, receive, serial());
+  }
+
+  // With UDP_SEGMENT, one write becomes several datagrams of this size.
+  std::size_t SegmentBytes(const Thread& thread, const Transfer& from) const {
+    const std::optional<std::string> message =
+        FindControlMessage(from.ReadControl(thread), IPPROTO_UDP, UDP_SEGMENT);
+    const int size = message ? FromBytes<std::uint16_t>(*message)
+                             : Option(IPPROTO_UDP, UDP_SEGMENT);
+    return size > 0 ? std::size_t(size) : kLargestDatagram;
+  }
+
+  // The control message of IP_PKTINFO; "" if the option is off.
+  std::string PacketInfo(Endpoint from) const {
+    if (Option(IPPROTO_IP, IP_PKTINFO) == 0) return "";
+    const NetworkInterface interface =
+        InterfaceTowards(kernel_.network(), from.address);
+    const in_addr to{htonl(bound_.address == kAnyAddress ? interface.address
+                                                         : bound_.address)};
+    std::string message =
+        BytesOf(cmsghdr{CMSG_LEN(sizeof(in_pktinfo)), IPPROTO_IP, IP_PKTINFO}) +
+        BytesOf(in_pktinfo{interface.index, to, to});
+    message.resize(CMSG_SPACE(sizeof(in_pktinfo)));
+    return message;
+  }
+
+  std::optional<Endpoint> peer_;
+  std::deque<Datagram> waiting_;
+};
+
+}  // namespace
+
+std::unique_ptr<Socket> MakeUdpSocket(Kernel* kernel) {
+  return std::make_unique<UdpSocket>(kernel);
+}
+
+}  // namespace wringer::sim::guest

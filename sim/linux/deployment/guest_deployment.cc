@@ -1,0 +1,187 @@
+#include "sim/linux/deployment/guest_deployment.h"
+
+#include <csignal>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
+#include "engine/base/status_macros.h"
+#include "reports/history/utf8.h"
+#include "sim/linux/deployment/host_record.h"
+
+namespace wringer::sim {
+namespace {
+
+std::string SignalName(int signal) {
+  switch (signal) {
+    case SIGSEGV:
+      return "SIGSEGV";
+    case SIGABRT:
+      return "SIGABRT";
+    case SIGBUS:
+      return "SIGBUS";
+    case SIGILL:
+      return "SIGILL";
+    case SIGFPE:
+      return "SIGFPE";
+    default:
+      return absl::StrCat("signal ", signal);
+  }
+}
+
+std::string LastWords(const NodeOutput& output) {
+  const std::string line = output.LastLine();
+  return line.empty() ? "" : " after: " + reports::PrintableText(line);
+}
+
+}  // namespace
+
+GuestDeployment::GuestDeployment(Testbed* testbed)
+    : BlackBox(testbed),
+      run_options_(testbed->options.own.As<GuestRunOptions>()) {}
+
+absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
+                                           guest::GuestOptions options) {
+  options.audit = run_options_.audit;
+  options.on_line = [this](const auto& line) { OnLine(line); };
+  options.on_exit = [this](const auto& exit) { OnExit(exit); };
+  options.on_crash = [this](const auto& crash) { OnCrash(crash); };
+  options.on_disk_moment = [this](const guest::DiskMoment& moment) {
+    if (moment.kind == guest::DiskMoment::Kind::kSyncBegins) {
+      Trigger(FaultEvent::kDiskSync, moment.node);
+    }
+    Trigger(FaultEvent::kDiskChange, moment.node);
+  };
+  WR_RETURN_IF_ERROR(guest::CheckMachine());
+  WR_ASSIGN_OR_RETURN(
+      guests_,
+      guest::Guests::Create(&network(), std::move(nodes), std::move(options)));
+  return absl::OkStatus();
+}
+
+// ---- nodes ----
+
+bool GuestDeployment::Up(NodeId node) const {
+  if (IsClient(node)) return BlackBox::Up(node);
+  return guests_ != nullptr && guests_->Up(node);
+}
+
+bool GuestDeployment::Paused(NodeId node) const {
+  return IsClient(node) ? BlackBox::Paused(node) : guests_->Paused(node);
+}
+
+void GuestDeployment::StartServer(Machine* host) {
+  Abort(guests_->Start(host->id()));
+}
+
+DeathReport GuestDeployment::StopServer(Machine* host, Death death,
+                                        const PowerLossChoice& choice) {
+  DeathReport report;
+  if (death != Death::kProcess) {
+    guests_->PowerOff(host->id(),
+                      [&](SimDisk&) { host->HitDisk(death, choice, &report); });
+  } else if (Up(host->id())) {
+    guests_->Kill(host->id());
+    host->node_disk().NoteKill();
+  }
+  return report;
+}
+
+void GuestDeployment::SetPaused(Machine* host, bool paused) {
+  if (IsClient(host->id())) return BlackBox::SetPaused(host, paused);
+  paused ? guests_->Pause(host->id()) : guests_->Resume(host->id());
+}
+
+// ---- what the programs do ----
+
+void GuestDeployment::OnLine(const guest::OutputLine& line) {
+  if (TakeMessage(line)) return;
+  const NodeId node = line.command.node;
+  Log(node, line.text);
+  output_[node].Add(line.at, line.text, !run_options_.keep_in.empty());
+  if (const std::optional<Assertion> assertion = FindAssertion(line.text)) {
+    assertions().Check(*assertion, node);
+  }
+  OnLogLine(line);
+}
+
+// A program that cannot start would repeat itself at every restart.
+void GuestDeployment::AddHalt(Halt halt) {
+  std::vector<Halt>& halts = testbed().result.halts;
+  const auto same = [&](const Halt& one) { return one.text() == halt.text(); };
+  if (absl::c_none_of(halts, same)) halts.push_back(std::move(halt));
+}
+
+void GuestDeployment::OnExit(const guest::CommandExit& exit) {
+  const NodeId node = exit.command.node;
+  const bool setup = exit.command.role == guest::Command::Role::kSetup;
+  if (IsClient(node) || exit.command.role == guest::Command::Role::kExtra ||
+      (setup && exit.code == 0) || !Up(node) ||
+      (!setup && exit.command.id != guests_->MainCommand(node))) {
+    return;
+  }
+  last_exit_ = {.node = node,
+                .at = world().scenario_now(),
+                .why = absl::StrCat(setup ? "`setup`" : "the program",
+                                    " exited with code ", exit.code,
+                                    LastWords(output_[node]))};
+  AddHalt(*last_exit_);
+  Kill(node, Death::kProcess, {});
+}
+
+void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
+  const std::string what =
+      absl::StrCat(crash.program, " died of ", SignalName(crash.signal));
+  const std::string last_words = LastWords(output_[crash.node]);
+  Log(crash.node, absl::StrCat("[wringer] ", what));
+  const std::vector<std::string>& allowed = scenario().expect.crashes;
+  if (absl::c_linear_search(allowed, crash.program) ||
+      absl::c_linear_search(allowed, "*")) {
+    auto& remarks = guest_result().remarks;
+    const std::pair<std::string, std::string> remark(
+        "allowed crash", absl::StrCat(NodeName(crash.node), ": ", what));
+    if (!absl::c_linear_search(remarks, remark)) remarks.push_back(remark);
+    return;
+  }
+  AddHalt({.node = crash.node,
+           .at = world().scenario_now(),
+           .why = what + last_words,
+           .faulted = crash.signal != SIGABRT});
+}
+
+// ---- the result ----
+
+void GuestDeployment::KeepNodes() {
+  const Nanos zero = testbed().result.load_began;
+  const std::string& directory = run_options_.keep_in;
+  for (const NodeId node : Replicas()) {
+    const DurableImage disk = machine(node).disk().VisibleImage();
+    Abort(KeepNode(directory, node, output_[node].Text(zero), &disk));
+  }
+  for (const auto& [node, log] : output_) {
+    if (!IsClient(node)) continue;
+    Abort(KeepNode(directory, node, log.Text(zero), nullptr));
+  }
+}
+
+absl::Status GuestDeployment::Report() {
+  Abort(BlackBox::Report());
+  guests_->EndRun();
+  RunResult& result = testbed().result;
+  result.digest = Mix64(result.digest ^ guests_->audit().digest());
+  guest_result().audit = guests_->audit();
+  if (const std::uint64_t loops = guests_->stats().spin_loops; loops > 0) {
+    guest_result().remarks.emplace_back(
+        "busy waiting", absl::StrCat(Counted(loops, "loop"),
+                                     " without a system call had to sleep"));
+  }
+  if (!run_options_.keep_in.empty()) KeepNodes();
+  for (const guest::Unsupported& call : guests_->unsupported()) {
+    Abort(absl::UnimplementedError(
+        absl::StrCat(call.program, " used ", call.what,
+                     ", which Wringer cannot simulate; there is no verdict")));
+  }
+  return status_;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,89 @@
+// The base of every deployment whose servers are unmodified programs. It
+// starts, kills and pauses them, and turns their output, exits and crashes into
+// facts of the run. A subclass says what to run, and how clients reach it.
+#ifndef WR_SIM_LINUX_DEPLOYMENT_GUEST_DEPLOYMENT_H_
+#define WR_SIM_LINUX_DEPLOYMENT_GUEST_DEPLOYMENT_H_
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/harness/black_box/black_box.h"
+#include "sim/linux/deployment/node_output.h"
+#include "sim/linux/guests.h"
+
+namespace wringer::sim {
+
+// For RunOptions::own. Neither changes the run.
+struct GuestRunOptions {
+  bool audit = false;   // record every syscall
+  std::string keep_in;  // a directory for logs and final disks; empty: none
+};
+
+// In RunResult::own.
+struct GuestRunResult {
+  guest::Audit audit;
+  std::vector<std::pair<std::string, std::string>> remarks;
+  OwnPart own;  // of the subclass
+};
+
+class GuestDeployment : public BlackBox {
+ public:
+  bool Up(NodeId node) const override;
+  bool Paused(NodeId node) const override;
+  // Fails if a program made a syscall that the supervisor cannot simulate, or
+  // if Abort was called.
+  absl::Status Report() override;
+
+ protected:
+  explicit GuestDeployment(Testbed* testbed);
+
+  // Call it once, after CreateMachines. Sets the callbacks in `options`. Fails
+  // if this machine cannot run guests.
+  absl::Status CreateGuests(std::vector<guest::GuestNode> nodes,
+                            guest::GuestOptions options);
+
+  // Returns true if the line is a part of a protocol rather than of the log.
+  virtual bool TakeMessage(const guest::OutputLine& line) = 0;
+  virtual void OnLogLine(const guest::OutputLine& line) = 0;
+  // Called for the end of any command. A server whose own command has ended
+  // halts.
+  virtual void OnExit(const guest::CommandExit& exit);
+
+  void StartServer(Machine* host) override;
+  DeathReport StopServer(Machine* host, Death death,
+                         const PowerLossChoice& choice) override;
+  void SetPaused(Machine* host, bool paused) override;
+
+  // Ends the run without a verdict, unless `status` is OK.
+  void Abort(const absl::Status& status) { status_.Update(status); }
+  absl::Status* status() { return &status_; }
+  const absl::Status& status() const { return status_; }
+  guest::Guests& guests() const { return *guests_; }
+  NodeOutput& output(NodeId node) { return output_[node]; }
+  // The latest time that a server's own command ended by itself, if any.
+  const std::optional<Halt>& last_exit() const { return last_exit_; }
+  void ForgetLastExit() { last_exit_.reset(); }
+  GuestRunResult& guest_result() {
+    return testbed().result.own.As<GuestRunResult>();
+  }
+
+ private:
+  void OnLine(const guest::OutputLine& line);
+  void OnCrash(const guest::ProcessCrash& crash);
+  void AddHalt(Halt halt);
+  void KeepNodes();
+
+  const GuestRunOptions& run_options_;
+  std::map<NodeId, NodeOutput> output_;
+  std::unique_ptr<guest::Guests> guests_;
+  std::optional<Halt> last_exit_;
+  absl::Status status_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_LINUX_DEPLOYMENT_GUEST_DEPLOYMENT_H_

@@ -1,0 +1,52 @@
+#include "sim/linux/deployment/guest_system.h"
+
+#include "sim/linux/deployment/guest_deployment.h"
+#include "sim/linux/deployment/host_record.h"
+
+namespace wringer::sim {
+namespace {
+
+const guest::Audit& AuditOf(const RunResult& result) {
+  return result.own.As<GuestRunResult>().audit;
+}
+
+}  // namespace
+
+std::vector<std::pair<std::string, std::string>> GuestSystem::Remarks(
+    const Scenario&, const RunResult& result) const {
+  return result.own.As<GuestRunResult>().remarks;
+}
+
+NemesisFacts GuestSystem::NemesisFactsOf(const Scenario& scenario) const {
+  NemesisFacts facts = BlackBoxSystem::NemesisFactsOf(scenario);
+  facts.reports_disk_writes = false;
+  // Real programs need long to recover, so leave more time between faults.
+  facts.time_scale_percent *= 2;
+  return facts;
+}
+
+void GuestSystem::RecordCalls(RunOptions* options) const {
+  options->own.As<GuestRunOptions>().audit = true;
+}
+
+CallComparison GuestSystem::CompareCalls(const RunResult& first,
+                                         const RunResult& second) const {
+  return CompareAudits(AuditOf(first), AuditOf(second));
+}
+
+void GuestSystem::KeepNodesIn(const std::string& folder,
+                              RunOptions* options) const {
+  options->own.As<GuestRunOptions>().keep_in = folder;
+}
+
+void GuestSystem::NoteHost(const RunResult& result, Scenario* capsule) const {
+  capsule->host = HostSpecOf(AuditOf(result));
+}
+
+std::vector<std::string> GuestSystem::HostChanges(
+    const Scenario& capsule) const {
+  return capsule.host ? ChangesSince(*capsule.host)
+                      : std::vector<std::string>();
+}
+
+}  // namespace wringer::sim

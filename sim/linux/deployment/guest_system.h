@@ -1,0 +1,30 @@
+// What all systems with a GuestDeployment have in common.
+#ifndef WR_SIM_LINUX_DEPLOYMENT_GUEST_SYSTEM_H_
+#define WR_SIM_LINUX_DEPLOYMENT_GUEST_SYSTEM_H_
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/harness/black_box/black_box_system.h"
+#include "sim/harness/system/runs_on_host.h"
+
+namespace wringer::sim {
+
+class GuestSystem : public BlackBoxSystem, public RunsOnHost {
+ public:
+  std::vector<std::pair<std::string, std::string>> Remarks(
+      const Scenario& scenario, const RunResult& result) const override;
+  NemesisFacts NemesisFactsOf(const Scenario& scenario) const override;
+
+  void RecordCalls(RunOptions* options) const final;
+  CallComparison CompareCalls(const RunResult& first,
+                              const RunResult& second) const final;
+  void KeepNodesIn(const std::string& folder, RunOptions* options) const final;
+  void NoteHost(const RunResult& result, Scenario* capsule) const final;
+  std::vector<std::string> HostChanges(const Scenario& capsule) const final;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_LINUX_DEPLOYMENT_GUEST_SYSTEM_H_

@@ -1,0 +1,30 @@
+// What a run of programs has to do with the real machine: the files that it
+// used, the system calls that it made, and the files that it leaves.
+#ifndef WR_SIM_LINUX_DEPLOYMENT_HOST_RECORD_H_
+#define WR_SIM_LINUX_DEPLOYMENT_HOST_RECORD_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sim/harness/system/runs_on_host.h"
+#include "sim/linux/audit.h"
+#include "sim/scenario/expect_spec.h"
+#include "sim/world/disk/durable_image.h"
+
+namespace wringer::sim {
+
+// Both read all files of the host that the run used.
+HostSpec HostSpecOf(const guest::Audit& audit);
+std::vector<std::string> ChangesSince(const HostSpec& host);
+
+CallComparison CompareAudits(const guest::Audit& first,
+                             const guest::Audit& second);
+
+// Replaces FOLDER/n1.log and, unless `disk` is null, the folder FOLDER/n1.
+absl::Status KeepNode(const std::string& folder, NodeId node, Slice log,
+                      const DurableImage* disk);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_LINUX_DEPLOYMENT_HOST_RECORD_H_

@@ -1,0 +1,32 @@
+#include "sim/linux/deployment/node_output.h"
+
+#include "absl/strings/str_cat.h"
+#include "sim/world/core/event.h"
+
+namespace wringer::sim {
+
+void NodeOutput::Add(Nanos at, Slice line, bool keep) {
+  constexpr std::size_t kLastLines = 8;
+  constexpr std::size_t kLastLineBytes = 300;
+  if (keep) kept_.emplace_back(at, line);
+  if (line.empty()) return;
+  if (last_.size() == kLastLines) last_.pop_front();
+  last_.emplace_back(line.substr(0, kLastLineBytes));
+}
+
+std::string NodeOutput::Tail() const {
+  if (last_.empty()) return "\n    (it has printed nothing)";
+  std::string text;
+  for (const std::string& line : last_) absl::StrAppend(&text, "\n    ", line);
+  return text;
+}
+
+std::string NodeOutput::Text(Nanos zero) const {
+  std::string text;
+  for (const auto& [at, line] : kept_) {
+    absl::StrAppend(&text, TimeText(at - zero), "  ", line, "\n");
+  }
+  return text;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,34 @@
+// What the programs of one node print: their last lines, and their whole log.
+#ifndef WR_SIM_LINUX_DEPLOYMENT_NODE_OUTPUT_H_
+#define WR_SIM_LINUX_DEPLOYMENT_NODE_OUTPUT_H_
+
+#include <deque>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+
+namespace wringer::sim {
+
+class NodeOutput {
+ public:
+  // Only with `keep` does the line become a part of Text().
+  void Add(Nanos at, Slice line, bool keep);
+
+  // The last line that is not empty; "" if there is none.
+  std::string LastLine() const { return last_.empty() ? "" : last_.back(); }
+  // A few of the last lines, each indented and after a newline.
+  std::string Tail() const;
+  // Each line begins with its time, counted from `zero`.
+  std::string Text(Nanos zero) const;
+
+ private:
+  std::deque<std::string> last_;
+  std::vector<std::pair<Nanos, std::string>> kept_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_LINUX_DEPLOYMENT_NODE_OUTPUT_H_

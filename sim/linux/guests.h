@@ -1,0 +1,236 @@
+// Unmodified Linux programs as nodes of a simulated world. They run on its
+// clock, network and disks, and one seed gives one run. See README.md.
+//
+//   GuestNode redis{.runtime = &n1, .disk = disk.get(),
+//                   .command = "redis-server --protected-mode no"};
+//   auto guests = Guests::Create(&network, {redis}, {.on_line =
+//   Print}).value(); absl::Status started = guests->Start(n1.id());
+//   world.RunUntil(10 * kSecond);
+//   guests->PowerLoss(n1.id(), {});
+//
+// Clients in the simulator reach guests through net/tcp_stream.h.
+#ifndef WR_SIM_LINUX_GUESTS_H_
+#define WR_SIM_LINUX_GUESTS_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+#include "sim/linux/audit.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/disk/sim_disk.h"
+#include "sim/world/net/sim_network.h"
+
+namespace wringer::sim::guest {
+
+class NetworkStack;  // net/network_stack.h
+
+// The working folder of all guests. It is the root of their node's disk.
+inline constexpr char kDataFolder[] = "/data";
+// Has GuestOptions::files.
+inline constexpr char kFilesFolder[] = "/files";
+
+struct GuestNode {
+  // The node's clock and CPU. Guests boots and fences it; nobody else may.
+  NodeRuntime* runtime = nullptr;
+  // Null: kDataFolder is in memory, and empty at each start.
+  SimDisk* disk = nullptr;
+  // All nodes know this name. Empty: "n1", "c2" and so on.
+  std::string host_name{};
+  // Commands for /bin/sh. `setup` runs before `command` until it has once
+  // succeeded, and again if the disk is empty. What it writes is synced. Both
+  // may be empty.
+  std::string setup{};
+  std::string command{};
+  // "NAME=value". It adds to, or replaces, PATH, HOME and TZ.
+  std::vector<std::string> environment{};
+};
+
+// One start of a shell command, with all its child processes.
+using CommandId = StrongInt<struct CommandIdTag>;
+
+struct Command {
+  enum class Role : std::uint8_t { kSetup, kMain, kExtra };
+  CommandId id{};
+  NodeId node{};
+  Role role = Role::kMain;
+};
+
+struct OutputLine {
+  Command command{};
+  Nanos at = 0;  // World::now()
+  bool is_stderr = false;
+  std::string text{};  // without the newline
+};
+
+// The first process of a command has ended by itself. Its children go on.
+struct CommandExit {
+  Command command{};
+  Nanos at = 0;
+  int code = 0;  // 128 + the signal, if one has ended it
+};
+
+// A guest process died of an uncaught SIGSEGV, SIGABRT, SIGBUS, SIGILL or
+// SIGFPE. Child processes are reported too, even if their parent carries on.
+struct ProcessCrash {
+  NodeId node{};
+  Nanos at = 0;           // World::now()
+  std::string program{};  // "postgres"
+  int pid = 0;            // as the node's guests see it
+  int signal = 0;
+};
+
+// A moment at which a power loss is most likely to find a bug.
+struct DiskMoment {
+  enum class Kind : std::uint8_t { kSyncBegins, kRenamed };
+  NodeId node{};
+  Kind kind = Kind::kSyncBegins;
+  std::string path{};  // on the disk: "/db/wal"; of a rename, the new one
+};
+
+struct GuestOptions {
+  // Guests see /usr, /etc, /opt and the like, and these folders of the host at
+  // their own paths. They cannot change any of them.
+  std::vector<std::string> host_folders{};
+  // The texts of files that all guests find in kFilesFolder, read-only, by
+  // name.
+  StringMap<std::string> files{};
+  // Traps every system call, and keeps a record of it. The run stays the same.
+  bool audit = false;
+  // A thread that uses this much real CPU time without a system call is killed,
+  // and reported as unsupported.
+  Nanos compute_limit = 30 * kSecond;
+  // Each call is an event of the world that belongs to no node, so these may
+  // call any function of Guests.
+  std::function<void(const OutputLine&)> on_line{};
+  std::function<void(const CommandExit&)> on_exit{};
+  // If the crash ends a command, this is called before `on_exit`.
+  std::function<void(const ProcessCrash&)> on_crash{};
+  // The thread that has made the call waits until this has returned.
+  std::function<void(const DiskMoment&)> on_disk_moment{};
+};
+
+// Something that a guest did and the supervisor cannot simulate. A run with
+// one of these must not pass.
+struct Unsupported {
+  std::string program{};  // "redis-server"
+  std::string what{};     // "semop", "futex operation 6"
+  std::uint64_t count = 0;
+  bool operator==(const Unsupported&) const = default;
+};
+
+// A request of a guest that failed because of the simulation or the sandbox.
+// Programs often have a fallback, so a refusal alone does not fail a run.
+struct Refusal {
+  std::string program{};  // "mongod"
+  std::string what{};     // "io_uring_setup", "write to /var/lib/mongodb"
+  int error = 0;          // the errno that the program got
+  std::uint64_t count = 0;
+};
+
+// In an error message, this introduces the final line, which says what to do.
+inline constexpr char kAdvicePrefix[] = "\n  = help: ";
+
+struct GuestStats {
+  std::uint64_t calls = 0;
+  // How often a thread was put to sleep in a loop that waits for another
+  // thread without a system call.
+  std::uint64_t spin_loops = 0;
+};
+
+// Returns OK if this machine can run guests. Otherwise the message says why
+// not, and what to do. Starts and ends one process.
+absl::Status CheckMachine();
+
+// No function yields. All must be called on the thread that called Create, and
+// PowerOff and the destructor not on a fiber. While a Guests object exists,
+// that thread stays on one CPU and has SIGCHLD blocked.
+class Guests {
+ public:
+  // The nodes are down at first. REQUIRES: they are parties of `network`; it,
+  // the runtimes and the disks outlive the result. kInvalidArgument for a bad
+  // host folder or host name.
+  static absl::StatusOr<std::unique_ptr<Guests>> Create(
+      SimNetwork* network, std::vector<GuestNode> nodes, GuestOptions options);
+  // Ends all guests. No process, mount or file is left.
+  virtual ~Guests() = default;
+
+  // ---- the life of a node ----
+  // Powers the node on if it is off, and starts its setup or its command on the
+  // files that its disk has now. Fails as CheckMachine does. REQUIRES: !Up.
+  virtual absl::Status Start(NodeId node) = 0;
+  // True from Start until Kill or PowerOff, even if the command has exited.
+  virtual bool Up(NodeId node) const = 0;
+  // Kills all processes. The machine stays on: peers get FIN or RST, and the
+  // page cache survives. REQUIRES: Up.
+  virtual void Kill(NodeId node) = 0;
+  // Call it when the world will run no further. From then on, `on_line` gets
+  // the unfinished lines of killed processes at once, instead of from an event.
+  virtual void EndRun() = 0;
+  // The machine stops at once, and peers are not told. `crash` is called with
+  // the node's disk, if it has one, and must call its PowerLoss, OsCrash or
+  // Wipe.
+  virtual void PowerOff(NodeId node,
+                        absl::FunctionRef<void(SimDisk&)> crash) = 0;
+  CrashReport PowerLoss(NodeId node, const CrashOptions& options) {
+    CrashReport report;
+    PowerOff(node, [&](SimDisk& disk) { report = disk.PowerLoss(options); });
+    return report;
+  }
+  // Makes everything that the node's guests have written so far durable, as if
+  // the node had been installed long ago. Takes no simulated time, and does
+  // nothing if the node is down or has no disk.
+  virtual void SyncDisk(NodeId node) = 0;
+  // Like SIGSTOP and SIGCONT for all processes: clocks and TCP go on. REQUIRES:
+  // Up.
+  virtual void Pause(NodeId node) = 0;
+  virtual void Resume(NodeId node) = 0;
+  virtual bool Paused(NodeId node) const = 0;
+  // True if a guest accepts TCP connections on this port of the node.
+  virtual bool IsListening(NodeId node, std::uint16_t port) const = 0;
+  // Resets the node's TCP connections with others, and returns their number.
+  virtual std::size_t ResetConnections(NodeId node) = 0;
+
+  // The node's TCP and UDP, for protocols that the simulator speaks there. Null
+  // while the node has no power; each power-on makes a new stack.
+  virtual NetworkStack* Stack(NodeId node) = 0;
+
+  // ---- commands ----
+  // Starts one more command beside the node's own. REQUIRES: Up.
+  virtual absl::StatusOr<CommandId> Run(NodeId node, Slice command) = 0;
+  // The node's own command since the last Start. Its id is known, and takes
+  // input, while the setup still runs. REQUIRES: Up.
+  virtual CommandId MainCommand(NodeId node) const = 0;
+  // Adds `line` and a newline to the command's standard input, without a limit.
+  // Both do nothing if the command has ended.
+  virtual void WriteLine(CommandId command, Slice line) = 0;
+  virtual void CloseInput(CommandId command) = 0;
+
+  // ---- what the run has done so far ----
+  virtual std::vector<Unsupported> unsupported() const = 0;  // sorted
+  // What was refused on the node since its last Start, the most recent first.
+  virtual std::vector<Refusal> refusals(NodeId node) const = 0;
+  // Returns text to append to the message that a node has not started: the
+  // head of a crash in its output, a fatal signal, the refusals, and advice
+  // after kAdvicePrefix if there is any. Each line begins with a newline and is
+  // indented. It covers the time since the last Start, and works after a Kill.
+  virtual std::string ExplainFailedStart(NodeId node) const = 0;
+  // Names the running process that has used the most real CPU time: "n1 server
+  // (process 2) has computed for 4 s". Returns "" if there is none. Computing
+  // takes no simulated time, so this explains a run that hits its wall limit.
+  // The text depends on the host.
+  virtual std::string DescribeBusiestProcess() const = 0;
+  virtual GuestStats stats() const = 0;
+  virtual const Audit& audit() const = 0;
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_GUESTS_H_

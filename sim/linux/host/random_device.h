@@ -1,0 +1,37 @@
+// Makes std::random_device of libstdc++ deterministic.
+//
+// It executes rdseed or rdrand, which no process can trap. So its function
+// _M_getval is overwritten, in the guest's memory, with a call of getrandom.
+// This needs the symbol: a stripped program with a static libstdc++ has none.
+#ifndef WR_SIM_LINUX_HOST_RANDOM_DEVICE_H_
+#define WR_SIM_LINUX_HOST_RANDOM_DEVICE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "engine/base/slice.h"
+#include "sim/linux/host/tracee.h"
+
+namespace wringer::sim::guest {
+
+// `size` bytes of a file, from `offset` on, are code at `address`.
+struct CodeMapping {
+  std::string path{};  // as the guest knows it
+  std::uint64_t address = 0;
+  std::uint64_t size = 0;
+  std::uint64_t offset = 0;
+};
+
+class RandomDevicePatcher {
+ public:
+  void Patch(Tracee& tracee, const CodeMapping& mapping);
+
+ private:
+  // Where the function is in each file that was seen.
+  StringMap<std::optional<std::uint64_t>> offsets_;
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_HOST_RANDOM_DEVICE_H_

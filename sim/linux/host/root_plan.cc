@@ -1,0 +1,212 @@
+#include "sim/linux/host/root_plan.h"
+
+#include <fcntl.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr char kHostRoot[] = "/.host";
+constexpr const char* kSystemFolders[] = {"/usr", "/bin",   "/sbin",
+                                          "/lib", "/lib64", "/opt"};
+
+class RootPlanner {
+ public:
+  using Kind = RootStep::Kind;
+
+  void Add(Kind kind, const std::string& path, std::string from = "") {
+    for (std::size_t slash = path.find('/', 1); slash != std::string::npos;
+         slash = path.find('/', slash + 1)) {
+      if (!folders_.insert(path.substr(0, slash)).second) continue;
+      steps_.push_back({Kind::kFolder, path.substr(0, slash)});
+    }
+    steps_.push_back({kind, path, std::move(from)});
+  }
+  void Mount(Kind kind, const std::string& path, std::string from = "") {
+    Add(Kind::kFolder, path);
+    steps_.push_back({kind, path, std::move(from)});
+    folders_.clear();  // the mount may hide some
+  }
+  // Shows a folder of the host, if it exists.
+  void Show(const std::string& path) {
+    std::error_code error;
+    const std::string real = std::filesystem::canonical(path, error);
+    if (!error) Mount(Kind::kBind, path, kHostRoot + real);
+  }
+  void ShowSystemFolder(const std::string& path) {
+    std::error_code error;
+    const std::string target = std::filesystem::read_symlink(path, error);
+    error ? Show(path) : Add(Kind::kLink, path, target);
+  }
+  std::vector<RootStep> Take() { return std::move(steps_); }
+
+ private:
+  std::vector<RootStep> steps_;
+  StringSet folders_;  // for which there is a step
+};
+
+void PlanDevices(RootPlanner* plan) {
+  using Kind = RootStep::Kind;
+  for (const std::string name : {"null", "zero", "full", "random", "urandom"}) {
+    plan->Add(Kind::kFile, "/dev/" + name);
+    plan->Add(Kind::kBind, "/dev/" + name,
+              absl::StrCat(kHostRoot, "/dev/", name));
+  }
+  plan->Add(Kind::kLink, "/dev/fd", "/proc/self/fd");
+  plan->Add(Kind::kLink, "/dev/stdin", "/proc/self/fd/0");
+  plan->Add(Kind::kLink, "/dev/stdout", "/proc/self/fd/1");
+  plan->Add(Kind::kLink, "/dev/stderr", "/proc/self/fd/2");
+}
+
+void PlanProc(RootPlanner* plan) {
+  using Kind = RootStep::Kind;
+  plan->Mount(Kind::kProcfs, kRealProcFolder);
+  // The supervisor adds a link for each further process.
+  plan->Mount(Kind::kTmpfs, "/proc", "size=16m");
+  for (const std::string name : {"/self", "/thread-self", "/1"}) {
+    plan->Add(Kind::kLink, "/proc" + name, kRealProcFolder + name);
+  }
+}
+
+// Shows each entry of the host's /etc that `files` does not replace.
+void ShowEtcByEntry(const StringMap<std::string>& files, RootPlanner* plan) {
+  using Kind = RootStep::Kind;
+  std::error_code error;
+  StringSet paths;  // sorted, because the order decides the inode numbers
+  for (const auto& entry : std::filesystem::directory_iterator("/etc", error)) {
+    if (!files.contains(entry.path().string())) paths.insert(entry.path());
+  }
+  for (const std::string& path : paths) {
+    const auto status = std::filesystem::symlink_status(path, error);
+    if (std::filesystem::is_regular_file(status)) {
+      plan->Add(Kind::kFile, path);
+      plan->Add(Kind::kBind, path, kHostRoot + path);
+    } else if (std::filesystem::is_directory(status) ||
+               std::filesystem::is_symlink(status)) {
+      plan->ShowSystemFolder(path);
+    }
+  }
+}
+
+// A file can be mounted only over an existing one. If the host lacks a file
+// that guests need, /etc is rebuilt entry by entry, which takes longer.
+void PlanEtc(const StringMap<std::string>& files, RootPlanner* plan) {
+  using Kind = RootStep::Kind;
+  const auto is_on_host = [](const std::string& path) {
+    std::error_code error;
+    return std::filesystem::is_regular_file(
+        std::filesystem::symlink_status(path, error));
+  };
+  const bool covers = is_on_host("/etc/hosts") && is_on_host("/etc/passwd") &&
+                      is_on_host("/etc/group") &&
+                      is_on_host("/etc/nsswitch.conf");
+  covers ? plan->Show("/etc") : ShowEtcByEntry(files, plan);
+  for (const auto& [path, text] : files) {
+    if (!path.starts_with("/etc/")) continue;
+    if (!covers) {
+      plan->Add(Kind::kFile, path, text);
+    } else if (is_on_host(path)) {
+      plan->Add(Kind::kFile, "/.wringer" + path, text);
+      plan->Add(Kind::kBind, path, "/.wringer" + path);
+    }
+  }
+}
+
+bool MakeReadOnly(const char* path, unsigned flags) {
+  // struct mount_attr with MOUNT_ATTR_RDONLY, which older headers lack.
+  const std::uint64_t attributes[4] = {1, 0, 0, 0};
+  return ::syscall(SYS_mount_setattr, AT_FDCWD, path, flags, attributes,
+                   sizeof attributes) == 0;
+}
+
+bool BindReadOnly(const char* from, const char* to) {
+  return ::mount(from, to, nullptr, MS_BIND | MS_REC, nullptr) == 0 &&
+         MakeReadOnly(to, AT_RECURSIVE);
+}
+
+// pivot_root moves the new root away from /tmp, so the host's /tmp is visible
+// again afterwards.
+bool EnterEmptyRoot(const char* host_root) {
+  return ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
+         ::mount("none", "/tmp", "tmpfs", 0, "mode=755") == 0 &&
+         ::chdir("/tmp") == 0 && ::mkdir(host_root + 1, 0755) == 0 &&
+         ::syscall(SYS_pivot_root, ".", host_root + 1) == 0;
+}
+
+bool CreateWith(const char* path, const std::string& text) {
+  const int file = ::open(path, O_WRONLY | O_CREAT | O_EXCL, 0644);
+  return file >= 0 &&
+         ::write(file, text.data(), text.size()) == ssize_t(text.size()) &&
+         ::close(file) == 0;
+}
+
+}  // namespace
+
+std::vector<std::string> VisibleFolders(
+    const std::vector<std::string>& host_folders) {
+  std::vector<std::string> folders = host_folders;
+  for (const char* path : kSystemFolders) folders.emplace_back(path);
+  folders.emplace_back("/etc");
+  return folders;
+}
+
+std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_folders,
+                               const StringMap<std::string>& files,
+                               const std::string& data_folder) {
+  using Kind = RootStep::Kind;
+  RootPlanner plan;
+  plan.Add(Kind::kEnterEmptyRoot, kHostRoot);
+  plan.Mount(Kind::kTmpfs, data_folder, "mode=700,size=16g");
+  for (const char* path : {"/tmp", "/run", "/dev/shm", kExchangeFolder}) {
+    plan.Mount(Kind::kTmpfs, path, "size=4g");
+  }
+  plan.Add(Kind::kLink, "/var/tmp", "/tmp");
+  plan.Add(Kind::kLink, "/var/run", "/run");
+  for (const char* path : kSystemFolders) plan.ShowSystemFolder(path);
+  PlanEtc(files, &plan);
+  for (const std::string& path : host_folders) plan.Show(path);
+  PlanDevices(&plan);
+  PlanProc(&plan);
+  for (const auto& [path, text] : files) {
+    if (!path.starts_with("/etc/")) plan.Add(Kind::kFile, path, text);
+  }
+  plan.Add(Kind::kSeal, kHostRoot);
+  return plan.Take();
+}
+
+bool CarryOut(const RootStep& step) {
+  const char* path = step.path.c_str();
+  const char* from = step.from.c_str();
+  switch (step.kind) {
+    case RootStep::Kind::kEnterEmptyRoot:
+      return EnterEmptyRoot(path);
+    case RootStep::Kind::kFolder:
+      return ::mkdir(path, 0755) == 0 || errno == EEXIST;
+    case RootStep::Kind::kFile:
+      return CreateWith(path, step.from);
+    case RootStep::Kind::kLink:
+      return ::symlink(from, path) == 0;
+    case RootStep::Kind::kTmpfs:
+      return ::mount("none", path, "tmpfs", MS_NOATIME, from) == 0;
+    case RootStep::Kind::kBind:
+      return BindReadOnly(from, path);
+    case RootStep::Kind::kProcfs:
+      return ::mount("proc", path, "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+                     "subset=pid") == 0;
+    case RootStep::Kind::kSeal:
+      return ::umount2(path, MNT_DETACH) == 0 && ::rmdir(path) == 0 &&
+             MakeReadOnly("/", 0);
+  }
+  return false;
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,57 @@
+// The file tree that guests see, as a list of steps that build it.
+//
+// It has the host's programs, read-only, and invented files in place of those
+// that describe the host. The steps are plain data, because the process that
+// carries them out has just been forked and must not allocate.
+#ifndef WR_SIM_LINUX_HOST_ROOT_PLAN_H_
+#define WR_SIM_LINUX_HOST_ROOT_PLAN_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "engine/base/slice.h"
+
+namespace wringer::sim::guest {
+
+// A folder that the supervisor and the guests of a node can both write.
+inline constexpr char kExchangeFolder[] = "/.wringer/exchange";
+// The real procfs. /proc has invented files, and links to this one.
+inline constexpr char kRealProcFolder[] = "/.wringer/proc";
+inline constexpr int kGuestUser = 1000;
+inline constexpr std::uint64_t kGuestMemoryBytes = std::uint64_t{4} << 30;
+
+struct RootStep {
+  enum class Kind : std::uint8_t {
+    kEnterEmptyRoot,  // the host's root is then at `path`
+    kFolder,
+    kFile,   // with the contents `from`
+    kLink,   // to `from`
+    kTmpfs,  // with the options `from`
+    kBind,   // `from`, read-only
+    kProcfs,
+    kSeal,  // unmounts the host's root at `path`, and makes ours read-only
+  };
+  Kind kind = Kind::kFolder;
+  std::string path{};
+  std::string from{};
+};
+
+// The directories of the host that guests see: the system's, and
+// `host_folders`.
+std::vector<std::string> VisibleFolders(
+    const std::vector<std::string>& host_folders);
+
+// `host_folders` are absolute. `files` has the texts of read-only files, by
+// absolute path. Those in /etc replace the host's.
+std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_folders,
+                               const StringMap<std::string>& files,
+                               const std::string& data_folder);
+
+// Async-signal-safe. Returns false and sets errno on failure. REQUIRES: the
+// caller has its own mount namespace.
+bool CarryOut(const RootStep& step);
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_HOST_ROOT_PLAN_H_

@@ -1,0 +1,375 @@
+#include "sim/linux/host/sandbox.h"
+
+#include <elf.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <sched.h>
+#include <sys/mman.h>
+#include <sys/personality.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <cstring>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "sim/linux/tracer/host_io.h"
+#include "sim/linux/tracer/syscall_filter.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr char kShell[] = "/bin/sh";
+constexpr char kSharedFile[] = "/.wringer/exchange/shared";
+constexpr sockaddr_un kHubAddress{AF_UNIX, "\0wringer"};
+
+constexpr char kNamespaceRemedy[] =
+    "Guests need user namespaces. In Docker, add `--security-opt "
+    "seccomp=unconfined --security-opt apparmor=unconfined --security-opt "
+    "systempaths=unconfined`. On Ubuntu 23.10 and later, run `sysctl "
+    "kernel.apparmor_restrict_unprivileged_userns=0`. Elsewhere, `sysctl "
+    "user.max_user_namespaces` must be above 0";
+constexpr char kPtraceRemedy[] =
+    "Guests need ptrace. `sysctl kernel.yama.ptrace_scope` must be 0 or 1, and "
+    "no debugger or strace may follow the children of this process";
+constexpr char kKernelRemedy[] =
+    "Guests need Linux 5.12 or later, with seccomp";
+
+absl::Status StartError(Slice action, int error, const char* remedy) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot ", action, ": ", std::strerror(error),
+                   "\n  = help: ", error == ENOSYS ? kKernelRemedy : remedy));
+}
+
+// What process 1 tells the supervisor if it cannot start.
+struct StartFailure {
+  std::size_t step = 0;  // index in SandboxPlan::root, or its size
+  int error = 0;
+};
+
+void FixLimit(__rlimit_resource resource, rlim_t wanted) {
+  rlimit limit{};
+  ::getrlimit(resource, &limit);
+  limit.rlim_cur = limit.rlim_max = std::min(wanted, limit.rlim_max);
+  ::setrlimit(resource, &limit);
+}
+
+// Removes what a process inherits from the supervisor, except its descriptors.
+void ForgetSupervisor() {
+  ::setsid();
+  ::personality(ADDR_NO_RANDOMIZE);
+  FixLimit(RLIMIT_STACK, 8 << 20);
+  FixLimit(RLIMIT_NOFILE, 16384);
+  FixLimit(RLIMIT_CORE, 1);  // with 0, a core dump would still go to a pipe
+  for (int signal = 1; signal < NSIG; ++signal) ::signal(signal, SIG_DFL);
+  // The kernel then removes the orphans that process 1 inherits.
+  ::signal(SIGCHLD, SIG_IGN);
+}
+
+// Makes the next process id of the caller's namespace `last` + 1. The sysctl
+// needs CONFIG_CHECKPOINT_RESTORE; without it, the ids are used up one by one.
+void SkipProcessIds(int last) {
+  if (last <= 1) return;
+  char text[16];
+  const auto size = std::to_chars(text, text + sizeof text, last).ptr - text;
+  const Descriptor file(::open("/proc/sys/kernel/ns_last_pid", O_WRONLY));
+  if (::write(file.get(), text, std::size_t(size)) == size) return;
+  for (long id = 0; id >= 0 && id < last;) {
+    id = ::syscall(SYS_clone, CLONE_UNTRACED, 0, 0, 0, 0);
+    if (id == 0) ::_exit(0);
+    ::waitpid(pid_t(id), nullptr, __WALL);
+  }
+}
+
+// Process 1, until its execve. `channel` leads to the supervisor.
+[[noreturn]] void BecomeInit(const SandboxPlan& plan, int channel) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  char go = 0;
+  if (::read(channel, &go, 1) != 1) ::_exit(1);
+  SkipProcessIds(plan.last_pid);
+  ::umask(022);
+  StartFailure failure;
+  while (failure.step < plan.root.size() && CarryOut(plan.root[failure.step])) {
+    ++failure.step;
+  }
+  if (failure.step == plan.root.size() &&
+      ::sethostname(plan.host_name.data(), plan.host_name.size()) == 0 &&
+      ::chdir(plan.working_folder.c_str()) == 0 &&
+      ::syscall(SYS_close_range, 0, ~0u, CLOSE_RANGE_CLOEXEC) == 0) {
+    ForgetSupervisor();
+    const char* const arguments[] = {"init", nullptr};
+    ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
+    errno = InstallSyscallFilter(plan.filter);
+    if (errno == 0) ::syscall(SYS_execve, kShell, arguments, arguments + 1);
+  }
+  failure.error = errno;
+  (void)!::write(channel, &failure, sizeof failure);
+  ::_exit(1);
+}
+
+absl::Status MapUser(pid_t init) {
+  const std::string folder = absl::StrCat("/proc/", init, "/");
+  const auto put = [&](const char* name, const std::string& text) {
+    return WriteText(folder + name, text, 0).ok();
+  };
+  if (put("setgroups", "deny") &&
+      put("uid_map", absl::StrCat(kGuestUser, " ", ::geteuid(), " 1")) &&
+      put("gid_map", absl::StrCat(kGuestUser, " ", ::getegid(), " 1"))) {
+    return absl::OkStatus();
+  }
+  return StartError("map the user of the guests", errno, kNamespaceRemedy);
+}
+
+absl::Status WhyInitEnded(const SandboxPlan& plan, const Descriptor& channel) {
+  StartFailure failure{plan.root.size(), ESRCH};
+  ::recv(channel.get(), &failure, sizeof failure, MSG_DONTWAIT);
+  if (failure.step == plan.root.size()) {
+    return StartError("start a traced process", failure.error, kKernelRemedy);
+  }
+  return StartError(
+      absl::StrCat("make ", plan.root[failure.step].path, " for the guests"),
+      failure.error, kNamespaceRemedy);
+}
+
+// Forks process 1, and returns it at the entry of its execve.
+absl::StatusOr<Tracee> ForkInit(const SandboxPlan& plan) {
+  int ends[2];
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
+    return StartError("make a socket", errno, "Raise `ulimit -n`");
+  }
+  const Descriptor channel(ends[0]);
+  const Descriptor other_end(ends[1]);
+  constexpr long kFlags = CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS |
+                          CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC | SIGCHLD;
+  const pid_t id = pid_t(::syscall(SYS_clone, kFlags, 0, 0, 0, 0));
+  if (id < 0) return StartError("make namespaces", errno, kNamespaceRemedy);
+  if (id == 0) {
+    ::close(channel.get());
+    BecomeInit(plan, other_end.get());
+  }
+  absl::Status status = MapUser(id);
+  if (status.ok() && !Tracee::Seize(id)) {
+    status = StartError("trace a child", errno, kPtraceRemedy);
+  }
+  if (!status.ok()) {
+    ::kill(id, SIGKILL);
+    ::waitpid(id, nullptr, 0);
+    return status;
+  }
+  ::send(channel.get(), "g", 1, MSG_NOSIGNAL);
+  Tracee init(id);
+  while (init.stop() != Tracee::Stop::kEntry && !init.ended()) {
+    init.stop() == Tracee::Stop::kRunning ? init.Await() : init.Continue();
+  }
+  if (!init.ended()) return init;
+  init.Reap();
+  return WhyInitEnded(plan, channel);
+}
+
+std::int64_t CallIn(Tracee& tracee, long number, const Arguments& arguments) {
+  return tracee.Inject(kSyscallInstruction, number, arguments);
+}
+
+// Makes a pipe in the process, and returns copies of its two ends. The process
+// keeps only the end `kept`, under its lowest free number.
+std::array<Descriptor, 2> AddPipe(Tracee& tracee, const Descriptor& pidfd,
+                                  std::size_t kept) {
+  if (CallIn(tracee, SYS_pipe2, {kScratchAddress}) != 0) return {};
+  const auto ends = tracee.Read<std::array<std::uint32_t, 2>>(kScratchAddress);
+  std::array<Descriptor, 2> copies = {CopyDescriptor(pidfd, int(ends[0])),
+                                      CopyDescriptor(pidfd, int(ends[1]))};
+  if (kept == 1) CallIn(tracee, SYS_dup2, {ends[1], ends[0]});
+  CallIn(tracee, SYS_close, {ends[1]});
+  return copies;
+}
+
+// Writes the arguments of execve into new memory of the process.
+Arguments PlaceCommand(Tracee& tracee, const std::string& command,
+                       const std::vector<std::string>& environment) {
+  std::vector<std::string> words = {kShell, "-c", command};
+  const std::size_t argument_count = words.size();
+  words.insert(words.end(), environment.begin(), environment.end());
+  std::string text;
+  for (const std::string& word : words) text.append(word).push_back('\0');
+  const auto base = std::uint64_t(
+      CallIn(tracee, SYS_mmap,
+             {0, text.size() + 8 * (words.size() + 2), PROT_READ | PROT_WRITE,
+              MAP_PRIVATE | MAP_ANONYMOUS}));
+  tracee.WriteBytes(base, text);
+  // Two arrays follow the text. The zeros of the new memory end each.
+  const std::uint64_t arrays = base + text.size();
+  std::uint64_t word_at = base;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    tracee.Write(arrays + 8 * (i < argument_count ? i : i + 1), word_at);
+    word_at += words[i].size() + 1;
+  }
+  return {base, arrays, arrays + 8 * (argument_count + 1)};
+}
+
+}  // namespace
+
+Descriptor OpenProcess(pid_t process) {
+  return Descriptor(::syscall(SYS_pidfd_open, process, 0));
+}
+
+Descriptor CopyDescriptor(const Descriptor& pidfd, int number) {
+  return Descriptor(::syscall(SYS_pidfd_getfd, pidfd.get(), number, 0));
+}
+
+absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Start(
+    const SandboxPlan& plan) {
+  WR_ASSIGN_OR_RETURN(const Tracee init, ForkInit(plan));
+  std::unique_ptr<Sandbox> sandbox(new Sandbox(init));
+  WR_RETURN_IF_ERROR(sandbox->Furnish(plan));
+  return sandbox;
+}
+
+absl::Status Sandbox::Furnish(const SandboxPlan& plan) {
+  if (const std::int64_t result = init_.RunExec({}); result != 0) {
+    return StartError("execute /bin/sh", int(-result), "Install a shell");
+  }
+  WR_RETURN_IF_ERROR(WriteText(HostPath(kSharedFile), MakeSharedImage()));
+  const Descriptor file(
+      ::open(HostPath(kSharedFile).c_str(), O_RDWR | O_CLOEXEC));
+  void* const shared = ::mmap(nullptr, kSharedBytes, PROT_READ | PROT_WRITE,
+                              MAP_SHARED, file.get(), 0);
+  if (shared == MAP_FAILED)
+    return StartError("map a file", errno, kKernelRemedy);
+  shared_ = static_cast<char*>(shared);
+  page_ = static_cast<SharedPage*>(static_cast<void*>(shared_ + kVdsoBytes));
+  PrepareProgram(init_, "");
+
+  const std::int64_t hub = CallIn(init_, SYS_socket, {AF_UNIX, SOCK_STREAM});
+  hub_ = CopyDescriptor(OpenProcess(init_.id()), int(hub));
+  if (!hub_.valid() ||
+      ::bind(hub_.get(), reinterpret_cast<const sockaddr*>(&kHubAddress),
+             sizeof kHubAddress) != 0 ||
+      ::listen(hub_.get(), 1) != 0) {
+    return StartError("copy a socket of a child", errno, kPtraceRemedy);
+  }
+  CallIn(init_, SYS_close, {std::uint64_t(hub)});
+
+  root_ = Descriptor(::open(HostPath("/").c_str(), O_PATH | O_CLOEXEC));
+  std::vector<std::string> mounts = {"/"};
+  for (const RootStep& step : plan.root) {
+    if (step.kind == RootStep::Kind::kTmpfs) mounts.push_back(step.path);
+  }
+  mounts.push_back(kRealProcFolder);
+  for (const std::string& path : mounts) {
+    const std::optional<struct stat> folder = Stat(path);
+    if (!folder) return StartError("look at " + path, errno, kNamespaceRemedy);
+    devices_.push_back(folder->st_dev);
+  }
+  procfs_ = devices_.back();
+  return absl::OkStatus();
+}
+
+Sandbox::~Sandbox() {
+  if (shared_ != nullptr) ::munmap(shared_, kSharedBytes);
+  if (!init_.ended()) ::kill(init_.id(), SIGKILL);
+  init_.Reap();
+}
+
+void Sandbox::PrepareProgram(Tracee& tracee, Slice random_bytes) {
+  tracee.LoadRegisters();
+  const std::uint64_t entry = tracee.registers().rip;
+  const std::uint64_t stack = tracee.registers().rsp;
+  // The shared memory is not mapped yet, so borrow the program's first bytes.
+  constexpr std::uint64_t kSyscallOpcode = 0x050f;
+  const auto code = tracee.Read<std::uint64_t>(entry);
+  tracee.Patch(entry, kSyscallOpcode);
+  const std::uint64_t path = stack - 256;
+  tracee.Write(path, kSharedFile);
+  const auto file =
+      std::uint64_t(tracee.Inject(entry, SYS_open, {path, O_RDWR}));
+  tracee.Inject(entry, SYS_mmap,
+                {kVdsoAddress, kSharedBytes, PROT_READ | PROT_WRITE | PROT_EXEC,
+                 MAP_SHARED | MAP_FIXED, file});
+  tracee.Inject(entry, SYS_close, {file});
+  tracee.Patch(entry, code);
+
+  // The stack has argc, the arguments, the environment and the auxiliary
+  // vector.
+  std::uint64_t at = stack + 8 * (tracee.Read<std::uint64_t>(stack) + 2);
+  while (tracee.Read<std::uint64_t>(at) != 0) at += 8;
+  for (at += 8;; at += sizeof(Elf64_auxv_t)) {
+    const auto item = tracee.Read<Elf64_auxv_t>(at);
+    if (item.a_type == AT_NULL) break;
+    if (item.a_type == AT_SYSINFO_EHDR) tracee.Write(at + 8, kVdsoAddress);
+    if (item.a_type == AT_RANDOM) {
+      tracee.WriteBytes(item.a_un.a_val, random_bytes);
+    }
+  }
+}
+
+absl::StatusOr<Sandbox::Shell> Sandbox::StartShell(
+    const std::string& command, const std::vector<std::string>& environment) {
+  if (const std::int64_t result = CallIn(init_, SYS_fork, {}); result < 0) {
+    return StartError("start a process", int(-result), "Raise `ulimit -u`");
+  }
+  Shell shell{Tracee(init_.child())};
+  Tracee& tracee = shell.tracee;
+  const Descriptor pidfd = OpenProcess(tracee.id());
+  // Process 1 has no descriptors, so these become 0, 1 and 2.
+  std::array<Descriptor, 2> input = AddPipe(tracee, pidfd, 0);
+  shell.input_reader = std::move(input[0]);
+  shell.input = std::move(input[1]);
+  ::fcntl(shell.input.get(), F_SETFL, O_NONBLOCK);
+  shell.output = std::move(AddPipe(tracee, pidfd, 1)[0]);
+  shell.errors = std::move(AddPipe(tracee, pidfd, 1)[0]);
+  if (!shell.errors.valid()) {
+    ::kill(tracee.id(), SIGKILL);
+    tracee.Reap();
+    return StartError("make pipes", EMFILE, "Raise `ulimit -n`");
+  }
+  CallIn(tracee, SYS_setsid, {});
+  std::memset(page_->scratch, 0, sizeof page_->scratch);  // SIG_DFL
+  CallIn(tracee, SYS_rt_sigaction,
+         {SIGCHLD, kScratchAddress, 0, sizeof(SignalSet)});
+  const Arguments arguments = PlaceCommand(tracee, command, environment);
+  tracee.SetSignalMask(0);
+  tracee.Prepare(kSyscallInstruction, SYS_execve, arguments);
+  return shell;
+}
+
+Descriptor Sandbox::ConnectToSupervisor(const Descriptor& socket) const {
+  if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&kHubAddress),
+                sizeof kHubAddress) != 0) {
+    return {};
+  }
+  return Descriptor(
+      ::accept4(hub_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
+}
+
+std::string Sandbox::HostPath(Slice path) const {
+  return init_.ProcPath(absl::StrCat("root", path));
+}
+
+std::optional<struct stat> Sandbox::Stat(const std::string& path) const {
+  const open_how how{O_PATH | O_CLOEXEC, 0, RESOLVE_IN_ROOT};
+  long number = 0;
+  do {  // it fails with EAGAIN if anybody on the host mounts meanwhile
+    number =
+        ::syscall(SYS_openat2, root_.get(), path.c_str(), &how, sizeof how);
+  } while (number < 0 && errno == EAGAIN);
+  struct stat status;
+  if (number < 0 || ::fstat(Descriptor(number).get(), &status) != 0) {
+    return std::nullopt;
+  }
+  return status;
+}
+
+int Sandbox::NumberOfDevice(dev_t device) const {
+  const auto found = std::find(devices_.begin(), devices_.end(), device);
+  return found == devices_.end() ? 0 : int(found - devices_.begin()) + 1;
+}
+
+}  // namespace wringer::sim::guest

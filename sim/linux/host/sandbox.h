@@ -1,0 +1,93 @@
+// The namespaces of one node, and the way to start programs in them.
+//
+// A sandbox has its own user, PID, mount, network, UTS and IPC namespaces, so
+// process ids repeat from run to run, and no real network is in reach. Its
+// process 1 never runs code of its own. It keeps the namespaces alive, and the
+// supervisor injects system calls into it.
+#ifndef WR_SIM_LINUX_HOST_SANDBOX_H_
+#define WR_SIM_LINUX_HOST_SANDBOX_H_
+
+#include <linux/filter.h>
+#include <sys/stat.h>
+#include <sys/types.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sim/linux/host/descriptor.h"
+#include "sim/linux/host/root_plan.h"
+#include "sim/linux/host/shared_page.h"
+#include "sim/linux/host/tracee.h"
+
+namespace wringer::sim::guest {
+
+struct SandboxPlan {
+  std::string host_name{};
+  std::string working_folder{};
+  std::vector<RootStep> root{};
+  std::vector<sock_filter> filter{};  // it must trap execve
+  int last_pid = 1;  // the first command gets the process id after this one
+};
+
+// A copy of descriptor `number` of the process `pidfd`; invalid if there is no
+// such descriptor.
+Descriptor CopyDescriptor(const Descriptor& pidfd, int number);
+Descriptor OpenProcess(pid_t process);
+
+class Sandbox {
+ public:
+  // kFailedPrecondition, with a remedy, if the machine does not allow it.
+  // REQUIRES: a TracingScope exists.
+  static absl::StatusOr<std::unique_ptr<Sandbox>> Start(
+      const SandboxPlan& plan);
+  // REQUIRES: all other processes of the sandbox were reaped.
+  ~Sandbox();
+
+  // A process whose next step is to execute /bin/sh, and the supervisor's ends
+  // of its pipes.
+  struct Shell {
+    Tracee tracee;
+    Descriptor input{};
+    Descriptor input_reader{};  // while it is open, no write raises SIGPIPE
+    Descriptor output{};
+    Descriptor errors{};
+  };
+  absl::StatusOr<Shell> StartShell(const std::string& command,
+                                   const std::vector<std::string>& environment);
+
+  // Call it at the end of a successful execve. Maps the SharedPage, makes our
+  // vDSO the program's, and replaces the 16 bytes of AT_RANDOM.
+  static void PrepareProgram(Tracee& tracee, Slice random_bytes);
+  SharedPage& page() const { return *page_; }
+
+  // Connects a new Unix stream socket of a guest to the supervisor, and returns
+  // the supervisor's end, which does not block.
+  Descriptor ConnectToSupervisor(const Descriptor& socket) const;
+
+  // The path by which the supervisor reaches a path of the guests.
+  std::string HostPath(Slice path) const;
+  // Numbers the file systems that belong to this sandbox from 1; 0 for others.
+  int NumberOfDevice(dev_t device) const;
+  bool IsProcfs(dev_t device) const { return device == procfs_; }
+  // Follows symbolic links as the guests do. Nothing if there is no such file.
+  std::optional<struct stat> Stat(const std::string& path) const;
+
+ private:
+  explicit Sandbox(Tracee init) : init_(init) {}
+  absl::Status Furnish(const SandboxPlan& plan);
+
+  Tracee init_;
+  char* shared_ = nullptr;
+  SharedPage* page_ = nullptr;
+  Descriptor hub_;  // listens in the sandbox's network namespace
+  Descriptor root_;
+  std::vector<dev_t> devices_;
+  dev_t procfs_ = 0;
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_HOST_SANDBOX_H_

@@ -1,0 +1,40 @@
+// The memory that the supervisor shares with every process of a node: a vDSO of
+// ours, and a page with the simulated clock. So a guest reads the clock without
+// a stop.
+#ifndef WR_SIM_LINUX_HOST_SHARED_PAGE_H_
+#define WR_SIM_LINUX_HOST_SHARED_PAGE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "engine/base/types.h"
+
+namespace wringer::sim::guest {
+
+// The code in shared_page.cc knows the offsets of the first three members.
+struct SharedPage {
+  Nanos monotonic;  // each reading adds kClockReadingCost
+  Nanos wall_minus_monotonic;
+  // At 0, a reading is a trapped call. So a loop that polls the clock lets
+  // other threads run.
+  std::int64_t readings_left;
+  char scratch[256];  // for arguments of the supervisor's calls; always stale
+};
+inline constexpr Nanos kClockReadingCost = 40;
+
+// Addresses in guests.
+inline constexpr std::uint64_t kVdsoAddress = 0x7e00'0000'0000;
+inline constexpr std::size_t kVdsoBytes = 4096;
+inline constexpr std::size_t kSharedBytes = kVdsoBytes + 4096;
+inline constexpr std::uint64_t kScratchAddress =
+    kVdsoAddress + kVdsoBytes + offsetof(SharedPage, scratch);
+// A syscall instruction, for Tracee::Inject. An invalid one follows it.
+inline constexpr std::uint64_t kSyscallInstruction = kVdsoAddress + 2048;
+
+// Returns kSharedBytes: the vDSO as an ELF image, and an empty page.
+std::string MakeSharedImage();
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_HOST_SHARED_PAGE_H_

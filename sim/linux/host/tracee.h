@@ -1,0 +1,201 @@
+// One real thread under ptrace: its stops, registers and memory.
+//
+// The thread is stopped whenever no function of this class runs. A Tracee waits
+// only for its own thread, so the process may have other children. After the
+// thread has ended, calls have no effect and results are -ESRCH.
+#ifndef WR_SIM_LINUX_HOST_TRACEE_H_
+#define WR_SIM_LINUX_HOST_TRACEE_H_
+
+#include <signal.h>
+#include <sys/types.h>
+#include <sys/user.h>
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+
+namespace wringer::sim::guest {
+
+using Arguments = std::array<std::uint64_t, 6>;
+
+// Bit n - 1 stands for signal n.
+using SignalSet = std::uint64_t;
+constexpr SignalSet SignalBit(int signal) {
+  return SignalSet{1} << (signal - 1);
+}
+
+// From /proc/TID/status. Ids are those of the guest's PID namespace.
+struct ThreadStatus {
+  int thread_id = 0;
+  int process_group = 0;
+  SignalSet pending = 0;  // for the thread or its process
+  SignalSet blocked = 0;
+  SignalSet ignored = 0;
+  SignalSet caught = 0;
+};
+
+// What ptrace needs to be fast. While it exists, the calling thread and its new
+// children stay on one CPU, so that a stop is a plain context switch. SIGCHLD
+// is blocked, so that a wait can have a timeout.
+class TracingScope {
+ public:
+  TracingScope();
+  ~TracingScope();
+  TracingScope(const TracingScope&) = delete;
+  TracingScope& operator=(const TracingScope&) = delete;
+
+ private:
+  cpu_set_t cpus_{};
+  sigset_t signals_{};
+  struct sigaction on_child_{};
+};
+
+class Tracee {
+ public:
+  enum class Stop : std::uint8_t {
+    kEntry,    // before a trapped system call
+    kExit,     // after a system call
+    kSignal,   // before signal() is delivered
+    kChild,    // inside a call that has made a thread or process
+    kTrap,     // new, or after execve, or interrupted
+    kEnded,    // it runs no more code; Reap must follow
+    kRunning,  // it has not stopped yet
+  };
+
+  // Attaches to a child. All its descendants are traced too, and are killed if
+  // the supervisor dies. Returns false and sets errno if that is forbidden.
+  static bool Seize(pid_t child);
+  // Waits for the first stop of a traced thread.
+  explicit Tracee(pid_t thread);
+
+  pid_t id() const { return id_; }
+  Stop stop() const { return stop_; }
+  bool ended() const { return stop_ == Stop::kEnded; }
+  // True if it was killed because it slept in the kernel. No other guest runs
+  // meanwhile, so nothing could have woken it.
+  bool was_stuck() const { return was_stuck_; }
+
+  // ---- running the guest's code ----
+  // Continue and Await return kRunning if there is no stop within about 10 ms.
+  Stop Continue(int signal = 0);
+  Stop Await();
+  // Stops a running thread. It may stop for another reason first.
+  Stop Interrupt();
+  // Executes one instruction. The stop is then kSignal with SIGTRAP.
+  Stop Step();
+  // Like Continue, but stops with kExit before any system call, even one that
+  // the filter does not trap. PostponeCall must follow such a stop.
+  Stop ContinueWithoutCalls();
+  // Skips the call, and lets the thread make it again when it is resumed.
+  void PostponeCall();
+  // Sets the hardware breakpoint, or removes it if `address` is 0. It stops the
+  // thread with SIGTRAP. Step and ContinueWithoutCalls execute the instruction
+  // at which they start, even if it has the breakpoint.
+  bool SetBreakpoint(std::uint64_t address);
+  // Also watches reads and writes of this aligned 64-bit word, until the next
+  // SetBreakpoint. REQUIRES: there is a breakpoint.
+  bool SetWatchpoint(std::uint64_t address);
+  // True if the last Step has accessed that word.
+  bool HitWatchpoint() const;
+  int signal() const { return signal_; }
+  siginfo_t SignalInfo() const;
+  void SetSignalInfo(const siginfo_t& info);
+
+  // ---- system calls; results are as the kernel returns them ----
+  // The trapped call. They are valid from kEntry until the next Continue.
+  long call() const { return long(registers_.orig_rax); }
+  Arguments arguments() const;
+  // From kEntry or kChild to kExit: lets the kernel execute the call.
+  std::int64_t Run();
+  // Like Run, with another call. The guest gets its registers back.
+  std::int64_t RunAs(long number, const Arguments& arguments);
+  // From kExit back to kEntry of the same call. No signal is delivered.
+  void Reenter();
+  // At kEntry, skips the call. At kExit, replaces its result.
+  void Return(std::int64_t result);
+  // Runs fork or clone up to kChild, and returns the new thread. If the call
+  // fails, the stop is kExit.
+  std::optional<pid_t> RunUntilChild();
+  // Runs execve. If that succeeds, the `others` of the process are gone, and
+  // id() is that of the process.
+  std::int64_t RunExec(const std::vector<Tracee*>& others);
+  std::int64_t result() const;
+  // Makes the thread execute one more call, using the syscall instruction at
+  // `instruction`. Registers and signal mask stay. REQUIRES: not at kEntry.
+  std::int64_t Inject(std::uint64_t instruction, long number,
+                      const Arguments& arguments);
+  // The thread that the last injected fork has made.
+  pid_t child() const { return child_; }
+  // Sets the registers so that this call is the next thing the thread does.
+  void Prepare(std::uint64_t instruction, long number,
+               const Arguments& arguments);
+
+  // Waits until a dying thread is gone, and returns its wait status. The first
+  // thread of a process must be reaped last.
+  int Reap();
+
+  // ---- state ----
+  // As of the last kEntry, kSignal or kTrap.
+  const user_regs_struct& registers() const { return registers_; }
+  void SetRegisters(const user_regs_struct& registers);
+  void LoadRegisters();
+  // The floating-point and vector registers, in a form that can be compared.
+  std::string VectorRegisters() const;
+  SignalSet SignalMask() const;
+  void SetSignalMask(SignalSet mask);
+  ThreadStatus Status() const;
+  // Real CPU time of the thread, in steps of 10 ms.
+  Nanos CpuTime() const;
+  std::string ProcPath(Slice name) const;  // "/proc/TID/name"
+
+  // ---- memory; a read at a bad address gives fewer bytes, or zeros ----
+  std::string ReadBytes(std::uint64_t address, std::size_t n) const;
+  std::string ReadPath(std::uint64_t address) const;
+  template <typename T>
+  T Read(std::uint64_t address) const {
+    T value{};
+    ReadInto(address, &value, sizeof value);
+    return value;
+  }
+  // Returns false for a bad address, such as null.
+  bool WriteBytes(std::uint64_t address, Slice bytes);
+  template <typename T>
+  bool Write(std::uint64_t address, const T& value) {
+    return WriteBytes(address,
+                      {reinterpret_cast<const char*>(&value), sizeof value});
+  }
+  // Writes even to read-only code.
+  void Patch(std::uint64_t address, std::uint64_t word);
+
+ private:
+  Stop Resume(int request, int signal = 0);
+  Stop AwaitStop();
+  void PassBreakpoint();
+  // Takes the thread's next stop, if it has one.
+  bool Collect();
+  void KillIfAsleep();
+  // Resumes the thread with `request` until it reaches `wanted`, or ends.
+  void RunTo(Stop wanted, int request);
+  void ReadInto(std::uint64_t address, void* to, std::size_t n) const;
+  // The fields of /proc/TID/stat, from the state on.
+  std::vector<std::string> StatFields() const;
+
+  pid_t id_;
+  Stop stop_ = Stop::kRunning;
+  int signal_ = 0;
+  pid_t child_ = 0;
+  bool executed_ = false;
+  std::optional<int> wait_status_;  // once it is gone
+  int looks_asleep_ = 0;
+  bool was_stuck_ = false;
+  user_regs_struct registers_{};
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_HOST_TRACEE_H_

@@ -1,0 +1,114 @@
+#include "sim/linux/kernel/call_table.h"
+
+#include <linux/audit.h>
+#include <linux/seccomp.h>
+
+#include <cerrno>
+#include <cstddef>
+#include <utility>
+
+#include "engine/base/check.h"
+#include "sim/linux/kernel/thread.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+sock_filter FilterLoad(std::size_t offset) {
+  return {BPF_LD | BPF_W | BPF_ABS, 0, 0, std::uint32_t(offset)};
+}
+sock_filter FilterReturn(std::uint32_t verdict) {
+  return {BPF_RET | BPF_K, 0, 0, verdict};
+}
+sock_filter FilterSkipUnless(std::uint32_t value, std::size_t instructions) {
+  return {BPF_JMP | BPF_JEQ | BPF_K, 0, std::uint8_t(instructions), value};
+}
+
+}  // namespace
+
+CallTable::Row& CallTable::Add(long number, Support support) {
+  Row& row = rows_[std::size_t(number)];
+  WR_CHECK_MSG(!row.support, CallName(number));
+  row.support = support;
+  return row;
+}
+
+void CallTable::LeaveFree(std::initializer_list<long> numbers) {
+  for (const long number : numbers) Add(number, {}).free = true;
+}
+
+void CallTable::Handle(std::initializer_list<long> numbers, Handler handler,
+                       Support support) {
+  for (const long number : numbers) Add(number, support).handler = handler;
+}
+
+void CallTable::HandleIf(long number, std::vector<Condition> conditions,
+                         Handler handler, Support support) {
+  Add(number, support) = {handler, true, std::move(conditions), support};
+}
+
+void CallTable::Pass(std::initializer_list<long> numbers, Support support) {
+  Handle(numbers, [](Thread&) { return Outcome::Pass(); }, support);
+}
+
+void CallTable::Ignore(std::initializer_list<long> numbers,
+                       const char* reason) {
+  Handle(numbers, [](Thread&) { return Outcome(0); }, Ignored(reason));
+}
+
+void CallTable::Refuse(std::initializer_list<long> numbers,
+                       const char* reason) {
+  const Handler refuse = [](Thread& thread) {
+    return thread.Refuse(CallName(thread.call.number), ENOSYS);
+  };
+  Handle(numbers, refuse, Refused(reason));
+}
+
+void CallTable::MarkUnsupported(std::initializer_list<long> numbers,
+                                const char* reason) {
+  Handle(numbers, nullptr, {Support::Level::kUnsupported, reason});
+}
+
+std::optional<Support> CallTable::SupportOf(long number) const {
+  const auto index = std::size_t(number);
+  return index < rows_.size() ? rows_[index].support : std::nullopt;
+}
+
+bool CallTable::IsFree(long number, const Arguments& arguments) const {
+  if (std::size_t(number) >= rows_.size()) return false;
+  const Row& row = rows_[std::size_t(number)];
+  for (const Condition& test : row.trap_if) {
+    if ((arguments[test.argument] & test.mask) == test.equals) return false;
+  }
+  return row.free;
+}
+
+CallTable::Handler CallTable::HandlerOf(long number) const {
+  const auto index = std::size_t(number);
+  return index < rows_.size() ? rows_[index].handler : nullptr;
+}
+
+std::vector<sock_filter> CallTable::MakeFilter(bool traps_all) const {
+  // The numbers of 32-bit calls mean other calls, so these end the process.
+  std::vector<sock_filter> filter = {
+      FilterLoad(offsetof(seccomp_data, arch)),
+      {BPF_JMP | BPF_JEQ | BPF_K, 1, 0, AUDIT_ARCH_X86_64},
+      FilterReturn(SECCOMP_RET_KILL_PROCESS),
+      FilterLoad(offsetof(seccomp_data, nr))};
+  for (std::uint32_t number = 0; number < rows_.size(); ++number) {
+    const Row& row = rows_[number];
+    if (traps_all || !row.free) continue;
+    filter.push_back(FilterSkipUnless(number, 4 * row.trap_if.size() + 1));
+    for (const Condition& test : row.trap_if) {
+      filter.push_back(
+          FilterLoad(offsetof(seccomp_data, args) + 8 * test.argument));
+      filter.push_back({BPF_ALU | BPF_AND | BPF_K, 0, 0, test.mask});
+      filter.push_back(FilterSkipUnless(test.equals, 1));
+      filter.push_back(FilterReturn(SECCOMP_RET_TRACE));
+    }
+    filter.push_back(FilterReturn(SECCOMP_RET_ALLOW));
+  }
+  filter.push_back(FilterReturn(SECCOMP_RET_TRACE));
+  return filter;
+}
+
+}  // namespace wringer::sim::guest

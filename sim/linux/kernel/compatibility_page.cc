@@ -1,0 +1,90 @@
+// Renders the table of system calls as the compatibility page.
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "sim/linux/kernel/call_table.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr char kPageIntroduction[] = R"(# Linux compatibility
+
+<!-- Generated from the tables in sim/linux/calls. To update it, run sim_guest_test with WRINGER_UPDATE_GOLDEN=1. -->
+
+This page lists how Wringer treats each system call, socket option, message flag and ioctl of a guest on x86-64.
+[The supervisor's README](README.md) describes the simulated machine and its other limits.
+
+| support | meaning |
+|---|---|
+| supported | Behaves as it does for an unprivileged user on Linux. |
+| partial | Works, except as the note says. |
+| ignored | Succeeds without an effect. |
+| refused | Fails, as on a kernel without the feature. The run continues, and a failed start lists the refusal. |
+| unsupported | Fails, and the run gets no verdict, because programs do not expect the failure. |
+)";
+
+constexpr const char* kLevelNames[] = {"supported", "partial", "ignored",
+                                       "refused", "unsupported"};
+
+// Collects the rows of one table. Names with the same support share a row.
+class PageSection {
+ public:
+  void Add(const char* name, const Support& support) {
+    rows_[{support.level, support.note}].push_back(
+        absl::StrCat("`", name, "`"));
+  }
+
+  std::string Render(const char* title, const char* introduction) {
+    std::string text =
+        absl::StrCat("\n## ", title, "\n\n", introduction,
+                     "\n\n| names | support | note |\n|---|---|---|\n");
+    for (auto& [support, names] : rows_) {
+      std::sort(names.begin(), names.end());
+      absl::StrAppend(&text, "| ", absl::StrJoin(names, ", "), " | ",
+                      kLevelNames[std::size_t(support.first)], " | ",
+                      support.second, " |\n");
+    }
+    return text;
+  }
+
+ private:
+  std::map<std::pair<Support::Level, std::string>, std::vector<std::string>>
+      rows_;
+};
+
+}  // namespace
+
+std::string CompatibilityPage(const CallTable& table) {
+  using Kind = CallTable::Feature::Kind;
+  PageSection calls;
+  for (const long number : KnownCalls()) {
+    if (const std::optional<Support> support = table.SupportOf(number)) {
+      calls.Add(CallName(number), *support);
+    }
+  }
+  std::map<Kind, PageSection> features;
+  for (const CallTable::Feature& feature : table.features()) {
+    features[feature.kind].Add(feature.name, feature.support);
+  }
+  return absl::StrCat(
+      kPageIntroduction,
+      calls.Render("System calls", "Any other system call is unsupported."),
+      features[Kind::kSocketOption].Render(
+          "Socket options",
+          "These apply to TCP, UDP and netlink sockets. Any other option is "
+          "refused with `ENOPROTOOPT`.\nUnix sockets belong to the real "
+          "kernel, and support all its options except timestamps."),
+      features[Kind::kMessageFlag].Render(
+          "Message flags",
+          "These apply to TCP, UDP and netlink sockets. Any other flag is "
+          "refused with `EOPNOTSUPP`."),
+      features[Kind::kIoctl].Render(
+          "ioctl requests", "Any other request is refused with `ENOTTY`."));
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,97 @@
+#include "sim/linux/kernel/guest_clock.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr std::int64_t kReadingsPerCall = 100;
+constexpr time_t kLatestSecond = 4'000'000'000;  // the year 2096
+
+}  // namespace
+
+Nanos ToNanos(const timespec& time) {
+  if (time.tv_sec > kLatestSecond) return kNever;
+  return std::max<time_t>(time.tv_sec, 0) * kSecond +
+         std::clamp<Nanos>(time.tv_nsec, 0, kSecond);
+}
+
+Nanos ToNanos(const timeval& time) {
+  const Nanos micros = std::clamp<Nanos>(time.tv_usec, 0, kLatestSecond);
+  const Nanos seconds = ToNanos(timespec{time.tv_sec, 0});
+  return seconds == kNever ? kNever : seconds + micros * kMicrosecond;
+}
+
+timespec ToTimespec(Nanos time) { return {time / kSecond, time % kSecond}; }
+
+timeval ToTimeval(Nanos time) {
+  return {time / kSecond, time % kSecond / kMicrosecond};
+}
+
+Nanos GuestClock::Monotonic() {
+  const Nanos ahead = runtime_->busy_until() - runtime_->world()->now();
+  return latest_ = std::max(latest_, runtime_->Monotonic() + ahead);
+}
+
+Nanos GuestClock::OffsetOf(int clock) const {
+  const bool wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ||
+                    clock == CLOCK_REALTIME_ALARM || clock == CLOCK_TAI;
+  return wall ? runtime_->Wall() - runtime_->Monotonic() : 0;
+}
+
+void GuestClock::Publish() {
+  page_->monotonic = Monotonic();
+  page_->wall_minus_monotonic = OffsetOf(CLOCK_REALTIME);
+  page_->readings_left = kReadingsPerCall;
+}
+
+Nanos GuestClock::Collect() {
+  // A guest can write to the page, so do not trust it.
+  const std::int64_t left =
+      std::clamp<std::int64_t>(page_->readings_left, 0, kReadingsPerCall);
+  const Nanos used = (kReadingsPerCall - left) * kClockReadingCost;
+  latest_ += used;
+  return used;
+}
+
+Nanos GuestClock::ReadForGuest() {
+  if (!HasReadingsLeft()) return page_->monotonic;
+  --page_->readings_left;
+  return page_->monotonic += kClockReadingCost;
+}
+
+IntervalTimer::IntervalTimer(NodeRuntime* runtime, GuestClock* clock,
+                             std::function<void(std::uint64_t)> expire)
+    : clock_(clock),
+      expire_(std::move(expire)),
+      alarm_(runtime, [this] { OnAlarm(); }) {}
+
+void IntervalTimer::Set(const itimerspec& setting, int clock, bool absolute) {
+  const Nanos value = ToNanos(setting.it_value);
+  interval_ = ToNanos(setting.it_interval);
+  if (interval_ == kNever) interval_ = 0;
+  deadline_ = value == 0 || value == kNever ? kNever
+              : absolute                    ? clock_->ToMonotonic(clock, value)
+                                            : clock_->Monotonic() + value;
+  alarm_.Set(deadline_);
+}
+
+itimerspec IntervalTimer::Get() const {
+  const Nanos left =
+      deadline_ == kNever
+          ? 0
+          : std::max(deadline_ - clock_->Monotonic(), kMicrosecond);
+  return {ToTimespec(interval_), ToTimespec(left)};
+}
+
+void IntervalTimer::OnAlarm() {
+  const std::int64_t periods =
+      interval_ == 0 ? 1 : (clock_->Monotonic() - deadline_) / interval_ + 1;
+  deadline_ = interval_ == 0 ? kNever : deadline_ + periods * interval_;
+  alarm_.Set(deadline_);
+  const std::function<void(std::uint64_t)> expire = expire_;
+  expire(std::uint64_t(periods));
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,80 @@
+// The clocks that the guests of a node see, and timers on them.
+//
+// The world's time stands still during a turn, but a guest's must not. So its
+// monotonic clock is the node's plus the CPU time that is charged and has not
+// passed yet.
+#ifndef WR_SIM_LINUX_KERNEL_GUEST_CLOCK_H_
+#define WR_SIM_LINUX_KERNEL_GUEST_CLOCK_H_
+
+#include <time.h>
+
+#include <cstdint>
+#include <functional>
+
+#include "sim/linux/host/shared_page.h"
+#include "sim/linux/net/alarm.h"
+#include "sim/world/core/node_runtime.h"
+
+namespace wringer::sim::guest {
+
+// kNever for a time beyond any run.
+Nanos ToNanos(const timespec& time);
+Nanos ToNanos(const timeval& time);
+timespec ToTimespec(Nanos time);
+timeval ToTimeval(Nanos time);
+
+class GuestClock {
+ public:
+  GuestClock(NodeRuntime* runtime, SharedPage* page)
+      : runtime_(runtime), page_(page) {}
+
+  Nanos Monotonic();
+  // `clock` is CLOCK_REALTIME or the like, but not a clock of CPU time.
+  Nanos Read(int clock) { return Monotonic() + OffsetOf(clock); }
+  // When the monotonic clock will show what `clock` shows at `time`, unless a
+  // fault sets the wall clock.
+  Nanos ToMonotonic(int clock, Nanos time) const {
+    return time == kNever ? kNever : time - OffsetOf(clock);
+  }
+
+  // Publish comes before a guest's code runs, and Collect afterwards. It
+  // returns the CPU time of the guest's readings, which the caller must charge.
+  void Publish();
+  Nanos Collect();
+  // Between them: one more reading, for rdtsc.
+  Nanos ReadForGuest();
+  bool HasReadingsLeft() const { return page_->readings_left > 0; }
+
+ private:
+  Nanos OffsetOf(int clock) const;
+
+  NodeRuntime* const runtime_;
+  SharedPage* const page_;
+  Nanos latest_ = 0;  // a slow clock must not make the guests' go back
+};
+
+// A timer as setitimer, timer_settime and timerfd_settime set it.
+class IntervalTimer {
+ public:
+  // `expire` gets the number of periods that have ended.
+  IntervalTimer(NodeRuntime* runtime, GuestClock* clock,
+                std::function<void(std::uint64_t)> expire);
+
+  // A value of 0 disarms it. If `absolute`, the value is a time of `clock`.
+  void Set(const itimerspec& setting, int clock = CLOCK_MONOTONIC,
+           bool absolute = false);
+  itimerspec Get() const;
+
+ private:
+  void OnAlarm();
+
+  GuestClock* const clock_;
+  std::function<void(std::uint64_t)> expire_;
+  Alarm alarm_;
+  Nanos deadline_ = kNever;
+  Nanos interval_ = 0;
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_KERNEL_GUEST_CLOCK_H_

@@ -1,0 +1,165 @@
+// The part of an operating system that the supervisor supplies for one node,
+// from one start to the next kill: scheduling, the lives of processes, and
+// waking for signals. The real kernel keeps memory, descriptors and files.
+//
+// One thread of all nodes runs at a time. Its turn is one event of the node. It
+// lasts until the thread blocks, or ends by chance at a system call. Every
+// trapped call is charged to the node's CPU.
+#ifndef WR_SIM_LINUX_KERNEL_KERNEL_H_
+#define WR_SIM_LINUX_KERNEL_KERNEL_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/base/random.h"
+#include "sim/linux/guests.h"
+#include "sim/linux/host/random_device.h"
+#include "sim/linux/host/sandbox.h"
+#include "sim/linux/kernel/start_log.h"
+#include "sim/linux/kernel/thread.h"
+#include "sim/linux/kernel/virtual_file.h"
+#include "sim/linux/net/network_stack.h"
+
+namespace wringer::sim::guest {
+
+// What the kernels of all nodes share.
+struct RunState {
+  CallTable calls;
+  bool audited = false;
+  Nanos compute_limit = 0;
+  Audit audit;
+  GuestStats stats;
+  // Counts, by program and what it did.
+  std::map<std::pair<std::string, std::string>, std::uint64_t> unsupported;
+  RandomDevicePatcher random_devices;
+  // Called during a turn.
+  std::function<void(OutputLine)> on_line;
+  std::function<void(CommandExit)> on_exit;
+  std::function<void(ProcessCrash)> on_crash;
+};
+
+class Kernel {
+ public:
+  // `data` may be null. `key` seeds all random choices. `run`, `network` and
+  // `log` must outlive the kernel.
+  Kernel(RunState* run, NetworkStack* network, StartLog* log,
+         std::unique_ptr<Sandbox> sandbox, std::unique_ptr<DataFolder> data,
+         std::uint64_t key);
+  // Kills all processes, and closes their sockets.
+  ~Kernel();
+  Kernel(const Kernel&) = delete;
+  Kernel& operator=(const Kernel&) = delete;
+
+  // ---- commands.cc ----
+  // From now on, input for the command is kept.
+  void ExpectCommand(CommandId command) { inputs_.try_emplace(command); }
+  absl::Status Launch(const Command& command, const std::string& text,
+                      const std::vector<std::string>& environment);
+  void WriteInput(CommandId command, Slice bytes, bool close);
+
+  void set_paused(bool paused);
+  bool paused() const { return paused_; }
+
+  // ---- for handlers ----
+  RunState& run() const { return run_; }
+  NodeRuntime* runtime() const { return network_.runtime(); }
+  NetworkStack& network() const { return network_; }
+  StartLog& log() const { return log_; }
+  Sandbox& sandbox() const { return *sandbox_; }
+  DataFolder* data() const { return data_.get(); }
+  GuestClock& clocks() { return clock_; }
+  VirtualFiles& files() { return files_; }
+  Nanos started_at() const { return started_at_; }  // on the wall clock
+  Nanos cpu_time() const { return cpu_time_; }      // of all processes
+  std::string RandomBytes(std::size_t n);
+  // A number for a file that is the same in every run.
+  std::uint64_t InodeNumber(const FileKey& key);
+  void Report(const Process& process, Slice what);
+
+  // ---- scheduler.cc ----
+  // Does nothing unless the thread is blocked.
+  void Wake(Thread& thread);
+  void WakeAll(Change change);
+  // Call it outside a turn when a descriptor may have become ready.
+  void ScheduleTurn();
+
+  // ---- processes.cc ----
+  // In the order of their creation.
+  const std::vector<std::unique_ptr<Process>>& processes() const {
+    return processes_;
+  }
+  // The id of the latest process or thread; 0 if there was none.
+  int last_pid() const { return last_pid_; }
+  Thread& AddProcess(const Tracee& tracee, Process* parent);
+  Thread& AddThread(const Tracee& tracee, Process& process);
+  // Forgets a thread whose real thread is gone. The object stays valid until
+  // the end of the turn.
+  void Retire(Thread& thread);
+  // Sends a signal from the supervisor.
+  void Signal(Process& process, int signal);
+  void SignalThread(Thread& thread, int signal);
+  // Call it after a real signal was sent. `thread`: its id; 0: any.
+  void NoteSignal(Process& process, int thread = 0);
+  // Wakes up to `most` waiters on `address`, and returns their number.
+  int WakeFutex(const Process& process, std::uint64_t address, bool shared,
+                int most, std::uint32_t bits = ~0u);
+  // Call it after a thread has ended. The real kernel marks the robust mutexes
+  // that the thread held, but does not know their waiters.
+  void WakeWaitersOfDeadOwners();
+
+ private:
+  struct Input {
+    Descriptor writer;
+    Descriptor reader;
+    std::string waiting;
+    bool closes = false;
+  };
+
+  void TakeTurn();
+  void Settle();
+  void RunThread(Thread& thread);
+  // Charges CPU time to the node, the thread and its process.
+  void Charge(Thread& thread, Nanos cost);
+  // Both return false if the thread's turn is over.
+  bool Serve(Thread& thread);
+  bool Advance(Thread& thread);
+  void Block(Thread& thread, Nanos deadline);
+  void Record(const Thread& thread, std::int64_t result);
+  void FeedInputs();
+  // Reaps all threads of a dying process, and tells those who wait for it.
+  void Bury(Process& process);
+  void TellOfEnd(Process& process);
+
+  RunState& run_;
+  NetworkStack& network_;
+  StartLog& log_;
+  const std::unique_ptr<Sandbox> sandbox_;
+  std::unique_ptr<DataFolder> data_;
+  GuestClock clock_;
+  const Nanos started_at_;
+  RandomStream order_;
+  RandomStream entropy_;
+  VirtualFiles files_;
+  std::map<FileKey, std::uint64_t> inode_numbers_;
+  std::map<CommandId, Input> inputs_;
+
+  std::vector<std::unique_ptr<Process>> processes_;
+  std::vector<Thread*> runnable_;
+  std::vector<std::unique_ptr<Process>> ended_processes_;
+  std::vector<std::unique_ptr<Thread>> ended_threads_;
+  Nanos cpu_time_ = 0;
+  int last_pid_ = 0;
+  EventId turn_;
+  bool in_turn_ = false;
+  bool paused_ = false;
+  bool stopping_ = false;
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_KERNEL_KERNEL_H_

@@ -1,0 +1,211 @@
+// The beginning and end of threads and processes, and waking for signals and
+// futexes.
+#include <linux/futex.h>
+#include <signal.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sim/linux/kernel/kernel.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+template <typename T>
+void MoveOwner(T* object, std::vector<std::unique_ptr<T>>* from,
+               std::vector<std::unique_ptr<T>>* to) {
+  const auto found = std::find_if(from->begin(), from->end(), [&](auto& owner) {
+    return owner.get() == object;
+  });
+  to->push_back(std::move(*found));
+  from->erase(found);
+}
+
+// Processes may map a shared futex at different addresses, but always at the
+// same offset in a page. Waking too many is allowed.
+bool MayBeSameFutex(const Thread& waiter, const Process& waker,
+                    std::uint64_t address, bool shared) {
+  const Call::FutexWait& wait = *waiter.call.futex;
+  if (&waiter.process == &waker) return wait.address == address;
+  return shared && wait.shared && (wait.address ^ address) % kPageBytes == 0;
+}
+
+bool IsCrashSignal(int signal) {
+  return signal == SIGSEGV || signal == SIGABRT || signal == SIGBUS ||
+         signal == SIGILL || signal == SIGFPE;
+}
+
+std::string ProcEntryOf(const Sandbox& sandbox, const Process& process) {
+  return sandbox.HostPath(absl::StrCat("/proc/", process.id));
+}
+
+}  // namespace
+
+Thread& Kernel::AddProcess(const Tracee& tracee, Process* parent) {
+  Process& process = *processes_.emplace_back(std::make_unique<Process>());
+  process.host_id = tracee.id();
+  process.pidfd = OpenProcess(tracee.id());
+  process.parent = parent;
+  process.started_at = clock_.Monotonic();
+  if (parent != nullptr) {
+    process.program = parent->program;
+    process.segv_action = parent->segv_action;
+  }
+  Thread& thread = AddThread(tracee, process);
+  process.id = thread.id;
+  // Without the link, other guests only miss /proc/ID.
+  std::ignore =
+      ::symlink(absl::StrCat(kRealProcFolder, "/", process.id).c_str(),
+                ProcEntryOf(*sandbox_, process).c_str());
+  return thread;
+}
+
+Thread& Kernel::AddThread(const Tracee& tracee, Process& process) {
+  Thread& thread = *process.threads.emplace_back(
+      std::make_unique<Thread>(this, &process, tracee));
+  thread.may_have_signal = process.threads.front()->may_have_signal;
+  last_pid_ = thread.id;
+  runnable_.push_back(&thread);
+  ScheduleTurn();
+  return thread;
+}
+
+void Kernel::Retire(Thread& thread) {
+  thread.state = Thread::State::kGone;
+  thread.awaited.clear();
+  thread.timeout.Cancel();
+  if (thread.call.disk != nullptr) thread.call.disk->on_done = nullptr;
+  std::erase(runnable_, &thread);
+  for (const auto& process : processes_) {
+    if (process->vfork_parent == &thread) process->vfork_parent = nullptr;
+  }
+  MoveOwner(&thread, &thread.process.threads, &ended_threads_);
+}
+
+void Kernel::Bury(Process& process) {
+  int status = 0;
+  while (!process.threads.empty()) {
+    Thread& thread = *process.threads.back();
+    if (thread.tracee.was_stuck()) {
+      Report(process, absl::StrCat(CallName(thread.call.number),
+                                   ", which slept in the real kernel"));
+    }
+    status = thread.tracee.Reap();
+    Retire(thread);
+  }
+  ::unlink(ProcEntryOf(*sandbox_, process).c_str());
+  process.real_timer.reset();
+  process.timers.clear();
+  process.aio_contexts.clear();
+  if (process.parent != nullptr) {
+    process.parent->children_cpu_time +=
+        process.cpu_time + process.children_cpu_time;
+  }
+  MoveOwner(&process, &processes_, &ended_processes_);
+  if (stopping_) return;
+  if (WIFSIGNALED(status) && WTERMSIG(status) == SIGSYS) {
+    Report(process, "a 32-bit system call");
+  }
+  if (WIFSIGNALED(status) && IsCrashSignal(WTERMSIG(status))) {
+    run_.on_crash({.node = runtime()->id(),
+                   .at = runtime()->busy_until(),
+                   .program = process.program,
+                   .pid = process.id,
+                   .signal = WTERMSIG(status)});
+  }
+  TellOfEnd(process);
+  if (!process.command) return;
+  inputs_.erase(process.command->id);
+  run_.on_exit({.command = *process.command,
+                .at = runtime()->busy_until(),
+                .code = WIFSIGNALED(status) ? 128 + WTERMSIG(status)
+                                            : WEXITSTATUS(status)});
+}
+
+void Kernel::TellOfEnd(Process& process) {
+  if (data_ != nullptr) data_->NoteProcessExit();
+  files_.RemoveClosed();
+  if (process.vfork_parent != nullptr) Wake(*process.vfork_parent);
+  if (process.parent != nullptr) NoteSignal(*process.parent);
+  WakeAll(Change::kUnlock);
+  WakeWaitersOfDeadOwners();
+  std::vector<Process*> orphans;
+  for (const auto& other : processes_) {
+    if (other->parent == &process) orphans.push_back(other.get());
+  }
+  for (Process* orphan : orphans) orphan->parent = nullptr;
+  for (Process* orphan : orphans) Signal(*orphan, orphan->parent_death_signal);
+  ScheduleTurn();
+}
+
+void Kernel::Signal(Process& process, int signal) {
+  if (signal == 0 || process.threads.empty()) return;
+  ::kill(process.host_id, signal);
+  signal == SIGKILL ? Bury(process) : NoteSignal(process);
+}
+
+void Kernel::SignalThread(Thread& thread, int signal) {
+  ::syscall(SYS_tgkill, thread.process.host_id, thread.tracee.id(), signal);
+  NoteSignal(thread.process, thread.id);
+}
+
+void Kernel::NoteSignal(Process& process, int thread_id) {
+  bool taken = false;
+  for (const auto& thread : process.threads) {
+    if (thread_id != 0 && thread->id != thread_id) continue;
+    thread->may_have_signal = true;
+    if (thread->state != Thread::State::kBlocked) continue;
+    if (thread->call.awaits == Change::kSignal) {
+      Wake(*thread);
+    } else if (!taken && thread->call.interruptible && thread->HasSignal()) {
+      taken = true;
+      Wake(*thread);
+    }
+  }
+  files_.NoteSignal(process);
+  ScheduleTurn();
+}
+
+void Kernel::WakeWaitersOfDeadOwners() {
+  for (const auto& process : processes_) {
+    for (const auto& thread : process->threads) {
+      auto& wait = thread->call.futex;
+      if (!wait || !wait->shared) continue;
+      const auto word = thread->tracee.Read<std::uint32_t>(wait->address);
+      if ((word & FUTEX_OWNER_DIED) == 0) continue;
+      wait->woken = true;
+      Wake(*thread);
+    }
+  }
+}
+
+int Kernel::WakeFutex(const Process& process, std::uint64_t address,
+                      bool shared, int most, std::uint32_t bits) {
+  std::vector<Thread*> waiters;
+  for (const auto& other : processes_) {
+    for (const auto& thread : other->threads) {
+      const auto& wait = thread->call.futex;
+      if (wait && !wait->woken && (wait->bits & bits) != 0 &&
+          MayBeSameFutex(*thread, process, address, shared)) {
+        waiters.push_back(thread.get());
+      }
+    }
+  }
+  std::sort(waiters.begin(), waiters.end(), [](Thread* a, Thread* b) {
+    return a->call.futex->ticket < b->call.futex->ticket;
+  });
+  // Of the waiters in other processes, we cannot tell which are the right ones.
+  if (!shared) waiters.resize(std::min(waiters.size(), std::size_t(most)));
+  for (Thread* waiter : waiters) {
+    waiter->call.futex->woken = true;
+    Wake(*waiter);
+  }
+  return std::min(int(waiters.size()), most);
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,219 @@
+// Turns: which thread runs, and what happens between two of its system calls.
+#include <poll.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sim/linux/host/spin_probe.h"
+#include "sim/linux/kernel/kernel.h"
+#include "sim/linux/kernel/signal_delivery.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr Nanos kCallCost = kMicrosecond;
+constexpr std::uint64_t kCallsPerTurn = 16;  // on average
+// A waiting loop sleeps for the first time, then twice as long, and so on.
+constexpr Nanos kFirstSpinSleep = kMillisecond;
+constexpr Nanos kLongestSpinSleep = 64 * kMillisecond;
+
+}  // namespace
+
+void Kernel::set_paused(bool paused) {
+  paused_ = paused;
+  ScheduleTurn();
+}
+
+void Kernel::ScheduleTurn() {
+  if (in_turn_ || paused_ || stopping_ || turn_ != EventId{}) return;
+  World& world = *runtime()->world();
+  turn_ = world.Schedule(
+      {.at = world.now(),
+       .kind = EventKind::kFiber,
+       .node = runtime()->id(),
+       .incarnation = runtime()->incarnation(),
+       .fn = [](void* kernel,
+                std::uint64_t) { static_cast<Kernel*>(kernel)->TakeTurn(); },
+       .object = this});
+}
+
+void Kernel::Wake(Thread& thread) {
+  if (thread.state != Thread::State::kBlocked) return;
+  thread.state = Thread::State::kRunnable;
+  thread.awaited.clear();
+  thread.timeout.Cancel();
+  runnable_.push_back(&thread);
+  ScheduleTurn();
+}
+
+void Kernel::WakeAll(Change change) {
+  for (const auto& process : processes_) {
+    for (const auto& thread : process->threads) {
+      if (thread->call.awaits == change) Wake(*thread);
+    }
+  }
+}
+
+void Kernel::Block(Thread& thread, Nanos deadline) {
+  thread.state = Thread::State::kBlocked;
+  thread.timeout.Set(deadline);
+}
+
+void Kernel::TakeTurn() {
+  turn_ = {};
+  if (paused_) return;
+  in_turn_ = true;
+  if (runnable_.empty()) Settle();
+  if (!runnable_.empty()) {
+    const auto chosen =
+        runnable_.begin() + std::ptrdiff_t(order_.Below(runnable_.size()));
+    Thread& thread = **chosen;
+    runnable_.erase(chosen);
+    RunThread(thread);
+    Settle();
+  }
+  ended_threads_.clear();
+  ended_processes_.clear();
+  in_turn_ = false;
+  if (!runnable_.empty()) ScheduleTurn();
+}
+
+// Finds the files that were closed, and the threads whose descriptors are
+// ready.
+void Kernel::Settle() {
+  files_.RemoveClosed();
+  FeedInputs();
+  std::vector<pollfd> entries;
+  std::vector<Thread*> owners;
+  for (const auto& process : processes_) {
+    for (const auto& thread : process->threads) {
+      for (const Thread::Awaited& awaited : thread->awaited) {
+        entries.push_back({awaited.copy.get(), awaited.events, 0});
+        owners.push_back(thread.get());
+      }
+    }
+  }
+  PollNow(entries);
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (entries[i].revents != 0) Wake(*owners[i]);
+  }
+}
+
+void Kernel::RunThread(Thread& thread) {
+  while ((!thread.in_call || Serve(thread)) && Advance(thread)) {
+    thread.in_call = true;
+    thread.spin_sleep = 0;
+    ++run_.stats.calls;
+    run_.audit.Add(std::uint64_t(runtime()->busy_until()));
+    run_.audit.Add(std::uint64_t{runtime()->id().value()} << 48 |
+                   std::uint64_t(thread.id) << 16 |
+                   std::uint16_t(thread.call.number));
+    if (order_.Below(kCallsPerTurn) == 0) return runnable_.push_back(&thread);
+  }
+  if (thread.state != Thread::State::kGone && thread.tracee.ended()) {
+    Bury(thread.process);
+  }
+}
+
+void Kernel::Charge(Thread& thread, Nanos cost) {
+  runtime()->Charge(cost);
+  cpu_time_ += cost;
+  thread.cpu_time += cost;
+  Process& process = thread.process;
+  process.cpu_time += cost;
+  for (Process::CpuTimer& timer : process.cpu_timers) {
+    if (process.cpu_time < timer.deadline) continue;
+    timer.deadline =
+        timer.interval == 0 ? kNever : process.cpu_time + timer.interval;
+    Signal(process, timer.signal);
+  }
+}
+
+bool Kernel::Serve(Thread& thread) {
+  Charge(thread, kCallCost);
+  const long number = thread.call.number;
+  const CallTable::Handler handler = run_.calls.HandlerOf(number);
+  const Outcome outcome = handler != nullptr
+                              ? handler(thread)
+                              : thread.Unsupported(CallName(number), ENOSYS);
+  if (thread.tracee.ended()) return false;
+  if (outcome.blocks()) {
+    Block(thread, thread.call.deadline.value_or(kNever));
+    return false;
+  }
+  if (outcome.kind == Outcome::Kind::kReturn) {
+    thread.tracee.Return(outcome.result);
+    if (run_.audited) Record(thread, outcome.result);
+  } else if (run_.audited) {
+    Record(thread, thread.tracee.Run());
+  }
+  thread.idle_calls = thread.call.idle ? thread.idle_calls + 1 : 0;
+  thread.in_call = false;
+  thread.call = {.number = number};
+  return !thread.tracee.ended();
+}
+
+// Lets the thread compute until its next trapped call.
+bool Kernel::Advance(Thread& thread) {
+  using Stop = Tracee::Stop;
+  Tracee& tracee = thread.tracee;
+  SpinWatch watch(run_.compute_limit, &thread.spin_effort);
+  clock_.Publish();
+  tracee.Continue();
+  while (!tracee.ended()) {
+    if (tracee.stop() == Stop::kRunning) {
+      const SpinWatch::Finding finding = watch.Look(tracee);
+      if (finding == SpinWatch::Finding::kSpins) {
+        ++run_.stats.spin_loops;
+        Charge(thread, clock_.Collect());
+        thread.spin_sleep = std::clamp(2 * thread.spin_sleep, kFirstSpinSleep,
+                                       kLongestSpinSleep);
+        thread.call.interruptible = true;
+        Block(thread, clock_.Monotonic() + thread.spin_sleep);
+        return false;
+      }
+      if (finding == SpinWatch::Finding::kEndless) {
+        tracee.Interrupt();
+        tracee.LoadRegisters();
+        Report(thread.process,
+               absl::StrCat("a loop without system calls that cannot be "
+                            "preempted (",
+                            DescribeThread(thread), ")"));
+        Signal(thread.process, SIGKILL);
+      }
+    } else if (tracee.stop() == Stop::kEntry) {
+      thread.call = {.number = tracee.call(), .arguments = tracee.arguments()};
+      if (!run_.calls.IsFree(tracee.call(), tracee.arguments())) break;
+      Record(thread, tracee.Run());
+      tracee.Continue();
+    } else if (tracee.stop() != Stop::kSignal) {
+      tracee.Continue();
+    } else if (!EmulateTimeStampCounter(thread)) {
+      tracee.Continue(SignalToDeliver(thread));
+    } else if (clock_.HasReadingsLeft()) {
+      tracee.Continue();
+    } else {
+      Charge(thread, clock_.Collect());
+      runnable_.push_back(&thread);
+      return false;
+    }
+  }
+  Charge(thread, clock_.Collect());
+  return !tracee.ended();
+}
+
+void Kernel::Record(const Thread& thread, std::int64_t result) {
+  const bool has_data = !thread.tracee.ended();
+  run_.audit.AddCall({.at = runtime()->busy_until(),
+                      .node = runtime()->id(),
+                      .thread = thread.id,
+                      .program = thread.process.program,
+                      .name = CallName(thread.call.number),
+                      .arguments = thread.call.arguments,
+                      .result = has_data ? result : 0},
+                     has_data ? run_.calls.data_of(thread, result) : "");
+}
+
+}  // namespace wringer::sim::guest

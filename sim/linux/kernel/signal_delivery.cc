@@ -1,0 +1,73 @@
+#include "sim/linux/kernel/signal_delivery.h"
+
+#include <sys/syscall.h>
+
+#include <cstring>
+
+#include "absl/strings/match.h"
+#include "sim/linux/kernel/kernel.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr std::uint64_t kCyclesPerNanosecond = 3;
+
+// If SIGSEGV was blocked, the kernel has unblocked it and removed its handler.
+// A thread that blocks it also blocks others, so the mask shows whether to
+// look.
+void UndoForcedSignal(Thread& thread) {
+  const auto& action = thread.process.segv_action;
+  if (!action) return;
+  Tracee& tracee = thread.tracee;
+  const SignalSet mask = tracee.SignalMask();
+  if (mask == 0 || (tracee.Status().caught & SignalBit(SIGSEGV)) != 0) return;
+  std::memcpy(thread.kernel.sandbox().page().scratch, &*action, sizeof *action);
+  tracee.Inject(kSyscallInstruction, SYS_rt_sigaction,
+                {SIGSEGV, kScratchAddress, 0, sizeof mask});
+  tracee.SetSignalMask(mask | SignalBit(SIGSEGV));
+}
+
+bool StopsProcess(const Tracee& tracee, int signal) {
+  if (signal == SIGSTOP) return true;
+  if (signal != SIGTSTP && signal != SIGTTIN && signal != SIGTTOU) return false;
+  const ThreadStatus status = tracee.Status();
+  return ((status.caught | status.ignored) & SignalBit(signal)) == 0;
+}
+
+}  // namespace
+
+bool EmulateTimeStampCounter(Thread& thread) {
+  Tracee& tracee = thread.tracee;
+  if (tracee.signal() != SIGSEGV) return false;
+  user_regs_struct registers = tracee.registers();
+  const std::string code = tracee.ReadBytes(registers.rip, 3);
+  const bool with_cpu = code == "\x0f\x01\xf9";
+  if (!with_cpu && !absl::StartsWith(code, "\x0f\x31")) return false;
+  const std::uint64_t cycles =
+      kCyclesPerNanosecond *
+      std::uint64_t(thread.kernel.clocks().ReadForGuest());
+  registers.rax = cycles & 0xffff'ffff;
+  registers.rdx = cycles >> 32;
+  if (with_cpu) registers.rcx = 0;
+  registers.rip += with_cpu ? 3 : 2;
+  tracee.SetRegisters(registers);
+  UndoForcedSignal(thread);
+  return true;
+}
+
+int SignalToDeliver(Thread& thread) {
+  Tracee& tracee = thread.tracee;
+  const int signal = tracee.signal();
+  if (StopsProcess(tracee, signal)) {
+    thread.kernel.Report(thread.process, "a signal that stops the process");
+    return 0;
+  }
+  if (signal == SIGCHLD) {
+    siginfo_t info = tracee.SignalInfo();
+    info.si_utime = info.si_stime = 0;
+    tracee.SetSignalInfo(info);
+  }
+  return signal;
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,20 @@
+// What the supervisor does when a thread stops because of a signal.
+#ifndef WR_SIM_LINUX_KERNEL_SIGNAL_DELIVERY_H_
+#define WR_SIM_LINUX_KERNEL_SIGNAL_DELIVERY_H_
+
+#include "sim/linux/kernel/thread.h"
+
+namespace wringer::sim::guest {
+
+// Guests may not execute rdtsc and rdtscp, because these tell the real time. If
+// the signal is the SIGSEGV of such an instruction, executes it on the
+// simulated clock, and returns true.
+bool EmulateTimeStampCounter(Thread& thread);
+
+// Removes facts of the host from the signal, and returns its number. Returns 0
+// if it must not be delivered.
+int SignalToDeliver(Thread& thread);
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_KERNEL_SIGNAL_DELIVERY_H_

@@ -1,0 +1,228 @@
+#include "sim/linux/kernel/start_log.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+// A Go program prints the stacks of all goroutines after the cause.
+constexpr std::size_t kKeptLines = 4000;
+constexpr std::size_t kKeptLineBytes = 300;
+constexpr std::size_t kCrashHeadLines = 6;
+constexpr std::size_t kMaxRefusals = 2000;
+constexpr std::size_t kListedRefusals = 30;
+
+// Lower-case texts with which runtimes and loggers begin a crash report.
+constexpr Slice kCrashMarkers[] = {"panic:",
+                                   "panicked at",
+                                   "fatal",
+                                   "traceback (most recent call last)",
+                                   "exception in thread",
+                                   "terminate called",
+                                   "assertion",
+                                   "sigsegv",
+                                   "sigabrt",
+                                   "got signal",
+                                   "segmentation",
+                                   "\"s\":\"f\"",
+                                   "boot failed"};
+// These are used only if no line has one of the above.
+constexpr Slice kErrorMarkers[] = {"error", "exception", "failed", "cannot"};
+
+template <std::size_t kCount>
+auto FindMarkedLine(const std::deque<std::string>& lines,
+                    const Slice (&markers)[kCount]) {
+  return std::find_if(lines.begin(), lines.end(), [&](const std::string& line) {
+    const std::string lower = absl::AsciiStrToLower(line);
+    return std::any_of(markers, markers + kCount, [&](Slice marker) {
+      return absl::StrContains(lower, marker);
+    });
+  });
+}
+
+bool IsUnder(Slice path, Slice directory) {
+  return absl::ConsumePrefix(&path, directory) &&
+         (path.empty() || path.front() == '/');
+}
+
+bool ExistsOnHost(const std::string& path) {
+  return ::access(path.c_str(), F_OK) == 0;
+}
+
+// Returns "" if no directory in the supervisor's PATH has the program.
+std::string FindInHostPath(const std::string& name) {
+  const char* directories = std::getenv("PATH");
+  if (directories == nullptr) return "";
+  for (const Slice directory : absl::StrSplit(directories, ':')) {
+    const std::string path = absl::StrCat(directory, "/", name);
+    if (absl::StartsWith(path, "/") && ExistsOnHost(path)) return path;
+  }
+  return "";
+}
+
+}  // namespace
+
+void StartLog::AddLine(Slice line) {
+  if (line.empty()) return;
+  if (lines_.size() == kKeptLines) lines_.pop_front();
+  lines_.emplace_back(line.substr(0, kKeptLineBytes));
+}
+
+void StartLog::AddRefusal(const std::string& program, Slice what, int error) {
+  std::pair key(program, std::string(what));
+  if (refusals_.size() == kMaxRefusals && !refusals_.contains(key)) return;
+  Entry& entry = refusals_[std::move(key)];
+  entry = {error, entry.count + 1, ++sequence_};
+}
+
+bool StartLog::IsVisible(const std::string& path) const {
+  return std::any_of(
+      visible_folders_.begin(), visible_folders_.end(),
+      [&](const std::string& folder) { return IsUnder(path, folder); });
+}
+
+void StartLog::AddMissingPath(const std::string& program,
+                              const std::string& path) {
+  if (IsUnder(path, kDataFolder) || IsVisible(path)) return;
+  if (IsUnder(path, "/proc") || IsUnder(path, "/sys") ||
+      IsUnder(path, "/dev")) {
+    if (!IsUnder(path, "/dev/shm")) AddRefusal(program, path, ENOENT);
+  } else if (!IsUnder(path, "/run") && !IsUnder(path, "/var/run") &&
+             ExistsOnHost(path)) {
+    AddRefusal(program, absl::StrCat(path, ", which only the host has"),
+               ENOENT);
+  }
+}
+
+std::vector<Refusal> StartLog::refusals() const {
+  std::map<std::uint64_t, Refusal, std::greater<>> by_sequence;
+  for (const auto& [key, entry] : refusals_) {
+    by_sequence[entry.sequence] = {key.first, key.second, entry.error,
+                                   entry.count};
+  }
+  std::vector<Refusal> all;
+  for (auto& [sequence, refusal] : by_sequence) all.push_back(refusal);
+  return all;
+}
+
+std::string StartLog::CrashHead() const {
+  auto line = FindMarkedLine(lines_, kCrashMarkers);
+  if (line == lines_.end()) line = FindMarkedLine(lines_, kErrorMarkers);
+  // The caller shows the last lines anyway.
+  if (lines_.end() - line <= std::ptrdiff_t{kCrashHeadLines}) return "";
+  std::string text = "\n  The first error in the server's output:";
+  for (std::size_t i = 0; i < kCrashHeadLines; ++i) {
+    absl::StrAppend(&text, "\n    ", *line++);
+  }
+  return text;
+}
+
+std::string StartLog::RefusalList() const {
+  const std::vector<Refusal> all = refusals();
+  if (all.empty()) return "";
+  std::string text =
+      "\n  Wringer refused these requests (most recent first; many are "
+      "harmless):";
+  // Programs that met the same refusal share a line.
+  std::vector<std::pair<std::string, std::string>> rows;
+  for (const Refusal& refusal : all) {
+    const std::string what =
+        absl::StrCat(refusal.what, ": ", std::strerror(refusal.error));
+    const auto row = std::find_if(rows.begin(), rows.end(), [&](auto& known) {
+      return known.first == what;
+    });
+    if (row == rows.end()) {
+      rows.emplace_back(what, refusal.program);
+    } else {
+      absl::StrAppend(&row->second, ", ", refusal.program);
+    }
+  }
+  for (std::size_t i = 0; i < std::min(rows.size(), kListedRefusals); ++i) {
+    absl::StrAppend(&text, "\n    ", rows[i].first, " (", rows[i].second, ")");
+  }
+  if (rows.size() > kListedRefusals) {
+    absl::StrAppend(&text, "\n    and ", rows.size() - kListedRefusals,
+                    " earlier ones");
+  }
+  return text;
+}
+
+std::string StartLog::AdviceForMissingProgram(const std::string& name) const {
+  const bool has_directory = absl::StrContains(name, '/');
+  if (has_directory && name.front() != '/') {
+    return absl::StrCat(name, " is relative to the node's disk, ", kDataFolder,
+                        ". Use an absolute path, and add its directory to "
+                        "`folders`");
+  }
+  const std::string path = has_directory ? name : FindInHostPath(name);
+  if (path.empty() || !ExistsOnHost(path)) {
+    return absl::StrCat(name,
+                        " is not installed on this machine. Install it, or "
+                        "correct the command");
+  }
+  if (!IsVisible(path)) {
+    return absl::StrCat("guests cannot see ", path, ". Add \"",
+                        path.substr(0, path.rfind('/')), "\" to `folders`",
+                        has_directory ? "" : ", and use the full path");
+  }
+  if (!has_directory) {
+    return absl::StrCat(path, " is not in the guests' PATH. Use the full path");
+  }
+  return absl::StrCat(path,
+                      " exists, but guests cannot see its interpreter or the "
+                      "target of its link. Add that directory to `folders`");
+}
+
+std::string StartLog::Advice() const {
+  for (auto line = lines_.rbegin(); line != lines_.rend(); ++line) {
+    if (absl::StrContains(*line, "error while loading shared libraries")) {
+      return "a shared library is missing. Install it, or add its directory "
+             "to `folders`";
+    }
+    // "/bin/sh: 1: exec: etcd: not found", or bash's "command not found".
+    const std::vector<Slice> parts = absl::StrSplit(*line, ": ");
+    if (parts.size() >= 3 &&
+        (parts.back() == "command not found" ||
+         (parts.back() == "not found" && !parts[1].empty() &&
+          absl::ascii_isdigit(static_cast<unsigned char>(parts[1].back()))))) {
+      return AdviceForMissingProgram(std::string(parts[parts.size() - 2]));
+    }
+  }
+  for (const auto& [key, entry] : refusals_) {
+    // Interpreters try to cache compiled code beside their libraries.
+    if (entry.error != EROFS || absl::StrContains(key.second, "__pycache__")) {
+      continue;
+    }
+    return absl::StrCat("guests can write only to ", kDataFolder,
+                        " (the disk), /tmp and /run. Configure ", key.first,
+                        " to keep its files there");
+  }
+  return "";
+}
+
+std::string StartLog::Explain() const {
+  std::string text = CrashHead();
+  if (last_crash_) {
+    absl::StrAppend(&text, "\n  ", last_crash_->program, " (process ",
+                    last_crash_->pid, ") died of signal ", last_crash_->signal,
+                    ": ", ::strsignal(last_crash_->signal));
+  }
+  text += RefusalList();
+  if (const std::string advice = Advice(); !advice.empty()) {
+    absl::StrAppend(&text, kAdvicePrefix, advice);
+  }
+  return text;
+}
+
+}  // namespace wringer::sim::guest

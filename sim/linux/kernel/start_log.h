@@ -1,0 +1,64 @@
+// What has happened on a node since its last start that may explain why the
+// start failed: recent output, crashes, and what the supervisor refused.
+//
+// Nothing here influences the run, so it may depend on the host.
+#ifndef WR_SIM_LINUX_KERNEL_START_LOG_H_
+#define WR_SIM_LINUX_KERNEL_START_LOG_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/base/slice.h"
+#include "sim/linux/guests.h"
+
+namespace wringer::sim::guest {
+
+class StartLog {
+ public:
+  // `visible_folders` are the directories of the host that guests can see.
+  explicit StartLog(std::vector<std::string> visible_folders = {})
+      : visible_folders_(std::move(visible_folders)) {}
+
+  void AddLine(Slice line);
+  void AddCrash(const ProcessCrash& crash) { last_crash_ = crash; }
+  // `what` is "io_uring_setup", "write to /var/lib/db" or the like.
+  void AddRefusal(const std::string& program, Slice what, int error);
+  // Records that `path` was not found, if the sandbox is the reason: the host
+  // has the file, or it is in /proc, /sys or /dev.
+  void AddMissingPath(const std::string& program, const std::string& path);
+
+  // The most recent first.
+  std::vector<Refusal> refusals() const;
+  // See Guests::ExplainFailedStart.
+  std::string Explain() const;
+
+ private:
+  struct Entry {
+    int error = 0;
+    std::uint64_t count = 0;
+    std::uint64_t sequence = 0;  // of the latest occurrence
+  };
+
+  bool IsVisible(const std::string& path) const;
+  std::string CrashHead() const;
+  std::string RefusalList() const;
+  // These return "" if they have no advice.
+  std::string Advice() const;
+  std::string AdviceForMissingProgram(const std::string& name) const;
+
+  std::vector<std::string> visible_folders_;
+  std::deque<std::string> lines_;
+  std::optional<ProcessCrash> last_crash_;
+  // By program and what was refused.
+  std::map<std::pair<std::string, std::string>, Entry> refusals_;
+  std::uint64_t sequence_ = 0;
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_KERNEL_START_LOG_H_

@@ -1,0 +1,108 @@
+#include "sim/linux/kernel/thread.h"
+
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "sim/linux/host/elf_file.h"
+#include "sim/linux/kernel/kernel.h"
+#include "sim/linux/tracer/host_io.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+// Linux wakes a sleeper this much too late (timer slack).
+constexpr Nanos kTimerSlack = 50 * kMicrosecond;
+// The kernel turns this result into EINTR, or repeats the call.
+constexpr std::int64_t kRestartCall = -512;
+constexpr SignalSet kIgnoredByDefault = SignalBit(SIGCHLD) | SignalBit(SIGURG) |
+                                        SignalBit(SIGWINCH) |
+                                        SignalBit(SIGCONT);
+
+}  // namespace
+
+Thread::Thread(Kernel* owner, Process* member_of, const Tracee& real)
+    : kernel(*owner),
+      process(*member_of),
+      tracee(real),
+      id(real.Status().thread_id),
+      timeout(owner->runtime(), [this] { kernel.Wake(*this); }) {}
+
+void Thread::SetTimeout(Nanos delay) {
+  SetDeadline(delay == kNever ? kNever : kernel.clocks().Monotonic() + delay);
+}
+
+void Thread::SetDeadline(Nanos deadline) {
+  if (call.deadline) return;
+  const bool waits =
+      deadline != kNever && deadline > kernel.clocks().Monotonic();
+  call.deadline = waits ? deadline + kTimerSlack : deadline;
+}
+
+bool Thread::Expired() {
+  return call.deadline && kernel.clocks().Monotonic() >= *call.deadline;
+}
+
+Nanos Thread::TimeLeft() {
+  const Nanos end = call.deadline.value_or(kNever) - kTimerSlack;
+  return std::max<Nanos>(end - kernel.clocks().Monotonic(), 0);
+}
+
+bool Thread::HasSignal() {
+  call.interruptible = true;
+  if (!may_have_signal) return false;
+  const ThreadStatus status = tracee.Status();
+  may_have_signal = status.pending != 0;
+  const SignalSet blocked = call.signal_mask == 0
+                                ? status.blocked
+                                : tracee.Read<SignalSet>(call.signal_mask);
+  const SignalSet ignored =
+      status.ignored | (kIgnoredByDefault & ~status.caught);
+  return (status.pending & ~blocked & ~ignored) != 0;
+}
+
+Outcome Thread::Interrupt(bool restarts) {
+  if (call.signal_mask != 0) {
+    // The handler must run under that mask, and the old one return afterwards.
+    return tracee.RunAs(SYS_rt_sigsuspend,
+                        {call.signal_mask, sizeof(SignalSet)});
+  }
+  if (!restarts) return -EINTR;
+  // The kernel restarts no call that was skipped.
+  tracee.RunAs(SYS_getpid, {});
+  return kRestartCall;
+}
+
+Outcome Thread::TryAgainAfter(Change change) {
+  tracee.Reenter();
+  if (HasSignal()) return Interrupt(/*restarts=*/true);
+  call.awaits = change;
+  return Outcome::Block();
+}
+
+Outcome Thread::WaitForDisk() {
+  call.disk->on_done = [this] { kernel.Wake(*this); };
+  return Outcome::Block();
+}
+
+Outcome Thread::Refuse(Slice what, int error) {
+  kernel.log().AddRefusal(process.program, what, error);
+  return -error;
+}
+
+Outcome Thread::Unsupported(Slice what, int error) {
+  kernel.Report(process, what);
+  return Refuse(what, error);
+}
+
+std::string DescribeThread(const Thread& thread) {
+  return absl::StrCat(
+      NodeName(thread.kernel.runtime()->id()), ", thread ", thread.id, " \"",
+      absl::StripAsciiWhitespace(ReadText(thread.tracee.ProcPath("comm"))),
+      "\", ", DescribeLocation(thread.tracee));
+}
+
+}  // namespace wringer::sim::guest

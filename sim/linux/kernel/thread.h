@@ -1,0 +1,163 @@
+// The threads and processes of a node, and the ways in which a system call
+// waits.
+//
+// No guest sleeps in the real kernel. A call that must wait stays at its
+// seccomp stop, and its handler runs again when the thread is woken.
+#ifndef WR_SIM_LINUX_KERNEL_THREAD_H_
+#define WR_SIM_LINUX_KERNEL_THREAD_H_
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/linux/disk/data_folder.h"
+#include "sim/linux/guests.h"
+#include "sim/linux/host/descriptor.h"
+#include "sim/linux/host/tracee.h"
+#include "sim/linux/kernel/call_table.h"
+#include "sim/linux/kernel/guest_clock.h"
+
+namespace wringer::sim::guest {
+
+class AioContext;  // calls/aio_calls.cc
+class Kernel;
+struct Process;
+
+// Events that no descriptor shows. A call that waits for one is tried again
+// after each of them.
+enum class Change : std::uint8_t {
+  kNone,
+  kSignal,  // a signal was sent to the process, or a child has ended
+  kUnlock,  // a file lock may have been released
+  kAioCompletion,
+};
+
+// A trapped call, and what its handler remembers between its runs.
+struct Call {
+  long number = 0;
+  Arguments arguments{};
+  std::optional<Nanos> deadline{};  // on the guests' monotonic clock
+  std::uint64_t bytes_done = 0;
+  std::uint64_t items_done = 0;  // messages of recvmmsg, requests of io_submit
+  bool begun = false;            // the part that must happen only once is done
+  std::int64_t result = 0;
+  // Where the signal mask is that holds during the call; 0: the usual one does.
+  std::uint64_t signal_mask = 0;
+  bool interruptible = false;
+  // The call did no work: it has read a clock, or polled without success.
+  bool idle = false;
+  Change awaits = Change::kNone;
+  std::shared_ptr<DiskRequest> disk{};
+
+  struct FutexWait {
+    std::uint64_t address = 0;
+    std::uint32_t bits = 0;
+    bool shared = false;
+    std::uint64_t ticket = 0;  // waiters are woken in this order
+    bool woken = false;
+  };
+  std::optional<FutexWait> futex{};
+};
+
+struct Thread {
+  Thread(Kernel* owner, Process* member_of, const Tracee& real);
+
+  std::uint64_t arg(std::size_t i) const { return call.arguments[i]; }
+  int int_arg(std::size_t i) const { return int(call.arguments[i]); }
+
+  // ---- for handlers ----
+  // Only the first timeout or deadline of a call counts.
+  void SetTimeout(Nanos timeout);
+  void SetDeadline(Nanos deadline);
+  bool Expired();
+  Nanos TimeLeft();
+  // True if a signal would interrupt the call. If not, the next one wakes the
+  // thread.
+  bool HasSignal();
+  // Ends the call because of a signal. If `restarts`, SA_RESTART applies.
+  Outcome Interrupt(bool restarts);
+  // Blocks until `change` or a signal. Call it after the real call has run
+  // without success.
+  Outcome TryAgainAfter(Change change);
+  // Blocks until call.disk is done.
+  Outcome WaitForDisk();
+  // Records `what` as refused, and returns the error.
+  Outcome Refuse(Slice what, int error);
+  // Like Refuse, but the run then gets no verdict.
+  Outcome Unsupported(Slice what, int error);
+
+  Kernel& kernel;
+  Process& process;
+  Tracee tracee;
+  int id;  // as the guest knows it
+  enum class State : std::uint8_t { kRunnable, kBlocked, kGone };
+  State state = State::kRunnable;
+  bool in_call = false;
+  Call call;
+
+  // The thread is woken when one of these descriptors is ready. They are
+  // copies, and would hide a close, so they are held only while it is blocked.
+  struct Awaited {
+    Descriptor copy;
+    short events = 0;
+  };
+  std::vector<Awaited> awaited;
+  Alarm timeout;
+  bool may_have_signal = false;  // if false, nobody has sent it one
+  int idle_calls = 0;            // in a row
+  std::uint64_t clear_child_tid = 0;
+  Nanos cpu_time = 0;
+  Nanos spin_sleep = 0;          // the last one, since the last trapped call
+  std::int64_t spin_effort = 0;  // see SpinWatch
+};
+
+// "n1, thread 7 \"worker\", function Wait() in /usr/bin/db". It depends on the
+// host, so it is only for messages. REQUIRES: the thread is stopped.
+std::string DescribeThread(const Thread& thread);
+
+struct Process {
+  pid_t host_id = 0;
+  int id = 0;  // as the guests know it
+  Descriptor pidfd{};
+  std::string program{};
+  Process* parent = nullptr;  // null: process 1
+  // Set if this is the first process of a command.
+  std::optional<Command> command{};
+  // The first has the id of the process.
+  std::vector<std::unique_ptr<Thread>> threads{};
+  Thread* vfork_parent = nullptr;  // waits until our execve or end
+  int parent_death_signal = 0;
+  // The last argument of rt_sigaction for SIGSEGV, if that has set a handler.
+  std::optional<std::array<std::uint64_t, 4>> segv_action{};
+
+  struct PosixTimer {
+    int clock = 0;
+    std::unique_ptr<IntervalTimer> timer{};
+  };
+  std::unique_ptr<IntervalTimer> real_timer{};  // alarm, setitimer
+  std::map<int, PosixTimer> timers{};
+  int next_timer = 0;
+
+  Nanos started_at = 0;  // on the guests' monotonic clock
+  Nanos cpu_time = 0;
+  Nanos children_cpu_time = 0;  // of those that have ended
+  // ITIMER_VIRTUAL and ITIMER_PROF, which run on `cpu_time`.
+  struct CpuTimer {
+    int signal = 0;
+    Nanos deadline = kNever;
+    Nanos interval = 0;
+  };
+  std::array<CpuTimer, 2> cpu_timers{{{SIGVTALRM}, {SIGPROF}}};
+
+  // By the id that io_setup has returned.
+  std::map<std::uint64_t, std::shared_ptr<AioContext>> aio_contexts{};
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_KERNEL_THREAD_H_

@@ -1,0 +1,155 @@
+#include "sim/linux/kernel/virtual_file.h"
+
+#include <fcntl.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+
+#include <array>
+#include <cerrno>
+#include <utility>
+
+#include "engine/base/check.h"
+#include "sim/linux/kernel/kernel.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr int kQuietly = MSG_DONTWAIT | MSG_NOSIGNAL;
+// Below the usual limit of net.core.wmem_max, so that all hosts grant it.
+constexpr int kDeliveryBufferBytes = 100'000;
+// More than a quarter of the smallest send buffer. A Unix socket with so much
+// in flight is not writable.
+constexpr std::size_t kPlugBytes = 2000;
+
+void SetSendBuffer(const Descriptor& socket, int bytes) {
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes);
+}
+
+void Drain(const Descriptor& socket) {
+  char bytes[4096];
+  while (::recv(socket.get(), bytes, sizeof bytes, kQuietly) > 0) {
+  }
+}
+
+}  // namespace
+
+OpenFile::OpenFile(const Thread& thread, int number)
+    : copy(CopyDescriptor(thread.process.pidfd, number)) {
+  if (!valid() || ::fstat(copy.get(), &status) != 0) return;
+  simulated = thread.kernel.files().Find(status);
+}
+
+bool OpenFile::IsBlocking() const {
+  return (::fcntl(copy.get(), F_GETFL) & O_NONBLOCK) == 0;
+}
+
+Outcome OpenFile::Wait(Thread& thread, short events, int flags) {
+  const auto done = std::int64_t(thread.call.bytes_done);
+  if ((flags & MSG_DONTWAIT) != 0 || !IsBlocking()) {
+    return done > 0 ? done : -EAGAIN;
+  }
+  // SO_RCVTIMEO and SO_SNDTIMEO are kept in the real socket.
+  timeval limit{};
+  socklen_t size = sizeof limit;
+  ::getsockopt(copy.get(), SOL_SOCKET,
+               events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &limit, &size);
+  const Nanos timeout = ToNanos(limit);
+  if (timeout > 0) thread.SetTimeout(timeout);
+  if (thread.Expired()) return done > 0 ? done : -EAGAIN;
+  if (thread.HasSignal()) {
+    return done > 0 ? done : thread.Interrupt(/*restarts=*/timeout == 0);
+  }
+  thread.awaited.push_back({std::move(copy), events});
+  return Outcome::Block();
+}
+
+Outcome VirtualFile::Read(Thread&, OpenFile&, const Transfer&) {
+  return -EINVAL;
+}
+
+Outcome VirtualFile::Write(Thread&, OpenFile&, const Transfer&) {
+  return -EINVAL;
+}
+
+void VirtualFile::MakeReadable() { ::send(end_.get(), "r", 1, kQuietly); }
+
+void VirtualFile::MakeUnreadable(const OpenFile& file) { Drain(file.copy); }
+
+void VirtualFile::MakeUnwritable(const OpenFile& file) {
+  if (!std::exchange(writable_, false)) return;
+  const std::array<char, kPlugBytes> plug{};
+  ::send(file.copy.get(), plug.data(), plug.size(), kQuietly);
+}
+
+void VirtualFile::MakeWritable() {
+  if (!std::exchange(writable_, true)) Drain(end_);
+}
+
+VirtualFiles::VirtualFiles() : hang_ups_(::epoll_create1(EPOLL_CLOEXEC)) {}
+
+std::int64_t VirtualFiles::Open(Thread& thread,
+                                std::unique_ptr<VirtualFile> file, int flags) {
+  const auto type =
+      std::uint64_t(SOCK_STREAM | (flags & (O_NONBLOCK | O_CLOEXEC)));
+  const std::int64_t number = thread.tracee.RunAs(SYS_socket, {AF_UNIX, type});
+  if (number < 0) return number;
+  const OpenFile opened(thread, int(number));
+  Descriptor end = thread.kernel.sandbox().ConnectToSupervisor(opened.copy);
+  if (!end.valid()) {
+    thread.tracee.Inject(kSyscallInstruction, SYS_close,
+                         {std::uint64_t(number)});
+    return thread.Unsupported("more sockets than `ulimit -n` allows", ENFILE)
+        .result;
+  }
+  SetSendBuffer(opened.copy, 1);
+  SetSendBuffer(end, kDeliveryBufferBytes);
+  Add(opened.status, std::move(end), std::move(file));
+  return number;
+}
+
+void VirtualFiles::AddPipe(Descriptor reader,
+                           std::unique_ptr<VirtualFile> file) {
+  struct stat status;
+  WR_CHECK(::fstat(reader.get(), &status) == 0);
+  Add(status, std::move(reader), std::move(file));
+}
+
+void VirtualFiles::Add(const struct stat& status, Descriptor end,
+                       std::unique_ptr<VirtualFile> file) {
+  epoll_event event{};
+  event.data.u64 = ++serial_;
+  ::epoll_ctl(hang_ups_.get(), EPOLL_CTL_ADD, end.get(), &event);
+  file->end_ = std::move(end);
+  file->key_ = KeyOf(status);
+  file->serial_ = serial_;
+  by_key_[file->key_] = file.get();
+  files_[serial_] = std::move(file);
+}
+
+VirtualFile* VirtualFiles::Find(const struct stat& status) const {
+  const auto found = by_key_.find(KeyOf(status));
+  return found == by_key_.end() ? nullptr : found->second;
+}
+
+void VirtualFiles::RemoveClosed() {
+  std::map<std::uint64_t, bool> unread;  // by serial number
+  epoll_event event{};
+  while (::epoll_wait(hang_ups_.get(), &event, 1, 0) == 1) {
+    const std::uint64_t serial = event.data.u64;
+    unread[serial] = (event.events & EPOLLERR) != 0;
+    ::epoll_ctl(hang_ups_.get(), EPOLL_CTL_DEL, files_.at(serial)->end_.get(),
+                nullptr);
+  }
+  for (const auto& [serial, has_unread] : unread) {
+    const auto closed = files_.extract(serial);
+    by_key_.erase(closed.mapped()->key_);
+    closed.mapped()->OnClosed(has_unread);
+  }
+}
+
+void VirtualFiles::NoteSignal(const Process& process) {
+  for (const auto& [serial, file] : files_) file->OnSignal(process);
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,195 @@
+#include "sim/linux/net/network_stack.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr std::uint16_t kFirstEphemeralPort = 32768;
+constexpr std::uint16_t kLastEphemeralPort = 60999;
+
+constexpr Nanos kTimeWait = 60 * kSecond;
+
+// The handler that gets a packet from `from` to `to`; null if there is none.
+template <typename Handler>
+const Handler* OwnerOf(
+    const std::map<Endpoint, std::map<std::uint64_t, Handler>>& bound,
+    Endpoint to, Endpoint from) {
+  auto found = bound.find(to);
+  if (found == bound.end()) found = bound.find({kAnyAddress, to.port});
+  if (found == bound.end()) return nullptr;
+  const auto& owners = found->second;
+  const std::size_t index = (from.address + from.port) % owners.size();
+  return &std::next(owners.begin(), std::ptrdiff_t(index))->second;
+}
+
+template <typename Bindings>
+bool InUse(const Bindings& bound, Endpoint wanted) {
+  return std::any_of(bound.begin(), bound.end(), [&](const auto& binding) {
+    return Overlap(binding.first, wanted);
+  });
+}
+
+template <typename Bindings>
+void Unbind(Endpoint local, std::uint64_t owner, Bindings* bound) {
+  auto& owners = (*bound)[local];
+  owners.erase(owner);
+  if (owners.empty()) bound->erase(local);
+}
+
+}  // namespace
+
+NetworkStack::NetworkStack(SimNetwork* network, NodeRuntime* runtime)
+    : runtime_(runtime),
+      bus_(network, runtime),
+      last_id_(std::uint64_t{runtime->id().value()} << 48 |
+               std::uint64_t{runtime->incarnation().value()} << 32) {
+  bus_.SetReceiver(this);
+}
+
+Address NetworkStack::SourceFor(Address to) const {
+  return to == kAnyAddress || IsLoopback(to) ? kLoopbackAddress : address();
+}
+
+std::uint16_t NetworkStack::NextPort() {
+  do {
+    const bool inside =
+        last_port_ >= kFirstEphemeralPort && last_port_ < kLastEphemeralPort;
+    last_port_ = inside ? std::uint16_t(last_port_ + 1) : kFirstEphemeralPort;
+  } while (InUse(acceptors_, {kAnyAddress, last_port_}) ||
+           InUse(receivers_, {kAnyAddress, last_port_}));
+  return last_port_;
+}
+
+std::shared_ptr<TcpConnection> NetworkStack::Add(std::uint64_t id,
+                                                 Endpoint local,
+                                                 Endpoint remote,
+                                                 TcpConnection::State state) {
+  auto added = std::make_shared<TcpConnection>(this, id, local, remote, state);
+  connections_[id] = added;
+  added->Begin();
+  return added;
+}
+
+std::shared_ptr<TcpConnection> NetworkStack::Connect(Endpoint remote,
+                                                     Endpoint local) {
+  if (remote.address == kAnyAddress) remote.address = kLoopbackAddress;
+  if (local.address == kAnyAddress) local.address = SourceFor(remote.address);
+  if (local.port == 0) local.port = NextPort();
+  last_id_ += 2;
+  return Add(last_id_, local, remote, TcpConnection::State::kConnecting);
+}
+
+bool NetworkStack::IsListening(Endpoint local) const {
+  return InUse(acceptors_, local);
+}
+
+bool NetworkStack::Listen(Endpoint local, Acceptor acceptor,
+                          std::uint64_t owner) {
+  if (owner == 0 && IsListening(local)) return false;
+  acceptors_[local][owner] = std::move(acceptor);
+  return true;
+}
+
+void NetworkStack::StopListening(Endpoint local, std::uint64_t owner) {
+  Unbind(local, owner, &acceptors_);
+}
+
+bool NetworkStack::Accept(std::shared_ptr<TcpConnection> connection) {
+  const Acceptor* acceptor =
+      OwnerOf(acceptors_, connection->local(), connection->remote());
+  if (acceptor != nullptr) (*acceptor)(std::move(connection));
+  return acceptor != nullptr;
+}
+
+bool NetworkStack::IsReceiving(Endpoint local) const {
+  return InUse(receivers_, local);
+}
+
+bool NetworkStack::Receive(Endpoint local, DatagramReceiver receiver,
+                           std::uint64_t owner) {
+  if (owner == 0 && IsReceiving(local)) return false;
+  receivers_[local][owner] = std::move(receiver);
+  return true;
+}
+
+void NetworkStack::StopReceiving(Endpoint local, std::uint64_t owner) {
+  Unbind(local, owner, &receivers_);
+}
+
+void NetworkStack::EnterTimeWait(const TcpConnection& connection) {
+  time_wait_[{connection.local(), connection.reuses_address()}] =
+      runtime_->Monotonic() + kTimeWait;
+}
+
+bool NetworkStack::IsHeldByConnection(Endpoint local, bool reuses) const {
+  const auto holds = [&](Endpoint other, bool other_reuses) {
+    return Overlap(other, local) && !(reuses && other_reuses);
+  };
+  for (const auto& [id, connection] : connections_) {
+    if (holds(connection->local(), connection->reuses_address())) return true;
+  }
+  for (const auto& [key, end] : time_wait_) {
+    if (holds(key.first, key.second) && runtime_->Monotonic() < end)
+      return true;
+  }
+  return false;
+}
+
+void NetworkStack::SendDatagram(Endpoint from, Endpoint to, Slice data) {
+  if (from.address == kAnyAddress) from.address = SourceFor(to.address);
+  Send({.kind = Packet::Kind::kDatagram, .from = from, .to = to, .data = data});
+}
+
+std::size_t NetworkStack::ResetConnections() {
+  std::vector<std::shared_ptr<TcpConnection>> remote;
+  for (const auto& [id, connection] : connections_) {
+    if (!IsLocal(connection->remote().address)) remote.push_back(connection);
+  }
+  for (const auto& connection : remote) connection->Abort();
+  return remote.size();
+}
+
+void NetworkStack::PowerOff() {
+  powered_ = false;
+  bus_.Fence();
+}
+
+void NetworkStack::Send(const Packet& packet) {
+  if (!powered_ || !runtime_->alive()) return;
+  const Address to = packet.to.address;
+  bus_.Send(IsLocal(to) ? runtime_->id() : NodeId(to - kClusterNetwork),
+            Encode(packet));
+}
+
+void NetworkStack::OnMessage(NodeId, Slice bytes) {
+  using Kind = Packet::Kind;
+  const std::optional<Packet> packet = DecodePacket(bytes);
+  if (!packet) return;
+  if (packet->kind == Kind::kDatagram) {
+    const DatagramReceiver* receiver =
+        OwnerOf(receivers_, packet->to, packet->from);
+    if (receiver != nullptr) (*receiver)(packet->from, packet->data);
+    return;
+  }
+  const auto known = connections_.find(packet->connection);
+  if (known != connections_.end()) {
+    const std::shared_ptr<TcpConnection> connection = known->second;
+    connection->OnPacket(*packet);
+  } else if (packet->kind == Kind::kSyn &&
+             OwnerOf(acceptors_, packet->to, packet->from) != nullptr) {
+    Add(packet->connection, packet->to, packet->from,
+        TcpConnection::State::kAccepting);
+  } else if (packet->kind != Kind::kReset) {
+    Send({.kind = Kind::kReset,
+          .from = packet->to,
+          .to = packet->from,
+          .connection = packet->connection ^ 1});
+  }
+}
+
+}  // namespace wringer::sim::guest

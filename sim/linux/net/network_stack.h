@@ -1,0 +1,99 @@
+// TCP and UDP of one machine, from its boot to its power loss.
+//
+// Every packet is a message of sim/world/net, so all link faults apply and
+// count their effects. The stack outlives the processes of the machine: after a
+// kill it still sends their FINs, and refuses new connections.
+#ifndef WR_SIM_LINUX_NET_NETWORK_STACK_H_
+#define WR_SIM_LINUX_NET_NETWORK_STACK_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "sim/linux/net/packet.h"
+#include "sim/linux/net/tcp_connection.h"
+#include "sim/world/core/node_runtime.h"
+#include "sim/world/net/sim_bus.h"
+
+namespace wringer::sim::guest {
+
+class NetworkStack final : private env::MessageReceiver {
+ public:
+  // Gets a connection whose handshake is complete.
+  using Acceptor = std::function<void(std::shared_ptr<TcpConnection>)>;
+  using DatagramReceiver = std::function<void(Endpoint from, Slice data)>;
+
+  // REQUIRES: runtime->alive(), and the node has no other SimBus. The stack
+  // must outlive every use of its connections.
+  NetworkStack(SimNetwork* network, NodeRuntime* runtime);
+
+  NodeRuntime* runtime() const { return runtime_; }
+  Address address() const { return AddressOf(runtime_->id()); }
+  bool IsLocal(Address to) const {
+    return to == kAnyAddress || IsLoopback(to) || to == address();
+  }
+  // The address from which packets to `to` are sent.
+  Address SourceFor(Address to) const;
+  // An ephemeral port on which nothing listens or receives.
+  std::uint16_t NextPort();
+
+  // Begins a handshake. An empty part of `local` is chosen here. An address of
+  // no node never answers.
+  std::shared_ptr<TcpConnection> Connect(Endpoint remote, Endpoint local = {});
+
+  // Several listeners or receivers can share an endpoint, as with SO_REUSEPORT.
+  // Each passes a different `owner` above 0, and checks for conflicts itself.
+  // The sender's endpoint then decides which of them gets a connection or
+  // datagram. With `owner` 0, Listen and Receive return false if the endpoint
+  // is in use.
+  bool Listen(Endpoint local, Acceptor acceptor, std::uint64_t owner = 0);
+  void StopListening(Endpoint local, std::uint64_t owner = 0);
+  bool IsListening(Endpoint local) const;
+  bool Receive(Endpoint local, DatagramReceiver receiver,
+               std::uint64_t owner = 0);
+  void StopReceiving(Endpoint local, std::uint64_t owner = 0);
+  bool IsReceiving(Endpoint local) const;
+  // True if a connection, or one in TIME_WAIT, keeps a socket from binding to
+  // `local`. `reuses`: that socket has SO_REUSEADDR.
+  bool IsHeldByConnection(Endpoint local, bool reuses) const;
+  void SendDatagram(Endpoint from, Endpoint to, Slice data);
+
+  // Aborts all connections with other machines, and returns their number.
+  std::size_t ResetConnections();
+  // No packet leaves or arrives any more.
+  void PowerOff();
+
+ private:
+  friend class TcpConnection;
+
+  void OnMessage(NodeId from, Slice bytes) override;
+  void Send(const Packet& packet);
+  std::shared_ptr<TcpConnection> Add(std::uint64_t id, Endpoint local,
+                                     Endpoint remote,
+                                     TcpConnection::State state);
+  // Returns false if nobody listens any more.
+  bool Accept(std::shared_ptr<TcpConnection> connection);
+  void Forget(std::uint64_t id) { connections_.erase(id); }
+  void EnterTimeWait(const TcpConnection& connection);
+
+  template <typename Handler>
+  using Bindings = std::map<Endpoint, std::map<std::uint64_t, Handler>>;
+
+  NodeRuntime* const runtime_;
+  SimBus bus_;
+  bool powered_ = true;
+  std::uint64_t last_id_;
+  std::uint16_t last_port_ = 0;
+  std::map<std::uint64_t, std::shared_ptr<TcpConnection>> connections_;
+  Bindings<Acceptor> acceptors_;
+  Bindings<DatagramReceiver> receivers_;
+  // When TIME_WAIT ends, by local endpoint and TcpConnection::reuses_address.
+  std::map<std::pair<Endpoint, bool>, Nanos> time_wait_;
+};
+
+}  // namespace wringer::sim::guest
+
+#endif  // WR_SIM_LINUX_NET_NETWORK_STACK_H_

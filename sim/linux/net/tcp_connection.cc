@@ -1,0 +1,243 @@
+#include "sim/linux/net/tcp_connection.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/base/check.h"
+#include "sim/linux/net/network_stack.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr std::uint64_t kSegmentBytes = 64 << 10;
+constexpr Nanos kSynTimeout = kSecond;
+constexpr Nanos kMinRetransmitTimeout = 200 * kMillisecond;
+constexpr Nanos kMaxRetransmitTimeout = 120 * kSecond;
+constexpr Nanos kFinTimeout = 60 * kSecond;
+constexpr int kSynRetries = 6;
+constexpr int kDataRetries = 15;
+
+}  // namespace
+
+TcpConnection::TcpConnection(NetworkStack* stack, std::uint64_t id,
+                             Endpoint local, Endpoint remote, State state)
+    : stack_(stack),
+      id_(id),
+      local_(local),
+      remote_(remote),
+      state_(state),
+      alarm_(stack->runtime(), [this] { OnAlarm(); }) {}
+
+void TcpConnection::Begin() {
+  waiting_since_ = stack_->runtime()->Monotonic();
+  SendControl(state_ == State::kConnecting ? Packet::Kind::kSyn
+                                           : Packet::Kind::kSynAck);
+  SetAlarm();
+}
+
+void TcpConnection::set_timeouts(const TcpTimeouts& timeouts) {
+  timeouts_ = timeouts;
+  if (state_ == State::kOpen && acknowledged_ == queued_end()) SetAlarm();
+}
+
+// ---------------------------------------------------------------- the owner
+
+std::size_t TcpConnection::room() const {
+  if (state_ != State::kOpen || fin_queued_) return 0;
+  return kBufferBytes - unacknowledged_.size();
+}
+
+void TcpConnection::Send(Slice bytes) {
+  WR_CHECK(bytes.size() <= room());
+  if (bytes.empty()) return;
+  const bool was_idle = acknowledged_ == queued_end();
+  unacknowledged_.append(bytes.data(), bytes.size());
+  sent_bytes_ += bytes.size();
+  Transmit();
+  if (was_idle) RestartAlarm();
+}
+
+void TcpConnection::CloseSend() {
+  if (state_ != State::kOpen || fin_queued_) return;
+  const bool was_idle = acknowledged_ == queued_end();
+  fin_queued_ = true;
+  closed_first_ = !fin_received_;
+  Transmit();
+  if (was_idle) RestartAlarm();
+}
+
+void TcpConnection::Consume(std::size_t n) {
+  received_.erase(0, n);
+  const bool much_more =
+      window_end() >= announced_window_end_ + kBufferBytes / 2;
+  if (state_ == State::kOpen && much_more) SendControl(Packet::Kind::kSegment);
+}
+
+void TcpConnection::Close() {
+  on_change_ = nullptr;
+  closed_ = true;
+  if (state_ != State::kOpen) return End(error_);
+  if (!received_.empty()) return Abort();
+  if (fin_queued_ && acknowledged_ == queued_end()) SetAlarm();
+  CloseSend();
+}
+
+void TcpConnection::Abort() {
+  if (state_ == State::kEnded) return;
+  SendControl(Packet::Kind::kReset);
+  End(TcpError::kReset);
+}
+
+// ------------------------------------------------------------------ sending
+
+void TcpConnection::SendPacket(Packet packet) {
+  packet.from = local_;
+  packet.to = remote_;
+  packet.connection = id_ ^ 1;
+  packet.acknowledged = expected_;
+  packet.window_end = announced_window_end_ = window_end();
+  stack_->Send(packet);
+}
+
+void TcpConnection::SendControl(Packet::Kind kind) {
+  SendPacket({.kind = kind});
+}
+
+std::uint64_t TcpConnection::SendSegment(std::uint64_t from, std::uint64_t to) {
+  to = std::min(to, from + kSegmentBytes);
+  const std::uint64_t buffer_begin = sent_bytes_ - unacknowledged_.size();
+  SendPacket(
+      {.offset = from,
+       .fin = to > sent_bytes_,
+       .data = Slice(unacknowledged_).substr(from - buffer_begin, to - from)});
+  return to;
+}
+
+void TcpConnection::Transmit() {
+  // A FIN needs no room in the window.
+  const std::uint64_t end =
+      peer_window_end_ >= sent_bytes_ ? queued_end() : peer_window_end_;
+  while (transmitted_ < end) transmitted_ = SendSegment(transmitted_, end);
+}
+
+// ---------------------------------------------------------------- receiving
+
+void TcpConnection::OnPacket(const Packet& packet) {
+  using Kind = Packet::Kind;
+  if (packet.kind == Kind::kReset) {
+    // TIME_WAIT only holds the port, so a peer that has ended answers a
+    // repeated FIN with a RST.
+    return End(state_ == State::kConnecting   ? TcpError::kRefused
+               : fin_received_ && fin_queued_ ? TcpError::kNone
+                                              : TcpError::kReset);
+  }
+  if (packet.kind == Kind::kSyn) return SendControl(Kind::kSynAck);
+  if (state_ != State::kOpen) {
+    const bool accepted = state_ == State::kAccepting;
+    state_ = State::kOpen;
+    if (retries_ == 0) {
+      round_trip_ = stack_->runtime()->Monotonic() - waiting_since_;
+    }
+    RestartAlarm();
+    if (accepted && !stack_->Accept(shared_from_this())) return Abort();
+  }
+  const bool has_data = !packet.data.empty() || packet.fin;
+  if (closed_ && packet.offset + packet.data.size() > expected_) return Abort();
+  if (has_data) OnData(packet);
+  OnAcknowledged(packet);
+  if (has_data || packet.kind != Kind::kSegment) SendControl(Kind::kSegment);
+  if (fin_received_ && fin_queued_ && acknowledged_ == queued_end()) {
+    return End(TcpError::kNone);
+  }
+  Notify();
+}
+
+void TcpConnection::OnData(const Packet& packet) {
+  EarlySegment& slot = early_[packet.offset];
+  if (packet.data.size() + packet.fin > slot.data.size() + slot.fin) {
+    slot = {std::string(packet.data), packet.fin};
+  }
+  while (!early_.empty() && early_.begin()->first <= expected_) {
+    const auto node = early_.extract(early_.begin());
+    const EarlySegment& segment = node.mapped();
+    const std::uint64_t known = expected_ - node.key();
+    if (known > segment.data.size()) continue;
+    received_.append(segment.data, known);
+    expected_ += segment.data.size() - known + segment.fin;
+    fin_received_ |= segment.fin;
+  }
+}
+
+void TcpConnection::OnAcknowledged(const Packet& packet) {
+  const bool nothing_in_flight = acknowledged_ == transmitted_;
+  const bool progress = packet.acknowledged > acknowledged_;
+  peer_window_end_ = std::max(peer_window_end_, packet.window_end);
+  if (progress) {
+    unacknowledged_.erase(0, packet.acknowledged - acknowledged_);
+    acknowledged_ = packet.acknowledged;
+    if (acknowledged_ < recovery_end_) SendSegment(acknowledged_, transmitted_);
+  }
+  Transmit();
+  if (progress || nothing_in_flight) RestartAlarm();
+}
+
+// ------------------------------------------------------------------- timers
+
+void TcpConnection::RestartAlarm() {
+  retries_ = 0;
+  waiting_since_ = stack_->runtime()->Monotonic();
+  SetAlarm();
+}
+
+void TcpConnection::SetAlarm() {
+  if (state_ != State::kOpen) return alarm_.SetIn(kSynTimeout << retries_);
+  if (acknowledged_ < queued_end()) {
+    const Nanos first = kMinRetransmitTimeout + round_trip_;
+    return alarm_.SetIn(std::min(first << retries_, kMaxRetransmitTimeout));
+  }
+  if (closed_) return alarm_.SetIn(kFinTimeout);
+  if (!timeouts_.keepalive) return alarm_.Cancel();
+  alarm_.SetIn(retries_ == 0 ? timeouts_.keepalive_idle
+                             : timeouts_.keepalive_interval);
+}
+
+bool TcpConnection::GivesUp() const {
+  if (state_ != State::kOpen) return retries_ == kSynRetries;
+  if (acknowledged_ == queued_end()) {
+    return closed_ || retries_ >= timeouts_.keepalive_probes;
+  }
+  const Nanos waited = stack_->runtime()->Monotonic() - waiting_since_;
+  return retries_ >= kDataRetries ||
+         (timeouts_.unacknowledged > 0 && waited >= timeouts_.unacknowledged);
+}
+
+void TcpConnection::OnAlarm() {
+  if (GivesUp()) return End(TcpError::kTimedOut);
+  ++retries_;
+  if (state_ != State::kOpen) return Begin();
+  if (acknowledged_ < transmitted_) {
+    recovery_end_ = transmitted_;
+    SendSegment(acknowledged_, transmitted_);
+  } else {
+    SendControl(Packet::Kind::kProbe);
+  }
+  SetAlarm();
+}
+
+void TcpConnection::End(TcpError error) {
+  if (state_ == State::kEnded) return;
+  const std::shared_ptr<TcpConnection> keep = shared_from_this();
+  state_ = State::kEnded;
+  error_ = error;
+  unacknowledged_ = {};
+  alarm_.Cancel();
+  if (error == TcpError::kNone && closed_first_) stack_->EnterTimeWait(*this);
+  stack_->Forget(id_);
+  Notify();
+}
+
+void TcpConnection::Notify() {
+  if (const std::function<void()> on_change = on_change_) on_change();
+}
+
+}  // namespace wringer::sim::guest

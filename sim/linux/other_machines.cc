@@ -1,0 +1,18 @@
+// The library on machines whose programs the supervisor cannot run.
+#include "sim/linux/guests.h"
+
+namespace wringer::sim::guest {
+
+absl::Status CheckMachine() {
+  return absl::UnimplementedError(
+      "programs can be nodes only on x86-64 Linux. Use such a machine, or a "
+      "virtual machine that emulates one");
+}
+
+absl::StatusOr<std::unique_ptr<Guests>> Guests::Create(SimNetwork*,
+                                                       std::vector<GuestNode>,
+                                                       GuestOptions) {
+  return CheckMachine();
+}
+
+}  // namespace wringer::sim::guest

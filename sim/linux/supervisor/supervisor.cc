@@ -1,0 +1,447 @@
+// Implements Guests: powers machines on and off, gives each start of a node a
+// sandbox and a kernel, and passes what they report to the caller.
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "engine/base/status_macros.h"
+#include "sim/linux/calls/calls.h"
+#include "sim/linux/calls/proc_files.h"
+#include "sim/linux/guests.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr int kCannotExecute = 127;
+// Leaves room below 32768, the smallest usual value of kernel.pid_max.
+constexpr int kPidWrap = 16384;
+
+std::vector<std::string> EnvironmentOf(const GuestNode& node) {
+  std::vector<std::string> all = node.environment;
+  for (const Slice usual :
+       {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+        "HOME=/tmp", "TZ=UTC"}) {
+    const Slice name = usual.substr(0, usual.find('=') + 1);
+    if (std::none_of(all.begin(), all.end(), [&](const std::string& given) {
+          return absl::StartsWith(given, name);
+        })) {
+      all.emplace_back(usual);
+    }
+  }
+  return all;
+}
+
+absl::Status CheckHostName(const std::string& name, StringSet* used) {
+  const bool plain = std::all_of(name.begin(), name.end(), [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' ||
+           c == '.';
+  });
+  if (plain && name.size() < 64 && used->insert(name).second) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("the host name '", name,
+                   "' must be unique, and have at most 63 letters, digits, "
+                   "dots and hyphens"));
+}
+
+// Returns the folder as an absolute path.
+absl::StatusOr<std::string> CheckHostFolder(const std::string& folder) {
+  std::error_code error;
+  std::string path =
+      std::filesystem::absolute(folder, error).lexically_normal();
+  if (!std::filesystem::is_directory(path, error)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the host folder '", folder, "' does not exist"));
+  }
+  if (path.back() == '/') path.pop_back();
+  const auto is_in = [&](const char* own) {
+    return absl::StartsWith(path + "/", absl::StrCat(own, "/"));
+  };
+  if (path.empty() || path == "/tmp" || path == "/var" || path == "/run" ||
+      is_in(kDataFolder) || is_in(kFilesFolder) || is_in("/proc") ||
+      is_in("/sys") || is_in("/dev")) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the host folder '", folder,
+        "' would hide a folder of the guests. Move its files to another one"));
+  }
+  return path;
+}
+
+// The supervisor has a descriptor for each socket and each file of the guests.
+void RaiseDescriptorLimit() {
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  limit.rlim_cur = limit.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+struct Machine {
+  GuestNode node;
+  StartLog log{};
+  std::unique_ptr<NetworkStack> network{};  // while it has power
+  std::unique_ptr<Kernel> kernel{};         // while it is up
+  std::uint64_t starts = 0;
+  int last_pid = 1;  // process ids keep counting until the power is lost
+  bool is_set_up = false;
+  CommandId main_command{};
+  FileTimes file_times{};
+};
+
+class Supervisor final : public Guests {
+ public:
+  Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
+             GuestOptions options);
+  ~Supervisor() override;
+
+  absl::Status Start(NodeId node) override;
+  bool Up(NodeId node) const override { return Of(node).kernel != nullptr; }
+  void Kill(NodeId node) override;
+  void EndRun() override { run_ended_ = true; }
+  void PowerOff(NodeId node, absl::FunctionRef<void(SimDisk&)> crash) override;
+  void SyncDisk(NodeId node) override;
+  void Pause(NodeId node) override { KernelOf(node).set_paused(true); }
+  void Resume(NodeId node) override { KernelOf(node).set_paused(false); }
+  bool Paused(NodeId node) const override {
+    return Up(node) && KernelOf(node).paused();
+  }
+  bool IsListening(NodeId node, std::uint16_t port) const override {
+    return Up(node) && Of(node).network->IsListening({kAnyAddress, port});
+  }
+  std::size_t ResetConnections(NodeId node) override {
+    const auto& network = Of(node).network;
+    return network == nullptr ? 0 : network->ResetConnections();
+  }
+  NetworkStack* Stack(NodeId node) override { return Of(node).network.get(); }
+
+  absl::StatusOr<CommandId> Run(NodeId node, Slice command) override;
+  CommandId MainCommand(NodeId node) const override {
+    return Of(node).main_command;
+  }
+  void WriteLine(CommandId command, Slice line) override {
+    WriteInput(command, absl::StrCat(line, "\n"), /*close=*/false);
+  }
+  void CloseInput(CommandId command) override {
+    WriteInput(command, "", /*close=*/true);
+  }
+
+  std::vector<Unsupported> unsupported() const override;
+  std::vector<Refusal> refusals(NodeId node) const override {
+    return Of(node).log.refusals();
+  }
+  std::string ExplainFailedStart(NodeId node) const override {
+    return Of(node).log.Explain();
+  }
+  std::string DescribeBusiestProcess() const override;
+  GuestStats stats() const override { return run_.stats; }
+  const Audit& audit() const override { return run_.audit; }
+
+ private:
+  struct Notice {
+    EventId event;
+    std::function<void()> deliver;
+  };
+
+  const Machine& Of(NodeId node) const;
+  Machine& Of(NodeId node) {
+    return const_cast<Machine&>(std::as_const(*this).Of(node));
+  }
+  Kernel& KernelOf(NodeId node) const;
+  // REQUIRES: the machine has power.
+  SandboxPlan PlanSandbox(const Machine& machine) const;
+  CommandId NewCommand() { return CommandId(++commands_); }
+  absl::Status Launch(const Command& command, const std::string& text);
+  absl::Status LaunchMain(NodeId node);
+  void WriteInput(CommandId command, Slice bytes, bool close);
+  void Stop(Machine& machine, absl::FunctionRef<void(SimDisk&)> crash);
+  void OnExit(const CommandExit& exit);
+  void OnDiskMoment(NodeId node, const FileOperation& op);
+  void Post(NodeId about, Nanos at, std::function<void()> deliver);
+
+  const TracingScope tracing_;
+  SimNetwork* const network_;
+  const GuestOptions options_;
+  bool run_ended_ = false;
+  World* world_ = nullptr;
+  RunState run_;
+  std::string hosts_ = "127.0.0.1 localhost\n";
+  std::vector<sock_filter> filter_;
+  std::map<NodeId, Machine> machines_;
+  std::uint64_t commands_ = 0;
+  std::map<std::uint64_t, Notice> notices_;
+  std::uint64_t last_notice_ = 0;
+};
+
+Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
+                       GuestOptions options)
+    : network_(network), options_(std::move(options)) {
+  for (GuestNode& node : nodes) {
+    const NodeId id = node.runtime->id();
+    world_ = node.runtime->world();
+    absl::StrAppend(&hosts_, AddressText(AddressOf(id)), " ", node.host_name,
+                    "\n");
+    machines_.emplace(id, Machine{std::move(node)});
+  }
+  run_.calls = MakeCallTable();
+  run_.audited = options_.audit;
+  run_.compute_limit = options_.compute_limit;
+  run_.on_line = [this](const OutputLine& line) {
+    Of(line.command.node).log.AddLine(line.text);
+    if (run_ended_ && options_.on_line) return options_.on_line(line);
+    Post(line.command.node, line.at, [this, line] {
+      if (options_.on_line) options_.on_line(line);
+    });
+  };
+  run_.on_exit = [this](const CommandExit& exit) { OnExit(exit); };
+  run_.on_crash = [this](const ProcessCrash& crash) {
+    Of(crash.node).log.AddCrash(crash);
+    if (!options_.on_crash) return;
+    Post(crash.node, crash.at, [this, crash] { options_.on_crash(crash); });
+  };
+  filter_ = run_.calls.MakeFilter(options_.audit);
+}
+
+Supervisor::~Supervisor() {
+  run_.on_line = [](const OutputLine&) {};
+  for (const auto& [id, machine] : machines_) {
+    PowerOff(id, [](SimDisk& disk) { disk.ProcessKill(); });
+  }
+  for (const auto& [number, notice] : notices_) world_->Cancel(notice.event);
+}
+
+const Machine& Supervisor::Of(NodeId node) const {
+  const auto found = machines_.find(node);
+  WR_CHECK_MSG(found != machines_.end(), NodeName(node) + " has no guests");
+  return found->second;
+}
+
+Kernel& Supervisor::KernelOf(NodeId node) const {
+  WR_CHECK_MSG(Up(node), NodeName(node) + " is down");
+  return *Of(node).kernel;
+}
+
+SandboxPlan Supervisor::PlanSandbox(const Machine& machine) const {
+  const NodeRuntime& runtime = *machine.node.runtime;
+  const auto key = [&](std::uint64_t boot) {
+    return RandomKey(world_->seed(), Purpose("guest.identity"),
+                     runtime.id().value(), boot);
+  };
+  StringMap<std::string> files =
+      SystemFiles({.host_name = machine.node.host_name,
+                   .machine_key = key(0),
+                   .boot_key = key(runtime.incarnation().value() + 1)},
+                  *machine.network);
+  files["/etc/hosts"] = hosts_;
+  for (const auto& [name, text] : options_.files) {
+    files[absl::StrCat(kFilesFolder, "/", name)] = text;
+  }
+  return {.host_name = machine.node.host_name,
+          .working_folder = kDataFolder,
+          .root = PlanRoot(options_.host_folders, files, kDataFolder),
+          .filter = filter_,
+          .last_pid = machine.last_pid};
+}
+
+absl::Status Supervisor::Start(NodeId node) {
+  WR_CHECK(!Up(node));
+  Machine& machine = Of(node);
+  NodeRuntime* runtime = machine.node.runtime;
+  if (machine.network == nullptr) {
+    runtime->Boot();
+    machine.network = std::make_unique<NetworkStack>(network_, runtime);
+    machine.last_pid = 1;
+  }
+  WR_ASSIGN_OR_RETURN(std::unique_ptr<Sandbox> sandbox,
+                      Sandbox::Start(PlanSandbox(machine)));
+  std::unique_ptr<DataFolder> data;
+  if (machine.node.disk != nullptr) {
+    WR_ASSIGN_OR_RETURN(data, DataFolder::Mount(sandbox->HostPath(kDataFolder),
+                                                machine.node.disk, runtime,
+                                                &machine.file_times));
+    data->OnSyncOrRename(
+        [this, node](const FileOperation& op) { OnDiskMoment(node, op); });
+  }
+  if (data == nullptr || data->empty()) machine.is_set_up = false;
+  machine.log = StartLog(VisibleFolders(options_.host_folders));
+  machine.kernel =
+      std::make_unique<Kernel>(&run_, machine.network.get(), &machine.log,
+                               std::move(sandbox), std::move(data),
+                               RandomKey(world_->seed(), Purpose("guest"),
+                                         node.value(), ++machine.starts));
+  machine.main_command = NewCommand();
+  machine.kernel->ExpectCommand(machine.main_command);
+  if (machine.is_set_up || machine.node.setup.empty()) return LaunchMain(node);
+  const Command setup{NewCommand(), node, Command::Role::kSetup};
+  WR_RETURN_IF_ERROR(Launch(setup, machine.node.setup));
+  CloseInput(setup.id);
+  return absl::OkStatus();
+}
+
+absl::Status Supervisor::Launch(const Command& command,
+                                const std::string& text) {
+  return KernelOf(command.node)
+      .Launch(command, text, EnvironmentOf(Of(command.node).node));
+}
+
+absl::Status Supervisor::LaunchMain(NodeId node) {
+  const Machine& machine = Of(node);
+  if (machine.node.command.empty()) return absl::OkStatus();
+  return Launch({machine.main_command, node, Command::Role::kMain},
+                machine.node.command);
+}
+
+absl::StatusOr<CommandId> Supervisor::Run(NodeId node, Slice command) {
+  const Command extra{NewCommand(), node, Command::Role::kExtra};
+  WR_RETURN_IF_ERROR(Launch(extra, std::string(command)));
+  return extra.id;
+}
+
+void Supervisor::WriteInput(CommandId command, Slice bytes, bool close) {
+  for (const auto& [id, machine] : machines_) {
+    if (machine.kernel != nullptr) {
+      machine.kernel->WriteInput(command, bytes, close);
+    }
+  }
+}
+
+void Supervisor::OnExit(const CommandExit& exit) {
+  const NodeId node = exit.command.node;
+  Post(node, exit.at, [this, exit] {
+    if (options_.on_exit) options_.on_exit(exit);
+  });
+  if (exit.command.role != Command::Role::kSetup || exit.code != 0) return;
+  Machine& machine = Of(node);
+  machine.is_set_up = true;
+  SyncDisk(node);
+  const absl::Status launched = LaunchMain(node);
+  if (launched.ok()) return;
+  const Command main{machine.main_command, node, Command::Role::kMain};
+  run_.on_line({main, exit.at, true, std::string(launched.message())});
+  OnExit({main, exit.at, kCannotExecute});
+}
+
+void Supervisor::OnDiskMoment(NodeId node, const FileOperation& op) {
+  using Kind = DiskMoment::Kind;
+  const DiskMoment moment = op.is_sync()
+                                ? DiskMoment{node, Kind::kSyncBegins, op.path}
+                                : DiskMoment{node, Kind::kRenamed, op.to};
+  Post(node, Of(node).node.runtime->busy_until(), [this, moment] {
+    if (options_.on_disk_moment) options_.on_disk_moment(moment);
+  });
+}
+
+// The disk must crash before its files are closed, because closing a file can
+// change what a crash leaves.
+void Supervisor::Stop(Machine& machine,
+                      absl::FunctionRef<void(SimDisk&)> crash) {
+  if (machine.kernel != nullptr && machine.kernel->data() != nullptr) {
+    machine.kernel->data()->CollectMappedWrites();
+  }
+  if (machine.node.disk != nullptr) crash(*machine.node.disk);
+  if (machine.kernel != nullptr && machine.kernel->last_pid() != 0) {
+    machine.last_pid = machine.kernel->last_pid() % kPidWrap;
+  }
+  machine.kernel.reset();
+}
+
+void Supervisor::Kill(NodeId node) {
+  WR_CHECK(Up(node));
+  Stop(Of(node), [](SimDisk& disk) { disk.ProcessKill(); });
+}
+
+void Supervisor::PowerOff(NodeId node,
+                          absl::FunctionRef<void(SimDisk&)> crash) {
+  Machine& machine = Of(node);
+  if (machine.network == nullptr) return Stop(machine, crash);
+  machine.network->PowerOff();
+  Stop(machine, crash);
+  machine.network.reset();
+  NodeRuntime& runtime = *machine.node.runtime;
+  runtime.Fence();
+  runtime.UnwindFibers();
+  runtime.CheckNothingLeft();
+}
+
+void Supervisor::SyncDisk(NodeId node) {
+  if (!Up(node)) return;
+  if (DataFolder* data = KernelOf(node).data()) data->SyncAll();
+}
+
+void Supervisor::Post(NodeId about, Nanos at, std::function<void()> deliver) {
+  const EventFn fire = [](void* object, std::uint64_t number) {
+    static_cast<Supervisor*>(object)
+        ->notices_.extract(number)
+        .mapped()
+        .deliver();
+  };
+  const std::uint64_t number = ++last_notice_;
+  notices_[number] = {world_->Schedule({.at = at,
+                                        .kind = EventKind::kCluster,
+                                        .op = about.value(),
+                                        .fn = fire,
+                                        .object = this,
+                                        .arg = number}),
+                      std::move(deliver)};
+}
+
+std::string Supervisor::DescribeBusiestProcess() const {
+  std::string text;
+  Nanos longest = -1;
+  for (const auto& [node, machine] : machines_) {
+    if (machine.kernel == nullptr) continue;
+    for (const auto& process : machine.kernel->processes()) {
+      Nanos used = 0;
+      for (const auto& thread : process->threads)
+        used += thread->tracee.CpuTime();
+      if (used <= longest) continue;
+      longest = used;
+      text = absl::StrCat(NodeName(node), " ", process->program, " (process ",
+                          process->id, ") has computed for ", used / kSecond,
+                          " s");
+    }
+  }
+  return text;
+}
+
+std::vector<Unsupported> Supervisor::unsupported() const {
+  std::vector<Unsupported> all;
+  for (const auto& [what, count] : run_.unsupported) {
+    all.push_back({what.first, what.second, count});
+  }
+  return all;
+}
+
+}  // namespace
+
+absl::Status CheckMachine() {
+  const TracingScope tracing;
+  return Sandbox::Start({.host_name = "check",
+                         .working_folder = kDataFolder,
+                         .root = PlanRoot({}, {}, kDataFolder),
+                         .filter = MakeCallTable().MakeFilter(false)})
+      .status();
+}
+
+absl::StatusOr<std::unique_ptr<Guests>> Guests::Create(
+    SimNetwork* network, std::vector<GuestNode> nodes, GuestOptions options) {
+  StringSet names;
+  for (GuestNode& node : nodes) {
+    if (node.host_name.empty()) node.host_name = NodeName(node.runtime->id());
+    WR_RETURN_IF_ERROR(CheckHostName(node.host_name, &names));
+  }
+  for (std::string& folder : options.host_folders) {
+    WR_ASSIGN_OR_RETURN(folder, CheckHostFolder(folder));
+  }
+  RaiseDescriptorLimit();
+  return std::make_unique<Supervisor>(network, std::move(nodes),
+                                      std::move(options));
+}
+
+}  // namespace wringer::sim::guest

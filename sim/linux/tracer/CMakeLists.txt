@@ -1,0 +1,27 @@
+wringer_library(
+  sim_tracer
+  SOURCES
+    ack_dates.cc
+    call_failures.cc
+    call_reader.cc
+    folder_mirror.cc
+    host_io.cc
+    outside_files.cc
+    printed_acks.cc
+    read_set.cc
+    read_watcher.cc
+    recording.cc
+    sandbox.cc
+    script_lines.cc
+    stack_reader.cc
+    state_folder.cc
+    syscall_filter.cc
+    tracer.cc
+  DEPS
+    engine_base
+    sim_disk
+    absl::status
+    absl::statusor
+  PRIVATE_DEPS
+    absl::strings
+    PkgConfig::dw)

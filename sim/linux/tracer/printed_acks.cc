@@ -1,0 +1,77 @@
+#include "sim/linux/tracer/printed_acks.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/slice.h"
+#include "sim/linux/tracer/host_io.h"
+
+namespace wringer::sim {
+
+absl::StatusOr<std::unique_ptr<PrintedAcks>> PrintedAcks::Make(
+    const std::string& pattern, int output, std::string acks) {
+  if (absl::StrContains(pattern, "\\d")) {
+    return absl::InvalidArgumentError(
+        "--ack does not know \\d; write [0-9] instead");
+  }
+  std::unique_ptr<PrintedAcks> made(new PrintedAcks(output, std::move(acks)));
+  const int error = ::regcomp(&made->pattern_, pattern.c_str(), REG_EXTENDED);
+  if (error != 0) {
+    char why[200];
+    ::regerror(error, &made->pattern_, why, sizeof why);
+    return absl::InvalidArgumentError(
+        absl::StrCat("\"", pattern, "\" is no regular expression: ", why));
+  }
+  ::fstat(output, &made->file_);
+  // The program may open the output a second time. Without O_APPEND, the first
+  // descriptor would then write at its old position.
+  ::fcntl(output, F_SETFL, O_APPEND);
+  return made;
+}
+
+void PrintedAcks::NoteSize() {
+  ::fstat(output_, &file_);
+  read_ = std::min(read_, std::uint64_t(file_.st_size));
+}
+
+void PrintedAcks::Copy() {
+  constexpr std::uint64_t kStdioBuffer = 4096;
+  const std::uint64_t from = read_;
+  int acknowledgements = 0;
+  char buffer[4096];
+  ssize_t n = 0;
+  while ((n = ::pread(output_, buffer, sizeof buffer, off_t(read_))) > 0) {
+    read_ += std::uint64_t(n);
+    for (const char c : Slice(buffer, std::size_t(n))) {
+      if (c != '\n') {
+        line_ += c;
+        continue;
+      }
+      acknowledgements += Judge(line_);
+      line_.clear();
+    }
+  }
+  const bool full_buffer = read_ - from >= kStdioBuffer && !line_.empty();
+  if (acknowledgements > 1 || (acknowledgements == 1 && full_buffer))
+    buffered_ = true;
+}
+
+bool PrintedAcks::Judge(const std::string& line) {
+  regmatch_t found[2];
+  if (::regexec(&pattern_, line.c_str(), 2, found, 0) != 0) return false;
+  const regmatch_t& group = found[1];
+  const std::string ack = absl::StrCat(
+      group.rm_so < 0 ? line
+                      : line.substr(std::size_t(group.rm_so),
+                                    std::size_t(group.rm_eo - group.rm_so)),
+      "\n");
+  WriteText(acks_, ack, O_APPEND).IgnoreError();
+  return true;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,51 @@
+// What the runs of a check have read. Two crash states that differ only in
+// other files get the same verdict, so only one of them must be checked.
+#ifndef WR_SIM_LINUX_TRACER_READ_SET_H_
+#define WR_SIM_LINUX_TRACER_READ_SET_H_
+
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "engine/base/slice.h"
+
+namespace wringer::sim {
+
+// Paths are within the tested folder, as in FileOperation: "/a/b".
+class ReadSet {
+ public:
+  // ReadWatcher writes each read as one of these letters, a path and a zero
+  // byte.
+  enum class Use : char {
+    kLookedUp = 's',  // whether it exists; its size and attributes
+    kOpened = 'o',    // its bytes
+    kListed = 'l',    // the names in this folder
+    kOutside = 'x',   // a regular file elsewhere, by its absolute path
+    kUnknown = '?',   // a call that the watcher cannot follow
+  };
+
+  static ReadSet Everything();
+
+  // Adds the reads that a ReadWatcher wrote. Ignores an incomplete last one.
+  void Add(Slice report);
+
+  bool SeesName(const std::string& path) const;
+  bool SeesStatus(const std::string& path) const;
+  bool SeesBytes(const std::string& path) const;
+  // True if any file may have been read.
+  bool everything() const { return everything_; }
+  // Grows whenever one of the Sees functions may have a new answer.
+  std::size_t size() const;
+  const std::set<std::string>& outside() const { return outside_; }
+
+ private:
+  bool everything_ = false;
+  std::set<std::string> looked_up_;
+  std::set<std::string> opened_;
+  std::set<std::string> listed_;
+  std::set<std::string> outside_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_LINUX_TRACER_READ_SET_H_

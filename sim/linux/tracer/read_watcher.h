@@ -1,0 +1,49 @@
+// Watches which files a check reads, by stopping it at each call that takes a
+// path. It runs in the first process of the check's sandbox, so that several
+// checks can be watched at the same time.
+#ifndef WR_SIM_LINUX_TRACER_READ_WATCHER_H_
+#define WR_SIM_LINUX_TRACER_READ_WATCHER_H_
+
+#include <linux/filter.h>
+#include <sys/types.h>
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/linux/tracer/read_set.h"
+
+namespace wringer::sim {
+
+class ReadWatcher {
+ public:
+  // Writes to the descriptor `report` what ReadSet::Add reads.
+  ReadWatcher(const std::string& folder, int report);
+
+  // The command must install this filter, but only if Attach succeeded.
+  static std::vector<sock_filter> Filter();
+  // Returns false if `command` cannot be watched. The report then says that it
+  // may have read anything.
+  bool Attach(pid_t command);
+  // Notes the call at which `thread` has stopped, if any, and lets it go on.
+  // `status` is from waitpid.
+  void OnStop(pid_t thread, int status);
+
+ private:
+  void OnCall(pid_t thread);
+  // Follows `path` as the kernel does, and notes each name on the way. Returns
+  // the absolute path without symbolic links. `from`: a descriptor or AT_FDCWD.
+  std::string Resolve(pid_t thread, int from, const std::string& path);
+  bool IsInside(const std::string& path) const;
+  void NoteInside(ReadSet::Use use, const std::string& path);
+  void NoteOutside(const std::string& path);
+  void Write(ReadSet::Use use, const std::string& path);
+
+  const std::string folder_;
+  const int report_;
+  std::set<std::string> written_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_LINUX_TRACER_READ_WATCHER_H_

@@ -1,0 +1,160 @@
+#include "sim/linux/tracer/recording.h"
+
+#include <sys/stat.h>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+
+namespace wringer::sim {
+namespace {
+
+using Kind = FileOperation::Kind;
+using Type = FileAttributes::Type;
+
+// Each field is written as its length, a colon, and its bytes.
+void PutField(Slice field, std::string* out) {
+  absl::StrAppend(out, field.size(), ":", field);
+}
+
+Slice TakeField(Slice* packed) {
+  const std::size_t colon = packed->find(':');
+  std::uint64_t length = 0;
+  WR_CHECK(colon != Slice::npos &&
+           absl::SimpleAtoi(packed->substr(0, colon), &length) &&
+           colon + 1 + length <= packed->size());
+  const Slice field = packed->substr(colon + 1, length);
+  packed->remove_prefix(colon + 1 + length);
+  return field;
+}
+
+template <typename T>
+T TakeNumber(Slice* packed) {
+  T number = 0;
+  WR_CHECK(absl::SimpleAtoi(TakeField(packed), &number));
+  return number;
+}
+
+}  // namespace
+
+void ApplyEdit(RecordingEdit edit, Recording* recording) {
+  if (edit.added.empty() && edit.removed.empty()) return;
+  std::vector<FileOperation> old = std::exchange(recording->operations, {});
+  std::vector<FileOperation>& all = recording->operations;
+  std::vector<std::size_t> moved;  // the new index for each old one
+  auto added = edit.added.begin();
+  for (std::size_t i = 0; i <= old.size(); ++i) {
+    for (; added != edit.added.end() && added->first == i; ++added) {
+      added->second.covers = all.size();
+      all.push_back(std::move(added->second));
+    }
+    moved.push_back(all.size());
+    if (i == old.size() || edit.removed.contains(i)) continue;
+    old[i].covers = moved[old[i].covers];
+    all.push_back(std::move(old[i]));
+  }
+  for (std::size_t& call : recording->space_calls) call = moved[call];
+  for (std::size_t& call : recording->sync_calls) call = moved[call];
+}
+
+FileAttributes::Type TypeOfMode(std::uint32_t mode) {
+  if (S_ISDIR(mode)) return Type::kFolder;
+  if (S_ISLNK(mode)) return Type::kLink;
+  if (S_ISSOCK(mode)) return Type::kSocket;
+  return S_ISFIFO(mode) ? Type::kPipe : Type::kFile;
+}
+
+std::string Pack(const FileAttributes& attributes) {
+  std::string out(1, static_cast<char>(attributes.type));
+  PutField(absl::StrCat(attributes.mode), &out);
+  PutField(absl::StrCat(attributes.user), &out);
+  PutField(absl::StrCat(attributes.group), &out);
+  PutField(absl::StrCat(attributes.modified), &out);
+  PutField(absl::StrCat(attributes.file), &out);
+  PutField(absl::StrCat(attributes.changes), &out);
+  PutField(attributes.target, &out);
+  for (const auto& [name, value] : attributes.extended) {
+    PutField(name, &out);
+    PutField(value, &out);
+  }
+  return out;
+}
+
+FileAttributes Unpack(Slice packed) {
+  WR_CHECK(!packed.empty());
+  FileAttributes out;
+  out.type = static_cast<FileAttributes::Type>(packed.front());
+  packed.remove_prefix(1);
+  out.mode = TakeNumber<std::uint32_t>(&packed);
+  out.user = TakeNumber<std::uint32_t>(&packed);
+  out.group = TakeNumber<std::uint32_t>(&packed);
+  out.modified = TakeNumber<std::int64_t>(&packed);
+  out.file = TakeNumber<FileNumber>(&packed);
+  out.changes = TakeNumber<std::uint64_t>(&packed);
+  out.target = std::string(TakeField(&packed));
+  while (!packed.empty()) {
+    std::string name(TakeField(&packed));
+    out.extended.emplace_back(std::move(name), TakeField(&packed));
+  }
+  return out;
+}
+
+std::string FolderOf(const std::string& path) {
+  const std::size_t slash = path.rfind('/');
+  return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
+}
+
+std::string ShownPath(const std::string& path) {
+  if (path.empty()) return "a file without a name";
+  return path == "/" ? "$WRINGER_DIR" : path.substr(1);
+}
+
+std::string Describe(const FileOperation& op) {
+  std::string path = ShownPath(op.path);
+  if (!op.synced.is_whole()) {
+    path = absl::StrCat("bytes ", op.synced.low, " to ", op.synced.high, " of ",
+                        path);
+  }
+  switch (op.kind) {
+    case Kind::kCreate:
+      return "creation of a file";
+    case Kind::kMakeFolder:
+      return absl::StrCat("mkdir ", path);
+    case Kind::kLink:
+      if (op.moved_in)
+        return absl::StrCat("move of a file from outside to ", path);
+      return absl::StrCat(op.first_name ? "creation of " : "new name ", path);
+    case Kind::kRename:
+      return absl::StrCat("rename of ", path, " to ", ShownPath(op.to));
+    case Kind::kExchange:
+      return absl::StrCat("exchange of ", path, " and ", ShownPath(op.to));
+    case Kind::kRemove:
+      return absl::StrCat("removal of ", path);
+    case Kind::kWrite:
+      return absl::StrCat("write of ", op.data.size(), " bytes at ", op.offset,
+                          " of ", path);
+    case Kind::kResize:
+      return absl::StrCat("truncation of ", path, " to ", op.offset, " bytes");
+    case Kind::kAttributes:
+      return absl::StrCat("new mode, owner or times of ", path);
+    case Kind::kClose:
+      return absl::StrCat("close of ", path);
+    case Kind::kSync:
+      return absl::StrCat("fsync of ", path);
+    case Kind::kDataSync:
+      return absl::StrCat("fdatasync of ", path);
+    case Kind::kSyncFolder:
+      return absl::StrCat("fsync of the folder ", path);
+    case Kind::kSyncAll:
+      return "sync";
+    case Kind::kFailedSync:
+      return op.file == 0 ? "failed sync"
+                          : absl::StrCat("failed fsync of ", path);
+    case Kind::kAck:
+      return absl::StrCat(op.answered ? "answer that led to the " : "",
+                          "acknowledgement of \"", op.data, "\"");
+  }
+  return path;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,31 @@
+// Writes states of the virtual disk to real folders, and compares the two.
+#ifndef WR_SIM_LINUX_TRACER_STATE_FOLDER_H_
+#define WR_SIM_LINUX_TRACER_STATE_FOLDER_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "sim/world/disk/durable_image.h"
+
+namespace wringer::sim {
+
+// Creates the files of `state` in `folder`, with modes, owners and times.
+// Aligned 1 MiB blocks of zeros become holes. REQUIRES: `folder` contains
+// exactly the files of `before` (by default, none).
+absl::Status WriteState(const DurableImage& state, const std::string& folder,
+                        const DurableImage& before = {});
+
+// Returns "" if `folder` has exactly the names of `state`, and each file has
+// the same type, bytes, mode and target (of a symbolic link). Otherwise
+// describes the first difference.
+std::string DifferenceFrom(const DurableImage& state,
+                           const std::string& folder);
+
+// Removes everything in `folder`, but not the folder itself.
+void EmptyFolder(const std::string& folder);
+// Removes a file, or a folder with everything in it.
+void RemoveTree(const std::string& path);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_LINUX_TRACER_STATE_FOLDER_H_

@@ -1,0 +1,45 @@
+// Runs an unmodified program once and records what it does to one folder.
+//
+// The program runs under ptrace with a seccomp filter that stops it only at
+// calls that can change files. Threads and child processes are followed,
+// statically linked programs as well.
+#ifndef WR_SIM_LINUX_TRACER_TRACER_H_
+#define WR_SIM_LINUX_TRACER_TRACER_H_
+
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "sim/linux/tracer/call_failures.h"
+#include "sim/linux/tracer/recording.h"
+#include "sim/linux/tracer/sandbox.h"
+
+namespace wringer::sim {
+
+// The tracer records the changes in the folder of the command.
+struct TraceOptions : ShellCommand {
+  // Each line that the program writes to this file is an "acknowledgement": it
+  // claims that some data is now durable.
+  std::string acks{};
+  // A regular expression; empty: none. Lines of `output` that match it are
+  // acknowledgements too (see PrintedAcks::Make). Needs `output`.
+  std::string printed_acks{};
+  int output = -1;  // descriptor for stdout and stderr of the command
+  FailingCalls failing{};
+  int seconds_max = 0;  // timeout for the command; 0: none
+  // Called after each acknowledgement, while the process that made it is
+  // stopped. May be empty.
+  std::function<void()> on_ack{};
+  // Called before each sync and each rename, in the same way.
+  std::function<void()> on_sync{};
+  std::function<void()> on_rename{};
+};
+
+// Blocks until the command has ended. kFailedPrecondition: this system does not
+// permit ptrace. kInvalidArgument: `printed_acks` is invalid. kDataLoss: the
+// recording does not match the folder, so this program cannot be tested.
+absl::Status TraceProgram(const TraceOptions& options, Recording* recording);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_LINUX_TRACER_TRACER_H_

@@ -1,0 +1,6 @@
+add_subdirectory(kv)
+if(NOT WASI)
+  add_subdirectory(programs)
+  add_subdirectory(maelstrom)
+  add_subdirectory(library)
+endif()

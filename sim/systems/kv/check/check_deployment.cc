@@ -1,0 +1,210 @@
+// Checks whether real processes can run the design as the file describes it.
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "sim/scenario/names.h"
+#include "sim/systems/kv/check/checks.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+using deploy::AddressOfNode;
+using deploy::IsPublic;
+using deploy::PublicAddressOf;
+
+// Tombstones (kept for gc_grace) should last at least this long. A node that is
+// down for longer than gc_grace can bring deleted keys back.
+constexpr Nanos kShortOutage = 3600 * kSecond;
+
+void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const DeploymentSpec& d = *Kv(s).deployment;
+  const std::pair<Slice, const std::string*> first[] = {
+      {"deployment.clients", &d.clients},
+      {"deployment.peers", &d.peers},
+      {"deployment.metrics", &d.metrics}};
+  std::vector<std::string> taken;
+  for (const auto& [path, address] : first) {
+    if (AddressOfNode(*address, s.cluster.nodes).empty()) {
+      diagnostics->Error(
+          path,
+          absl::StrCat("\"", *address, "\" is not an address for ",
+                       s.cluster.nodes, " nodes"),
+          "write HOST:PORT, such as \"127.0.0.1:6379\"; the port of "
+          "each further node is one higher");
+      continue;
+    }
+    for (std::uint32_t node = 1; node <= s.cluster.nodes; ++node) {
+      std::string one = AddressOfNode(*address, node);
+      if (absl::c_linear_search(taken, one)) {
+        diagnostics->Error(
+            path, absl::StrCat(one, " is used twice, here for n", node),
+            absl::StrCat("leave ", s.cluster.nodes,
+                         " ports between the addresses of n1"));
+        break;
+      }
+      taken.push_back(std::move(one));
+    }
+  }
+}
+
+// Reports public addresses without a password or certificates. Real nodes would
+// refuse to start.
+void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const DeploymentSpec& d = *Kv(s).deployment;
+  const auto is_public = [&s, &d](Slice address) {
+    return !AddressOfNode(address, s.cluster.nodes).empty() &&
+           IsPublic(PublicAddressOf(d, address, 1));
+  };
+  if (is_public(d.clients) && d.password.empty()) {
+    diagnostics->Error("deployment.clients",
+                       absl::StrCat("other machines can reach ", d.clients,
+                                    ", and there is no password"),
+                       "set deployment.password, or use 127.0.0.1");
+  }
+  if (d.hosts.empty() && !d.certificates.empty()) {
+    diagnostics->Error(
+        "deployment.certificates",
+        "without deployment.hosts, the nodes use no certificates and encrypt "
+        "nothing",
+        "name the machines in deployment.hosts, or remove `certificates`");
+  }
+  if (d.hosts.empty() && is_public(d.peers)) {
+    diagnostics->Error(
+        "deployment.peers",
+        absl::StrCat("other machines can reach ", d.peers,
+                     ", and no certificates for them"),
+        "use 127.0.0.1, or name the machines in deployment.hosts");
+  }
+}
+
+// Real nodes do not know which keys the workload uses, so the file must give
+// the first key of each group's range (deployment.split_at).
+void CheckSplit(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const std::vector<std::string> keys =
+      absl::StrSplit(Kv(s).deployment->split_at, ' ', absl::SkipEmpty());
+  if (keys.size() + 1 != Kv(s.cluster).groups) {
+    diagnostics->Error(
+        "deployment.split_at",
+        absl::StrCat("\"", Kv(s).deployment->split_at, "\" makes ",
+                     keys.size() + 1, " groups, and cluster.groups is ",
+                     Kv(s.cluster).groups),
+        "write the first key of each group but the first, such as \"m t\" for "
+        "three groups");
+  } else if (Kv(s.cluster).groups > 1 &&
+             Kv(s.cluster).copies < s.cluster.nodes) {
+    diagnostics->Error("cluster.copies",
+                       "every real node has a copy of every group",
+                       absl::StrCat("set copies = ", s.cluster.nodes));
+  }
+}
+
+// Warns about settings that only the simulator uses.
+void CheckIgnored(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const auto warn = [&](bool used, Slice path, const char* help) {
+    if (!used) return;
+    diagnostics->Warning(path, absl::StrCat("real nodes ignore ", path), help);
+  };
+  constexpr char kFixed[] =
+      "each of their groups keeps one range of keys, and only `deploy replace` "
+      "replaces a node";
+  const ClusterSpec& cluster = s.cluster;
+  warn(Kv(cluster).placement != shard::Placement::kRange, "cluster.placement",
+       kFixed);
+  warn(Kv(cluster).shards > Kv(cluster).groups, "cluster.shards", kFixed);
+  warn(Kv(cluster).balancer.on || shard::Replaces(Kv(cluster).balancer),
+       "cluster.balancer", kFixed);
+  warn(Kv(cluster).sessions != KvCluster().sessions, "cluster.sessions",
+       "they always use the default");
+  warn(Kv(s).replication.raft.lease != RaftOptions().lease,
+       "replication.raft.lease", "they have no lease reads");
+  // The default read level of a leaderless cluster is `quorum`.
+  LevelsSpec usual;
+  if (s.workload.levels.read.kind == ReadLevelSpec::Kind::kQuorum) {
+    usual.read = s.workload.levels.read;
+  }
+  warn(s.workload.levels != usual, "workload.levels",
+       "each connection chooses its levels with the command LEVELS");
+}
+
+// Reports options that would harm real nodes, or that they do not support.
+void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const QuorumOptions& quorum = Kv(s).replication.quorum;
+  const Nanos grace = quorum.gc_grace;
+  const bool collects = !DesignOf(s).facts().has_log &&
+                        quorum.versions == VersionScheme::kLww && grace > 0;
+  if (collects && grace < kShortOutage) {
+    diagnostics->Warning(
+        "replication.quorum.gc_grace",
+        absl::StrCat("a real node that is down for more than ",
+                     DurationText(grace), " brings deleted keys back"),
+        "use \"0s\", to remember deleted keys for ever, or days");
+  }
+  if (Kv(s).wal.sync == SyncPolicy::kInterval) {
+    diagnostics->Error("wal.sync", "real nodes do not sync by the clock",
+                       "use \"group\", \"every\" or \"none\"");
+  }
+}
+
+}  // namespace
+
+void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  if (!Kv(s).deployment) return;
+  if (!absl::StartsWith(Kv(s).deployment->folder, "/")) {
+    diagnostics->Error("deployment.folder",
+                       "the folder of the nodes must be an absolute path",
+                       "write, for example, \"/var/lib/wringer/orders\"");
+  }
+  if (!Kv(s).deployment->users.empty() && Kv(s).deployment->password.empty()) {
+    diagnostics->Error("deployment.password",
+                       "`users` needs a password: without one, every client "
+                       "may do everything",
+                       "set deployment.password");
+  }
+  if (!DesignOf(s).facts().real_processes) {
+    diagnostics->Error(
+        "replication.model",
+        absl::StrCat("model \"", NameOf(Kv(s).replication.model),
+                     "\" runs in the simulator only"),
+        "set model = \"raft\" or \"quorum\", or remove [deployment]");
+    return;
+  }
+  CheckSplit(s, diagnostics);
+  for (const std::string& host : HostsOf(*Kv(s).deployment)) {
+    const std::size_t colon = std::min(host.find(':'), host.size());
+    const auto port = host.begin() + std::ptrdiff_t(colon);
+    const bool valid =
+        host[0] != '-' && colon > 0 &&
+        std::all_of(
+            host.begin(), port,
+            [](char c) {
+              return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+                     absl::StrContains("-_.@", c);
+            }) &&
+        (port == host.end() ||
+         std::all_of(port + 1, host.end(), absl::ascii_isdigit));
+    if (valid) continue;
+    diagnostics->Error("deployment.hosts",
+                       absl::StrCat("\"", host, "\" is no name of a machine"),
+                       "write, for example, \"10.0.0.1 ann@10.0.0.2\"");
+  }
+  const std::size_t hosts = HostsOf(*Kv(s).deployment).size();
+  if (hosts > 0 && hosts < s.cluster.nodes) {
+    diagnostics->Error("deployment.hosts",
+                       absl::StrCat("there are ", hosts, " hosts for ",
+                                    s.cluster.nodes, " nodes"),
+                       "name one for each node; a host may be named twice");
+  }
+  CheckAddresses(s, diagnostics);
+  CheckPublic(s, diagnostics);
+  CheckOptions(s, diagnostics);
+  CheckIgnored(s, diagnostics);
+}
+
+}  // namespace wringer::sim

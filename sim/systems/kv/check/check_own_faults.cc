@@ -1,0 +1,105 @@
+// Checks operator commands, and faults whose effect depends on the design.
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/group.h"
+#include "sim/scenario/check/target.h"
+#include "sim/systems/kv/check/checks.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/synced_store.h"
+
+namespace wringer::sim {
+namespace {
+
+void CheckLostWrite(const Scenario& s, const FaultSpec& fault,
+                    const std::string& path, DiagnosticsByPath* diagnostics) {
+  if (fault.kind != FaultKind::kLostWrite || NoticesLostWrites(Kv(s).storage)) {
+    return;
+  }
+  if (fault.files != FileClass::kAny && fault.files != FileClass::kStorage) {
+    return;
+  }
+  diagnostics->Warning(
+      path + ".do",
+      "SQLite does not notice a page with old bytes, and serves them",
+      "name other files, or set storage.engine = \"btree\", which notices it");
+}
+
+// A node that is granted an epoch must be in the in-sync set of this epoch.
+void CheckGrantedSet(const FaultSpec& fault, const std::string& path,
+                     DiagnosticsByPath* diagnostics) {
+  if (fault.config != ConfigAction::kGrant || fault.in_sync.empty()) return;
+  for (const Target& target : fault.nodes) {
+    if (target.kind != Target::Kind::kNode) continue;
+    if (absl::c_linear_search(fault.in_sync, target.node)) {
+      continue;
+    }
+    diagnostics->Error(
+        path + ".in_sync",
+        absl::StrCat(NodeName(target.node),
+                     " gets the epoch, but is not in the in-sync set"),
+        absl::StrCat("add \"", NodeName(target.node),
+                     "\" to in_sync, or leave in_sync out"));
+  }
+}
+
+void CheckInSync(const Scenario& s, const FaultSpec& fault,
+                 const std::string& path, DiagnosticsByPath* diagnostics) {
+  for (std::size_t i = 0; i < fault.in_sync.size(); ++i) {
+    CheckTarget(s, Target::Node(fault.in_sync[i]),
+                absl::StrCat(path, ".in_sync.", i), diagnostics);
+  }
+  CheckGrantedSet(fault, path, diagnostics);
+}
+
+void CheckShardFault(const Scenario& s, const FaultSpec& fault,
+                     const std::string& path, DiagnosticsByPath* diagnostics) {
+  if (Kv(s.cluster).groups == 1) {
+    diagnostics->Error(path + ".do", "a cluster with one group has no shards",
+                       "set cluster.groups to 2 or more");
+  } else if (fault.kind == FaultKind::kMoveShard &&
+             fault.group < kFirstDataGroup.value()) {
+    diagnostics->Error(path + ".group", "only groups from 2 on own shards",
+                       absl::StrCat("use 2 to ", Kv(s.cluster).groups + 1));
+  }
+}
+
+// Checks `fault.group`: the group that gets a shard, or whose members change.
+void CheckGroup(const Scenario& s, const FaultSpec& fault,
+                const std::string& path, DiagnosticsByPath* diagnostics) {
+  const bool several = Kv(s.cluster).groups > 1;
+  if (fault.kind == FaultKind::kMembership &&
+      fault.membership == MembershipAction::kSetVoters && several &&
+      fault.group == 0) {
+    diagnostics->Error(path + ".action", "each of the groups has other voters",
+                       "name one of them: group = 2");
+  }
+  if (several && fault.group > Kv(s.cluster).groups + 1) {
+    diagnostics->Error(path + ".group",
+                       absl::StrCat("there is no group ", fault.group),
+                       absl::StrCat("use up to ", Kv(s.cluster).groups + 1));
+  }
+  if (!several && fault.kind == FaultKind::kMembership && fault.group != 0) {
+    diagnostics->Error(path + ".group", "the cluster has one group only",
+                       "leave `group` out, or set cluster.groups to 2 or more");
+  }
+}
+
+}  // namespace
+
+void CheckOwnFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  for (std::size_t i = 0; i < s.faults.timeline.size(); ++i) {
+    const FaultSpec& fault = s.faults.timeline[i];
+    const std::string path = absl::StrCat("faults.timeline.", i);
+    CheckLostWrite(s, fault, path, diagnostics);
+    const bool config = fault.kind == FaultKind::kConfig;
+    if (config || fault.kind == FaultKind::kMembership) {
+      DesignOf(s).CheckCommand(s, fault, path, diagnostics);
+    }
+    if (config) CheckInSync(s, fault, path, diagnostics);
+    if (IsShardFault(fault.kind)) CheckShardFault(s, fault, path, diagnostics);
+    CheckGroup(s, fault, path, diagnostics);
+  }
+}
+
+}  // namespace wringer::sim

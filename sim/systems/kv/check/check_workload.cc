@@ -1,0 +1,332 @@
+// Checks the workload against the design.
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/settings/units.h"
+#include "sim/scenario/check/target.h"
+#include "sim/scenario/names.h"
+#include "sim/scenario/schema/codecs_special.h"
+#include "sim/systems/kv/check/checks.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+using Write = WriteLevelSpec::Kind;
+
+Slice NameOfLevel(Write level) {
+  return kWriteLevels[static_cast<std::size_t>(level)];
+}
+
+// The write level k(N) asks for N copies. Only the nodes that store the key can
+// provide them.
+void CheckCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const bool owned = !DesignOf(s).facts().has_log;
+  const std::uint32_t most = DesignOf(s).CopiesOfAKey(s);
+  const std::uint32_t copies = s.workload.levels.write.copies;
+  if (copies <= most) return;
+  diagnostics->Error(
+      "workload.levels.write",
+      absl::StrCat("k(", copies, ") asks for more copies than ",
+                   owned ? absl::StrCat("a key has owners: n = ", most)
+                         : "there are nodes"),
+      absl::StrCat("use k(1) to k(", most, ")",
+                   owned ? ", or raise replication.quorum.n" : ""));
+}
+
+void CheckWriteLevel(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const Write level = s.workload.levels.write.kind;
+  const Slice name = NameOfLevel(level);
+  const Design::WriteLevels known = DesignOf(s).WriteLevelsOf(s);
+  const auto has = [&known](Write wanted) {
+    return absl::c_linear_search(known, wanted);
+  };
+  constexpr Slice kPath = "workload.levels.write";
+  if (!has(level)) {
+    std::string names;
+    for (const Write other : known) {
+      absl::StrAppend(&names, names.empty() ? "" : ", ", NameOfLevel(other));
+    }
+    diagnostics->Error(kPath,
+                       absl::StrCat("model \"", NameOf(Kv(s).replication.model),
+                                    "\" has no write level \"", name, "\""),
+                       absl::StrCat("here it has ", names));
+  } else if (AsksForSyncs(s.workload.levels.write) &&
+             !SyncsBeforeAck(Kv(s).wal)) {
+    diagnostics->Error(
+        kPath,
+        absl::StrCat("level \"", name,
+                     "\" guarantees synced copies, but "
+                     "wal.sync = \"",
+                     NameOf(Kv(s).wal.sync), "\" delivers \"os\" at most"),
+        absl::StrCat("use wal.sync = \"every\" or \"group\", or write = \"",
+                     has(Write::kOs) ? "os" : "default", "\""));
+  } else if (level == Write::kCount) {
+    CheckCopies(s, diagnostics);
+  } else {
+    diagnostics->ErrorUnlessOk(kPath, DesignOf(s).CheckWriteLevel(s));
+  }
+}
+
+// Redis has no command for compare-and-set by version.
+void CheckResp(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  if (s.workload.through != ClientPath::kResp) return;
+  constexpr Slice kPath = "workload.through";
+  const auto has = [&s](ScriptKind kind) {
+    return absl::c_any_of(s.workload.script,
+                          [kind](const auto& op) { return op.kind == kind; });
+  };
+  if (s.workload.mix.scan > 0 || s.workload.records || has(ScriptKind::kScan)) {
+    diagnostics->Error(
+        kPath, "Redis clients neither scan nor write records yet",
+        "leave out scan and records, or set through = \"library\"");
+  }
+  if (s.workload.mix.merge > 0 || has(ScriptKind::kMerge)) {
+    diagnostics->Error(kPath,
+                       "the Redis clients of a workload merge nothing yet",
+                       "leave out merge, or set through = \"library\"");
+  }
+  if (s.workload.mix.cas > 0 || has(ScriptKind::kCas)) {
+    diagnostics->Error(kPath, "Redis has no compare-and-set by version",
+                       "leave out cas, or set through = \"library\"");
+  }
+}
+
+void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& w = s.workload;
+  if (w.index_at > 0 && !w.records) {
+    diagnostics->Error("workload.index_at", "an index has records only",
+                       "set records = true");
+  }
+  if (w.ttl > 0 && w.mix.multi == 0 && w.script.empty()) {
+    diagnostics->Error("workload.ttl", "only values of `multi` expire",
+                       "set mix.multi");
+  }
+  if (w.ttl > 300 * kSecond) {
+    diagnostics->Warning("workload.ttl",
+                         "the run waits this long for the last value to expire",
+                         "choose a time below run.length");
+  }
+  if (w.ttl % kMillisecond != 0) {
+    diagnostics->Error("workload.ttl", "a time to live has a precision of 1ms",
+                       "write a whole number of milliseconds");
+  }
+  std::set<std::uint64_t> ids;
+  for (std::size_t i = 0; i < w.script.size(); ++i) {
+    const ScriptedOp& op = w.script[i];
+    const std::string path = absl::StrCat("workload.script.", i);
+    if (!ids.insert(op.id).second) {
+      diagnostics->Error(
+          path + ".id", absl::StrCat("two operations have the id ", op.id),
+          "give every operation its own: values are told apart by it");
+    }
+    if (op.client > w.clients) {
+      diagnostics->Error(path + ".client",
+                         absl::StrCat("there is no client ", op.client),
+                         absl::StrCat("this workload has 1 to ", w.clients,
+                                      "; raise workload.clients"));
+    }
+    if (op.key >= w.keys.count) {
+      diagnostics->Error(path + ".key",
+                         absl::StrCat("there is no key ", op.key),
+                         absl::StrCat("keys are 0 to ", w.keys.count - 1,
+                                      "; raise workload.keys.count"));
+    }
+    if (op.kind == ScriptKind::kCas && !DesignOf(s).facts().compare_and_set) {
+      diagnostics->Error(path + ".do",
+                         absl::StrCat("the ", NameOf(Kv(s).replication.model),
+                                      " model has no compare-and-set"),
+                         "use put, or choose raft or primary_backup");
+    }
+    if (op.kind == ScriptKind::kScan && !DesignOf(s).facts().has_log) {
+      diagnostics->Error(path + ".do",
+                         absl::StrCat("the ", NameOf(Kv(s).replication.model),
+                                      " model has no scans"),
+                         "use get, or choose raft or primary_backup");
+    }
+  }
+  if (!w.script.empty() && w.operations) {
+    diagnostics->Error("workload.operations",
+                       "the script already says how many operations there are",
+                       "drop `operations` or the script");
+  }
+}
+
+// Finds parts of the load that would never happen.
+void CheckTimes(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& w = s.workload;
+  const auto too_late = [&](Nanos at, const std::string& path) {
+    if (at <= s.run.length || diagnostics->IsWritten("capsule")) return false;
+    diagnostics->Warning(
+        path,
+        absl::StrCat(absl::StartsWith(path, "workload.script")
+                         ? "this may never happen"
+                         : "this never happens",
+                     ", because the load ends at ", DurationText(s.run.length)),
+        "raise run.length, or choose an earlier time");
+    return true;
+  };
+  too_late(w.index_at, "workload.index_at");
+  for (std::size_t i = 0; i < w.script.size(); ++i) {
+    if (too_late(w.script[i].at, absl::StrCat("workload.script.", i, ".at")))
+      break;
+  }
+  for (std::size_t i = 0; i < w.changes.size(); ++i) {
+    const LoadChange& change = w.changes[i];
+    const std::string path = absl::StrCat("workload.changes.", i);
+    too_late(change.at, path + ".at");
+    if (change.times && !change.every) {
+      diagnostics->Error(path + ".times", "without `every`, nothing repeats",
+                         "add every = \"10s\"");
+    }
+    if (change.every && !change.duration) {
+      diagnostics->Error(path + ".every",
+                         "a change that never ends cannot begin again",
+                         "add for = \"2s\"");
+    }
+  }
+}
+
+void CheckMerges(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& w = s.workload;
+  const bool regions = !DesignOf(s).facts().has_log &&
+                       Kv(s).replication.quorum.scope == QuorumScope::kRegion;
+  const bool merges =
+      w.mix.merge > 0 || absl::c_any_of(w.script, [](const auto& op) {
+        return op.kind == ScriptKind::kMerge;
+      });
+  if (merges && !regions) {
+    diagnostics->Error(
+        "workload.mix.merge",
+        "only regions that accept writes alone have anything to merge",
+        "set merge = 0, or model = \"quorum\" and replication.quorum.scope = "
+        "\"region\"");
+  }
+}
+
+// `mix = { put = 100 }` looks like a load without reads, but `get` keeps its
+// default weight.
+void CheckDefaultWeights(const MixSpec& mix, DiagnosticsByPath* diagnostics) {
+  std::uint64_t written = mix.total();
+  std::vector<Slice> defaults;
+  for (const auto& [name, weight] :
+       {std::pair("get", mix.get), std::pair("put", mix.put)}) {
+    if (diagnostics->IsWritten(absl::StrCat("workload.mix.", name))) continue;
+    written -= weight;
+    defaults.push_back(name);
+  }
+  if (written != 100 || defaults.empty()) return;
+  diagnostics->Warning(
+      "workload.mix",
+      absl::StrCat("these weights add up to 100, but the default weight 50 of ",
+                   absl::StrJoin(defaults, " and "), " counts too"),
+      absl::StrCat("add ", absl::StrJoin(defaults, " = 0, "),
+                   " = 0, or the weight that you want"));
+}
+
+void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& w = s.workload;
+  const MixSpec& mix = w.mix;
+  CheckDefaultWeights(mix, diagnostics);
+  if (mix.total() == 0) {
+    diagnostics->Error("workload.mix", "this mix draws no operation",
+                       "give at least one weight above 0");
+  }
+  if (!DesignOf(s).facts().compare_and_set && mix.cas > 0) {
+    diagnostics->Error(
+        "workload.mix.cas",
+        absl::StrCat(
+            "the ", NameOf(Kv(s).replication.model),
+            " model has no compare-and-set: that takes consensus per key"),
+        "set cas = 0, or choose raft or primary_backup");
+  }
+  if (!DesignOf(s).facts().has_log && mix.scan > 0) {
+    diagnostics->Error(
+        "workload.mix.scan",
+        absl::StrCat(
+            "the ", NameOf(Kv(s).replication.model),
+            " model has no scans: its replicas have no common point in time"),
+        "set scan = 0, or choose raft or primary_backup");
+  }
+  if (!DesignOf(s).facts().has_log && w.records) {
+    diagnostics->Error("workload.records",
+                       absl::StrCat("the ", NameOf(Kv(s).replication.model),
+                                    " model keeps strings only"),
+                       "set records = false, or choose raft or primary_backup");
+  }
+}
+
+void CheckTransactions(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& w = s.workload;
+  const bool transactions =
+      w.mix.has_transactions() || absl::c_any_of(w.script, [](const auto& op) {
+        return IsTransaction(op.kind);
+      });
+  if (!transactions) return;
+  if (!DesignOf(s).facts().has_log) {
+    diagnostics->Error(
+        "workload.mix",
+        absl::StrCat(
+            "the ", NameOf(Kv(s).replication.model),
+            " model has no transactions: its replicas have no common order"),
+        "set transfer, multi, pair and lock to 0, or choose raft or "
+        "primary_backup");
+  }
+  const Write level = w.levels.write.kind;
+  // `quorum` is the default level of Raft.
+  if (level != Write::kDefault && level != Write::kQuorum) {
+    diagnostics->Warning(
+        "workload.levels.write",
+        "transactions ignore this write level: they use the default level",
+        "only put, delete and cas test it. With primary_backup, `ack` sets the "
+        "default level");
+  }
+  if (w.through == ClientPath::kResp) {
+    diagnostics->Error(
+        "workload.mix",
+        "the Redis clients of a workload call no transactions yet",
+        "set transfer, multi, pair and lock to 0, or through = \"library\"");
+  }
+}
+
+}  // namespace
+
+void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& w = s.workload;
+  CheckMix(s, diagnostics);
+  CheckTransactions(s, diagnostics);
+  CheckMerges(s, diagnostics);
+  if (w.timeout > s.run.length && w.script.empty() &&
+      diagnostics->IsWritten("workload.timeout")) {
+    diagnostics->Warning("workload.timeout",
+                         "operations may not time out within the run",
+                         "keep timeout below run.length");
+  }
+  const bool changes = !w.changes.empty() || w.day.length > 0;
+  if (changes && w.pace.kind == PaceSpec::Kind::kClosed &&
+      w.pace.think.high == 0) {
+    diagnostics->Error(
+        w.changes.empty() ? "workload.day" : "workload.changes",
+        "clients without a pause call the next operation at once, so the load "
+        "cannot change",
+        "set workload.pace = \"open 500/s\", or a think time: \"closed 5ms\"");
+  }
+  // The load generator makes one step for each hour of the simulated day. A
+  // step must last at least a millisecond.
+  if (w.day.length > 0 && w.day.length < 24 * kMillisecond) {
+    diagnostics->Error("workload.day.length", "this day is too short",
+                       "set \"24ms\" or more, or \"0s\" for no daily curve");
+  }
+  CheckTimes(s, diagnostics);
+  CheckResp(s, diagnostics);
+  CheckScript(s, diagnostics);
+  CheckWriteLevel(s, diagnostics);
+  diagnostics->ErrorUnlessOk("workload.levels.read",
+                             DesignOf(s).CheckReadLevel(s));
+}
+
+}  // namespace wringer::sim

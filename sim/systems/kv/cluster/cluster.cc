@@ -1,0 +1,702 @@
+// Builds a cluster with its clients and answers questions about its state.
+// Faults are in cluster_faults.cc.
+#include "sim/systems/kv/cluster/cluster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "engine/base/status_macros.h"
+#include "engine/log_store/meta_cell.h"
+#include "sim/scenario/regions.h"
+#include "sim/systems/kv/cluster/journal_end.h"
+#include "sim/systems/kv/cluster/translate.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr Slice kCell = "/log/meta";
+
+// Adds the "restored" marker file to each log folder, as wringerd does when it
+// starts in a copied folder.
+void MarkRestored(DurableImage* image) {
+  for (const std::string& path : image->Files()) {
+    if (!absl::EndsWith(path, kCell)) continue;
+    const std::string folder = path.substr(0, path.rfind('/') + 1);
+    image->AddFile(folder + log_store::kRestoredName,
+                   image->AddContents(PageTable()));
+  }
+}
+
+// Returns the node whose id is stored in the meta cell at `path`
+// (log_store/meta_cell.h); kNoNode if there is none.
+NodeId OwnerOf(const DurableImage& image, const std::string& path) {
+  constexpr std::uint64_t kBytes = log_store::kMetaCopyBytes;
+  const std::string bytes = image.Read(path).value_or("");
+  for (std::uint32_t i = 0; (i + 1) * kBytes <= bytes.size(); ++i) {
+    const auto copy = log_store::DecodeMetaCopy(
+        {path, i}, Slice(bytes).substr(i * kBytes, kBytes));
+    if (copy && copy->contents.node != kNoNode) return copy->contents.node;
+  }
+  return kNoNode;
+}
+
+// True if `node` would notice that it got the `foreign` disk instead of its
+// `own`: each of its replicas would find the id of another node there.
+bool RefusesDisk(NodeId node, const DurableImage& own,
+                 const DurableImage& foreign) {
+  bool refuses = false;
+  for (const std::string& path : own.Files()) {
+    if (!absl::EndsWith(path, kCell)) continue;
+    const NodeId owner = OwnerOf(foreign, path);
+    if (owner == kNoNode || owner == node) return false;
+    refuses = true;
+  }
+  return refuses;
+}
+
+constexpr std::uint32_t kPatientAttempts = 20;
+// How long after the load the clients may still follow their load curve.
+constexpr Nanos kLongestLivenessPhase = 120 * kSecond;
+
+// Returns the number of clients that are not part of the workload: one for
+// preloading and final reads, and, with several groups, one for the
+// ShardOperator.
+std::uint32_t ExtraClients(const Scenario& scenario) {
+  return Kv(scenario.cluster).groups > 1 ? 2 : 1;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Create(
+    const Scenario& scenario, const ClusterOptions& options, World* world,
+    TraceHub* trace, reports::History* history) {
+  WR_ASSIGN_OR_RETURN(const replication::Capabilities capabilities,
+                      CapabilitiesOf(scenario));
+  std::unique_ptr<Cluster> cluster(
+      new Cluster(scenario, options, capabilities, world, trace, history));
+  WR_RETURN_IF_ERROR(cluster->Build());
+  return cluster;
+}
+
+Cluster::Cluster(const Scenario& scenario, const ClusterOptions& options,
+                 const replication::Capabilities& capabilities, World* world,
+                 TraceHub* trace, reports::History* history)
+    : scenario_(scenario),
+      options_(options),
+      capabilities_(capabilities),
+      world_(world),
+      trace_(trace),
+      history_(history),
+      network_(world, NetworkOptionsOf(scenario, ExtraClients(scenario))),
+      groups_(GroupsOf(scenario)),
+      all_groups_(groups_),
+      born_(options.shards ? *options.shards : TableOf(scenario)),
+      directory_(world, born_),
+      replicas_(ReplicasOf(scenario)),
+      config_nodes_(ConfigNodesOf(scenario)),
+      source_(scenario.workload, world->seed(),
+              2 * scenario.run.length + kLongestLivenessPhase),
+      recorder_(world, history, this,
+                DesignOf(scenario).facts().has_log
+                    ? 0
+                    : Kv(scenario).replication.quorum.gc_grace),
+      supervisor_(scenario.cluster.restart_halted, this, [this](NodeId node) {
+        const SimNode* const process = FindProcess(node);
+        return process != nullptr && process->halted();
+      }) {}
+
+Cluster::~Cluster() = default;
+
+absl::Status Cluster::Build() {
+  for (std::uint32_t i = 1; i <= scenario_.workload.clients; ++i) {
+    client_ids_.push_back(NodeId(kClientNodeBase + i));
+  }
+  SetLinks(scenario_, this);
+  if (!capabilities_.has_log) {
+    stores_ = std::make_unique<StoreMirror>(OwnersOf(scenario_));
+  }
+  if (sharded()) all_groups_.push_back(DirectoryOf(scenario_));
+  places_ = all_groups_;
+  if (replaces()) {
+    for (client::GroupNodes& group : places_) group.nodes = replicas_;
+  }
+  WatchGroups();
+  for (const NodeId id : replicas_) {
+    WR_ASSIGN_OR_RETURN(std::unique_ptr<SimNode> node, NewProcess(id));
+    nodes_.push_back(std::move(node));
+  }
+  for (const NodeId id : config_nodes_) WR_RETURN_IF_ERROR(BuildConfig(id));
+  BuildClients();
+  if (sharded()) BuildShardOperator();
+  return absl::OkStatus();
+}
+
+absl::Status Cluster::BuildConfig(NodeId id) {
+  if (scenario_.cluster.config_service == ConfigServiceKind::kRaft) {
+    WR_ASSIGN_OR_RETURN(std::unique_ptr<SimNode> node, NewProcess(id));
+    config_members_.push_back(std::move(node));
+    return absl::OkStatus();
+  }
+  config_host_ = std::make_unique<ConfigHost>(
+      world_, &network_, trace_->ForNode(id), id,
+      ConfigServiceOptionsOf(scenario_),
+      NodeOptionsOf(scenario_, id, false, 0).cluster);
+  config_host_->set_on_view([this, id](const replication::ClusterView& view) {
+    config_watch_->OnView({.node = id, .incarnation = {}, .view = &view});
+  });
+  network_.SetTrace(id, trace_->ForNode(id));
+  return absl::OkStatus();
+}
+
+void Cluster::WatchGroups() {
+  const auto record_roles = [this](GroupWatch* watch) {
+    roles_.push_back(
+        std::make_unique<RoleRecorder>(watch->group(), world_, history_));
+    watch->AddObserver(roles_.back().get());
+  };
+  GroupListener* const listener = this;
+  GroupWatchOptions options{
+      .group = {},
+      .has_log = capabilities_.has_log,
+      .watches_store = stores_ != nullptr || sharded(),
+      .stores = stores_.get(),
+      .write_copies = DesignOf(scenario_).CopiesWhenAcknowledged(scenario_)};
+  for (const client::GroupNodes& group : all_groups_) {
+    options.group = group.group;
+    watches_.push_back(std::make_unique<GroupWatch>(options, listener));
+  }
+  if (stores_ != nullptr) AddObserver(stores_.get());
+  if (sharded()) {
+    AddObserver(&directory_, kClusterGroup);
+    for (const auto& watch : watches_) record_roles(watch.get());
+  }
+  if (config_nodes_.empty()) return;
+  config_watch_ = std::make_unique<GroupWatch>(
+      GroupWatchOptions{.group = kClusterGroup}, listener);
+  record_roles(config_watch_.get());
+}
+
+GroupWatch& Cluster::WatchOf(GroupId group) const {
+  if (group != kClusterGroup) {
+    return *watches_[group.value() - kFirstDataGroup.value()];
+  }
+  return config_watch_ != nullptr ? *config_watch_ : *watches_.back();
+}
+
+void Cluster::AddObserver(Oracle* observer, GroupId group) {
+  WatchOf(group).AddObserver(observer);
+}
+
+void Cluster::TellGroups(NodeId node,
+                         absl::FunctionRef<void(GroupWatch*)> tell) const {
+  if (IsConfigNode(node)) return tell(config_watch_.get());
+  for (const auto& watch : watches_) tell(watch.get());
+}
+
+void Cluster::TellOracles(NodeId node,
+                          absl::FunctionRef<void(Oracle*)> tell) const {
+  TellGroups(node, [tell](GroupWatch* watch) {
+    for (Oracle* oracle : watch->observers()) tell(oracle);
+  });
+}
+
+node::NodeOptions Cluster::OptionsOf(NodeId id) const {
+  const std::uint64_t seed = world_->seed();
+  node::NodeOptions options;
+  if (IsConfigNode(id)) {
+    options.replicas = {NodeOptionsOf(scenario_, id, true, seed)};
+    return options;
+  }
+  if (sharded()) options.transactions = ResolverOptions();
+  for (const client::GroupNodes& group : all_groups_) {
+    const bool member = absl::c_linear_search(group.nodes, id);
+    if (!member && !replaces()) continue;
+    auto& replicas = member ? options.replicas : options.spares;
+    replicas.push_back(NodeOptionsOf(scenario_, id, member, seed, group));
+    if (group.group == kClusterGroup) {
+      options.shards = ManagerOptions();
+    } else if (sharded()) {
+      replicas.back().born_with = KeysOf(born_, group.group);
+    }
+  }
+  return options;
+}
+
+node::TxnResolverOptions Cluster::ResolverOptions() const {
+  node::TxnResolverOptions options{.client = PatientClient(), .first_op = {}};
+  options.client.client.lane = 1;  // the shard manager uses lane 0
+  if (!replaces()) return options;
+  // List all nodes, because a group's initial members may all have left by the
+  // time this node resolves a transaction.
+  for (client::GroupNodes& group : options.client.groups) {
+    group.nodes = replicas_;
+  }
+  options.client.directory = replicas_;
+  return options;
+}
+
+node::ShardManagerOptions Cluster::ManagerOptions() const {
+  node::ShardManagerOptions options;
+  options.client = PatientClient();
+  options.balancer = Kv(scenario_.cluster).balancer;
+  if (!replaces()) return options;
+  const std::vector<sim::Zone>& zones = scenario_.cluster.zones;
+  for (const NodeId node : replicas_) {
+    const auto zone = absl::c_find_if(zones, [node](const sim::Zone& one) {
+      return absl::c_linear_search(one.nodes, node);
+    });
+    const auto number = static_cast<std::uint32_t>(zone - zones.begin()) + 1;
+    options.nodes.push_back({node, zone == zones.end() ? 0 : number});
+  }
+  return options;
+}
+
+const std::vector<NodeId>& Cluster::FirstMembers(GroupId id) const {
+  const auto group = absl::c_find_if(
+      all_groups_, [id](const auto& one) { return one.group == id; });
+  return group->nodes;
+}
+
+std::vector<DatedMembers> Cluster::MembersOverTime() const {
+  std::vector<DatedMembers> all;
+  for (const client::GroupNodes& group : all_groups_) {
+    all.push_back({0, group.group, group.nodes});
+  }
+  const std::vector<DatedMembers> later = directory_.Members();
+  all.insert(all.end(), later.begin(), later.end());
+  return all;
+}
+
+bool Cluster::KeepsReplica(NodeId node, GroupId group) const {
+  const SimNode& process = *FindNode(node);
+  return process.KeepsReplica(group) ||
+         (absl::c_linear_search(FirstMembers(group), node) &&
+          !process.HasLeft(group));
+}
+
+absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
+  WR_ASSIGN_OR_RETURN(const DiskOptions disk,
+                      DiskOptionsOf(scenario_, id, world_->seed()));
+  SimNodeParts parts{.world = world_,
+                     .network = &network_,
+                     .trace = trace_->ForNode(id),
+                     .observer_of = [this](GroupId g) { return &WatchOf(g); },
+                     .on_disk_event = {}};
+  if (options_.watch_files) {
+    parts.on_disk_event = [this](FaultEvent event, NodeId node) {
+      if (driver_ != nullptr) driver_->OnEvent(event, node);
+    };
+  }
+  WR_RETURN_IF_ERROR(node::Validate(OptionsOf(id)));
+  auto node = std::make_unique<SimNode>(parts, id, disk,
+                                        [this, id] { return OptionsOf(id); });
+  network_.SetTrace(id, trace_->ForNode(id));
+  SetClocks(scenario_.clocks, &node->runtime());
+  node->node_disk().on_losses = [this, id](const DiskLosses& losses) {
+    TellLosses(id, losses);
+  };
+  node->node_disk().on_error = [this, id](bool read) {
+    TellOracles(id, [=](Oracle* oracle) { oracle->OnDiskError(id, read); });
+    if (read) return;
+    TellGroups(id, [=](GroupWatch* watch) { watch->OnFailedWrite(id); });
+  };
+  node->disk().OnDamagedRead([this, process = node.get()](Slice path) {
+    if (!process->serving()) process->node_disk().TellSeenLosses();
+    OnDamagedRead(*process, path);
+  });
+  node->node_disk().ends_log = EndsJournal;
+  node->node_disk().refuses = [id](const DurableImage& own,
+                                   const DurableImage& foreign) {
+    return RefusesDisk(id, own, foreign);
+  };
+  if (IsConfigNode(id) || capabilities_.restores_state) {
+    node->node_disk().mark_copy = MarkRestored;
+  }
+  if (id.value() >= processes_.size()) processes_.resize(id.value() + 1);
+  processes_[id.value()] = node.get();
+  return node;
+}
+
+// ---- clients ----
+
+namespace {
+
+// How often clients ask the directory for the members of the groups; 0: never.
+// If dead nodes are replaced (`replace_after` > 0), clients ask at least every
+// 2 s, so that they soon learn of the new members.
+Nanos LookEvery(const Scenario& scenario) {
+  return std::min(Kv(scenario.cluster).balancer.replace_after, 2 * kSecond);
+}
+
+}  // namespace
+
+SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
+  const WorkloadSpec& spec = scenario_.workload;
+  SimClientOptions options;
+  options.number = number;
+  options.client = ClientOptionsOf(scenario_, capabilities_);
+  if (TopologyOf(scenario_) != nullptr) {
+    options.client.home = NodeNextTo(number, scenario_.cluster.nodes);
+  }
+  options.client.links_duplicate = options_.links_duplicate;
+  options.write_level = WriteLevelOf(scenario_, capabilities_);
+  options.read_level = ReadLevelOf(scenario_);
+  options.isolation = spec.levels.isolation;
+  options.through = spec.through;
+  options.merges =
+      Kv(scenario_).replication.quorum.versions == VersionScheme::kMerge;
+  options.open_loop = spec.pace.kind == PaceSpec::Kind::kOpen;
+  options.load_length = scenario_.run.length;
+  if (number == 1) options.index_at = spec.index_at;
+  if (sharded()) {
+    options.groups = groups_;
+    options.directory = all_groups_.back().nodes;
+    options.born = born_;
+    options.look_every = LookEvery(scenario_);
+  }
+  if (spec.operations) {
+    // If the operations do not divide evenly, the first clients do one more
+    // each.
+    const std::uint64_t rest = *spec.operations % spec.clients;
+    options.operations =
+        *spec.operations / spec.clients + (number <= rest ? 1 : 0);
+  }
+  return options;
+}
+
+void Cluster::BuildClients() {
+  for (std::uint32_t i = 1; i <= scenario_.workload.clients; ++i) {
+    const NodeId id(kClientNodeBase + i);
+    clients_.push_back(
+        std::make_unique<ClientHost>(world_, &network_, trace_->ForNode(id),
+                                     ClientOptions(i), &source_, &recorder_));
+    network_.SetTrace(id, trace_->ForNode(id));
+  }
+}
+
+client::ShardedOptions Cluster::PatientClient() const {
+  client::ClientOptions client = ClientOptionsOf(scenario_, capabilities_);
+  client.links_duplicate = options_.links_duplicate;
+  client.max_attempts = std::max(client.max_attempts, kPatientAttempts);
+  client.deadline = (client.attempt_timeout + client.backoff_max) *
+                    static_cast<Nanos>(client.max_attempts);
+  return {.client = client,
+          .groups = groups_,
+          .directory = all_groups_.back().nodes,
+          .born = born_,
+          .next_op = nullptr,
+          .look_every = LookEvery(scenario_)};
+}
+
+void Cluster::BuildShardOperator() {
+  const std::uint32_t number =
+      scenario_.workload.clients + ExtraClients(scenario_);
+  const NodeId id(kClientNodeBase + number);
+  client::ClientOptions patient = PatientClient().client;
+  patient.group = kClusterGroup;
+  patient.nodes = all_groups_.back().nodes;
+  operator_ =
+      std::make_unique<ShardOperator>(world_, &network_, trace_->ForNode(id),
+                                      id, patient, born_, LookEvery(scenario_));
+  network_.SetTrace(id, trace_->ForNode(id));
+}
+
+bool Cluster::MovesShards() const {
+  return operator_ != nullptr &&
+         (!operator_->idle() || !directory_.directory().tasks().empty());
+}
+
+bool Cluster::ShardsRest() const {
+  return !MovesShards() &&
+         (operator_ == nullptr || directory_.directory().paused() ||
+          !Kv(scenario_.cluster).balancer.on);
+}
+
+SimClientOptions Cluster::ScriptOptions() const {
+  SimClientOptions options = ClientOptions(scenario_.workload.clients + 1);
+  // Use the directory's current members, because the initial ones may have been
+  // replaced.
+  for (const shard::GroupMembers& row : directory_.directory().groups()) {
+    if (row.group == kClusterGroup) options.directory = row.Places();
+  }
+  options.through = ClientPath::kLibrary;
+  options.isolation = txn::Isolation::kSerializable;
+  options.open_loop = false;
+  // Final reads go to the leader, because followers may be behind.
+  if (capabilities_.has_leader) {
+    options.client.read_routing = client::ReadRouting::kLeader;
+  }
+  options.read_level = capabilities_.default_read;
+  return options;
+}
+
+SimClient& Cluster::ReplaceScriptClient(SimClientOptions options,
+                                        Recorder* recorder) {
+  script_client_.reset();
+  // Use a new incarnation, so that the new client does not accept late answers
+  // that were meant for the client that it replaces.
+  options.client.incarnation = Incarnation(++script_clients_);
+  script_client_ = std::make_unique<ClientHost>(
+      world_, &network_,
+      trace_->ForNode(NodeId(kClientNodeBase + options.number)), options,
+      &source_, recorder);
+  return script_client_->client();
+}
+
+SimClient& Cluster::NewScriptClient() {
+  SimClientOptions options = ScriptOptions();
+  // The outcome should depend on the state of the cluster, not on the timeouts
+  // that the scenario sets for its own clients.
+  client::ClientOptions& client = options.client;
+  client.max_attempts = std::max(client.max_attempts, kPatientAttempts);
+  client.attempt_timeout = std::max(client.attempt_timeout, kSecond);
+  client.deadline = (client.attempt_timeout + client.backoff_max) *
+                    static_cast<Nanos>(client.max_attempts);
+  return ReplaceScriptClient(options, &recorder_);
+}
+
+SimClient& Cluster::NewProbeClient(std::uint32_t attempt, bool strong,
+                                   Recorder* recorder) {
+  SimClientOptions options = ScriptOptions();
+  if (!strong) options.read_level = ReadLevelOf(scenario_);
+  client::ClientOptions& client = options.client;
+  client.home = replicas_[attempt % replicas_.size()];
+  // Every probe guesses the leader at the same place of its list. Without the
+  // rotation, all probes could open their sessions at a former leader.
+  const auto rotate = [attempt](std::vector<NodeId>& nodes) {
+    const auto steps = static_cast<std::ptrdiff_t>(attempt % nodes.size());
+    absl::c_rotate(nodes, nodes.begin() + steps);
+  };
+  rotate(client.nodes);
+  for (client::GroupNodes& group : options.groups) rotate(group.nodes);
+  client.max_attempts = kPatientAttempts;
+  client.attempt_timeout = kProbeAttempt;
+  // Allow enough time to look for the leader on every replica.
+  const std::size_t tries = capabilities_.has_leader ? replicas_.size() + 1 : 1;
+  client.deadline = kProbeAttempt * static_cast<Nanos>(tries);
+  return ReplaceScriptClient(options, recorder);
+}
+
+void Cluster::StartClients(Nanos elapsed) {
+  if (operator_ != nullptr) operator_->Start();
+  for (auto& host : clients_) host->client().Start(elapsed);
+}
+
+void Cluster::StopClients() {
+  // Start the operator here too: StartClients is not called if the load ends
+  // before the cluster is ready.
+  if (operator_ != nullptr) operator_->Start();
+  if (Kv(scenario_.cluster).balancer.on || replaces())
+    operator_->PauseBalancer();
+  for (auto& host : clients_) host->client().Stop();
+}
+
+bool Cluster::ClientsIdle() const {
+  return absl::c_all_of(clients_,
+                        [](const auto& host) { return host->client().idle(); });
+}
+
+bool Cluster::ClientsFinished() const {
+  return absl::c_all_of(
+      clients_, [](const auto& host) { return host->client().finished(); });
+}
+
+// ---- startup and state ----
+
+void Cluster::BootAll() {
+  if (config_host_ != nullptr) config_host_->Boot();
+  for (const auto& node : config_members_) Restart(node->id());
+  for (auto& node : nodes_) Restart(node->id());
+}
+
+bool Cluster::AllServing() const {
+  return absl::c_all_of(nodes_,
+                        [](const auto& node) { return node->serving(); });
+}
+
+const std::vector<NodeId>& Cluster::Holders(Slice key) const {
+  const GroupId owner = table().FindUserKey(key).group;
+  return places_[owner.value() - kFirstDataGroup.value()].nodes;
+}
+
+bool Cluster::Ready() const {
+  if (!AllServing()) return false;
+  if (!capabilities_.has_leader) return true;
+  return absl::c_all_of(
+      watches_, [](const auto& watch) { return watch->leader() != kNoNode; });
+}
+
+bool Cluster::Converged() const {
+  if (stores_ != nullptr) {
+    return AllServing() && stores_->Agree() && stores_->HintsDelivered();
+  }
+  return absl::c_all_of(places_, [this](const auto& group) {
+    std::vector<const SimNode*> nodes;
+    for (const NodeId id : group.nodes) nodes.push_back(FindNode(id));
+    return Agree(nodes, group.group);
+  });
+}
+
+NodeId Cluster::Witness() const {
+  return DesignOf(scenario_).WitnessOf(scenario_);
+}
+
+bool Cluster::Agree(const std::vector<const SimNode*>& nodes,
+                    GroupId group) const {
+  const NodeId witness = Witness();
+  const SimNode* first = nullptr;
+  for (const SimNode* node : nodes) {
+    if (!node->Serves(group)) return false;
+    const replica::ReplicaView b = node->Find(group)->Inspect();
+    // A log entry that is not executed yet may still change the data.
+    if (b.applied.index != b.log_last.index) return false;
+    if (first == nullptr) {
+      first = node;
+      continue;
+    }
+    const replica::ReplicaView a = first->Find(group)->Inspect();
+    const bool same_data = a.state_digest == b.state_digest || b.id == witness;
+    if (!same_data || a.applied.index != b.applied.index) return false;
+  }
+  return true;
+}
+
+const replication::ClusterView* Cluster::ConfigView() const {
+  if (config_host_ != nullptr) return &config_host_->view();
+  const replication::ClusterView* newest = nullptr;
+  for (const auto& node : config_members_) {
+    if (!node->up()) continue;
+    const replication::ClusterView* view = node->process().config_view();
+    if (view == nullptr) continue;
+    if (newest == nullptr || view->epoch > newest->epoch) newest = view;
+  }
+  return newest;
+}
+
+std::vector<std::string> Cluster::Defects() const {
+  std::vector<std::string> defects;
+  for (const auto* group : {&nodes_, &config_members_}) {
+    for (const auto& node : *group) {
+      for (const std::string& defect : node->runtime().defects()) {
+        defects.push_back(absl::StrCat(NodeName(node->id()), ": ", defect));
+      }
+    }
+  }
+  return defects;
+}
+
+void Cluster::Note(NodeId node, reports::NodeEventKind kind,
+                   std::uint64_t term) {
+  history_->AddNodeEvent({.ns = world_->scenario_now(),
+                          .node = history_->InternName(NodeName(node)),
+                          .kind = kind,
+                          .term = term,
+                          .note = {}});
+}
+
+// ---- reports from nodes and clients ----
+
+void Cluster::OnServing(GroupId group, NodeId node) {
+  // A node counts as up when the replica of its first group serves. Only a
+  // restart can trigger a fault; the first boot of a node cannot.
+  if (FindProcess(node)->process().group() != group) return;
+  const bool again = fallen_.contains(node);
+  if (again && driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeUp, node);
+}
+
+void Cluster::OnRole(GroupId group, const replica::RoleChanged& role) {
+  if (IsConfigNode(role.node)) return;
+  if (group == kFirstDataGroup) {
+    Note(role.node, KindOf(role.role), role.term.value());
+  }
+  if (driver_ == nullptr) return;
+  if (role.role != replication::Role::kFollower) {
+    followers_.erase({role.node, group});
+  } else if (followers_.insert({role.node, group}).second) {
+    driver_->OnRole(Role::kFollowers, role.node);
+  }
+  const bool leads = role.role == replication::Role::kLeader &&
+                     role.term == WatchOf(group).leader_term();
+  if (leads) driver_->OnRole(Role::kLeader, role.node);
+}
+
+void Cluster::OnOwnership(const replica::OwnershipChanged& change) {
+  if (driver_ == nullptr) return;
+  const shard::Change::Kind kind = change.change->kind;
+  if (kind == shard::Change::Kind::kFreeze) {
+    driver_->OnEvent(FaultEvent::kShardFrozen, change.node);
+  } else if (kind == shard::Change::Kind::kGrant) {
+    driver_->OnEvent(FaultEvent::kShardGranted, change.node);
+  }
+}
+
+void Cluster::OnHalted(const replica::ReplicaHalted& halted) {
+  const Slice why = halted.why.message();
+  // A node that is restarted may halt for the same reason many times.
+  const bool known = absl::c_any_of(halts_, [&](const Halt& halt) {
+    return halt.node == halted.node && halt.why == why;
+  });
+  if (!known) {
+    const DiskStats& disk = FindProcess(halted.node)->disk().stats();
+    halts_.push_back({.node = halted.node,
+                      .at = world_->scenario_now(),
+                      .why = std::string(why),
+                      .diverged = halted.diverged,
+                      .disk_was_full = disk.no_space_errors > 0});
+  }
+  supervisor_.OnHalted(halted.node);
+}
+
+// The group's oracles see a deleted replica as a disk wipe and a new boot.
+void Cluster::OnDeleted(const replica::ReplicaDeleted& deleted) {
+  SimNode* const process = FindNode(deleted.node);
+  process->NoteLeft(deleted.group);
+  const Incarnation incarnation = process->runtime().incarnation();
+  GroupWatch& watch = WatchOf(deleted.group);
+  watch.OnDeath({.node = deleted.node,
+                 .incarnation = incarnation,
+                 .power_lost = true,
+                 .disk_wiped = true});
+  for (Oracle* const oracle : watch.observers()) {
+    oracle->OnBoot(deleted.node, incarnation);
+  }
+}
+
+void Cluster::OnWriteAcked(NodeId by) {
+  if (driver_ != nullptr) driver_->OnEvent(FaultEvent::kWriteAcked, by);
+}
+
+void Cluster::OnAnswered(const client::Completion& completion) {
+  if (!sharded()) return;
+  const client::Operation& operation = completion.operation;
+  const std::string key = shard::RoutingKey(table().placement(), operation.key);
+  const KeysServed served{.node = completion.node,
+                          .group = completion.group,
+                          .keys = {key, key + '\0'},
+                          .routed = operation.epoch,
+                          .at = completion.reply.position.index};
+  TellServed(served);
+}
+
+void Cluster::OnScanned(OpId query, const query::Answer& answer) {
+  if (!sharded()) return;
+  for (const query::GroupAnswer& group : answer.groups) {
+    for (const shard::Row& shard : group.shards) {
+      const KeysServed served{.node = group.node,
+                              .group = group.group,
+                              .keys = shard.keys,
+                              .routed = answer.epoch,
+                              .at = group.at.index,
+                              .query = query};
+      TellServed(served);
+    }
+  }
+}
+
+}  // namespace wringer::sim

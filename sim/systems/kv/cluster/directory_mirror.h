@@ -1,0 +1,95 @@
+// A copy of the directory of shards, built from the log entries that group 1
+// applies. It has the contents that a client would read now. The simulator
+// reads this copy, because a request to the cluster would change the run.
+#ifndef WR_SIM_SYSTEMS_KV_CLUSTER_DIRECTORY_MIRROR_H_
+#define WR_SIM_SYSTEMS_KV_CLUSTER_DIRECTORY_MIRROR_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <iterator>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/base/slice.h"
+#include "engine/shard/directory.h"
+#include "engine/txn/batch.h"
+#include "sim/systems/kv/cluster/dated_table.h"
+#include "sim/systems/kv/oracle/oracle.h"
+#include "sim/world/core/world.h"
+
+namespace wringer::sim {
+
+class DirectoryMirror final : public Oracle {
+ public:
+  // Called after each change.
+  using Hook = std::function<void(const shard::Directory&)>;
+
+  DirectoryMirror(const World* world, const shard::Table& born)
+      : world_(world), born_(born), directory_(born), tables_{{0, born}} {}
+
+  void set_on_change(Hook hook) { on_change_ = std::move(hook); }
+  const shard::Directory& directory() const { return directory_; }
+  // Every table since the load began, starting with the table valid at that
+  // time.
+  std::vector<DatedTable> Tables() const;
+  // Returns every change of a group's members, with its time (0 if before the
+  // load). The time is when the directory recorded the change; the group itself
+  // changed a little earlier.
+  std::vector<DatedMembers> Members() const;
+
+  void OnAppended(const replica::EntriesAppended& appended) override;
+  // Replicas apply the same entry at different times. Only the first report of
+  // each entry is used.
+  void OnApplied(const replica::EntryApplied& applied) override;
+  void OnEntriesLost(Term term) override;
+
+ private:
+  using Items = StringMap<txn::Version>;
+
+  // One change of the data of group 1: the items that an entry has written.
+  // `before` is the index in `steps_` of the previous change.
+  struct Step {
+    std::size_t before = 0;
+    Items written{};
+  };
+
+  // Returns the index in `steps_` of the last change at or before `position`.
+  std::size_t StepAt(LogPosition position) const {
+    return std::prev(step_at_.upper_bound(position))->second;
+  }
+  // Sets `items_` to the data as it was after `step`.
+  void GoTo(std::size_t step);
+  // Makes `directory_` equal to `items_`, and reports the change.
+  void Publish();
+  void NoteMembers();
+  // Converts world time `at` to scenario time. Returns 0 if `at` is before the
+  // start of the scenario.
+  Nanos InScenario(Nanos at) const {
+    return std::max<Nanos>(0, at - world_->scenario_start());
+  }
+  txn::MultiReadResult Answer(const txn::MultiRead& request) const;
+
+  const World* const world_;
+  Hook on_change_;
+  const shard::Table born_;
+  shard::Directory directory_;
+  // Uses world time, because the scenario clock starts later.
+  std::vector<DatedTable> tables_;
+  std::vector<DatedMembers> members_;
+  // There is one step for the first entry of each term, and one for each
+  // change. Old steps are kept, because a group that is restored from old disks
+  // continues from an old step.
+  std::vector<Step> steps_ = {Step{0, {}}};
+  std::map<LogPosition, std::size_t> step_at_ = {{LogPosition(), 0}};
+  Items items_;
+  std::size_t step_ = 0;                // `items_` are the data after this step
+  std::map<Term, LogPosition> before_;  // the entry before each term's first
+  LogPosition shown_;                   // the newest executed entry
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_CLUSTER_DIRECTORY_MIRROR_H_

@@ -1,0 +1,19 @@
+// Detects damage at the end of a journal. Recovery cannot tell such damage from
+// a write that a crash interrupted.
+#ifndef WR_SIM_SYSTEMS_KV_CLUSTER_JOURNAL_END_H_
+#define WR_SIM_SYSTEMS_KV_CLUSTER_JOURNAL_END_H_
+
+#include "sim/world/disk/durable_image.h"
+#include "sim/world/disk/sim_disk.h"
+
+namespace wringer::sim {
+
+// Returns true if the damaged bits at `place` are in a storage engine's
+// journal, and no journal record proves that they had been synced
+// (engine/wal/recovery.h). Returns false for the logs of replicas; the oracle
+// SilentLosses checks those.
+bool EndsJournal(const DurableImage& image, const SeenLoss& place);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_CLUSTER_JOURNAL_END_H_

@@ -1,0 +1,111 @@
+#include "sim/systems/kv/cluster/shard_operator.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+
+namespace wringer::sim {
+namespace {
+
+// The first operation id of the operator. It is greater than all ids used by
+// clients, preloading and final reads.
+constexpr std::uint64_t kFirstOp = std::uint64_t{1} << 50;
+// The delay before a command is retried, if group 1 did not answer.
+constexpr Nanos kPause = 100 * kMillisecond;
+
+}  // namespace
+
+ShardOperator::ShardOperator(World* world, SimNetwork* network,
+                             env::Trace* trace, NodeId id,
+                             const client::ClientOptions& options,
+                             shard::Table born, Nanos look_every)
+    : runtime_(world, id), last_op_(kFirstOp), look_every_(look_every) {
+  runtime_.Boot();
+  bus_ = std::make_unique<SimBus>(network, &runtime_);
+  env_ = env::Env{.self = id,
+                  .clock = &runtime_,
+                  .fibers = &runtime_,
+                  .files = nullptr,  // the operator has no disk
+                  .bus = bus_.get(),
+                  .cpu = &runtime_,
+                  .trace = trace,
+                  .random_seed = world->seed()};
+  directory_ = std::make_unique<client::DirectoryClient>(
+      options, std::move(born), [this] { return OpId{++last_op_}; }, &env_);
+}
+
+ShardOperator::~ShardOperator() {
+  runtime_.Fence();
+  bus_->Fence();
+  runtime_.UnwindFibers();
+  directory_.reset();
+  bus_.reset();
+  runtime_.CheckNothingLeft();
+}
+
+CommandResult ShardOperator::Give(const shard::Command& command,
+                                  const shard::Directory& now) {
+  shard::Directory later = now;
+  // Ignore errors: `now` may already contain a command whose reply is still in
+  // flight.
+  for (const shard::Command& earlier : commands_)
+    later.Add(earlier).IgnoreError();
+  const absl::Status status = later.Add(command);
+  if (!status.ok()) return {false, std::string(status.message())};
+  commands_.push_back(command);
+  if (commands_.size() == 1) SendNext();
+  return {true, shard::CommandText(command, now.table().placement())};
+}
+
+void ShardOperator::Look() {
+  env_.fibers->ArmTimer(look_every_, this, kLook);
+  directory_->Refresh(/*called=*/0, [](const absl::Status&) {});
+}
+
+void ShardOperator::PauseBalancer() {
+  directory_->Change(
+      [](shard::Directory* directory) {
+        directory->set_paused(true);
+        return absl::OkStatus();
+      },
+      [this](const absl::Status& status) {
+        if (!status.ok()) PauseBalancer();
+      });
+}
+
+void ShardOperator::SetVoters(GroupId group, const std::vector<NodeId>& first,
+                              const std::vector<NodeId>& voters) {
+  directory_->Change(
+      [group, first, voters](shard::Directory* directory) {
+        shard::GroupMembers row{.group = group, .members = first};
+        for (const shard::GroupMembers& known : directory->groups()) {
+          if (known.group == group) row = known;
+        }
+        row.wanted = voters;
+        WR_CHECK(directory->SetMembers(std::move(row)));
+        return absl::OkStatus();
+      },
+      [this, group, first, voters](const absl::Status& status) {
+        if (!status.ok()) SetVoters(group, first, voters);
+      });
+}
+
+void ShardOperator::SendNext() {
+  directory_->Change(
+      [this](shard::Directory* directory) {
+        return directory->Add(commands_.front());
+      },
+      [this](const absl::Status& status) { OnSent(status); });
+}
+
+void ShardOperator::OnSent(const absl::Status& status) {
+  if (absl::IsUnavailable(status)) {
+    env_.fibers->ArmTimer(kPause, this, 0);
+    return;
+  }
+  commands_.pop_front();
+  if (!commands_.empty()) SendNext();
+}
+
+}  // namespace wringer::sim

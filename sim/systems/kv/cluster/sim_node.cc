@@ -1,0 +1,160 @@
+#include "sim/systems/kv/cluster/sim_node.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "engine/base/check.h"
+#include "engine/base/hash.h"
+#include "engine/replica/audit/state_audit.h"
+#include "engine/replica/state/stored_value.h"
+
+namespace wringer::sim {
+namespace {
+
+// The first id for operations that the node itself issues. Greater than the ids
+// of all clients, and different at each boot.
+OpId FirstOpOf(NodeId node, Incarnation boot) {
+  constexpr int kNodeShift = 44;
+  constexpr int kBootShift = 24;
+  return OpId{std::uint64_t{1} << 60 |
+              std::uint64_t{node.value()} << kNodeShift |
+              std::uint64_t{boot.value()} << kBootShift};
+}
+
+}  // namespace
+
+SimNode::SimNode(const SimNodeParts& parts, NodeId id, const DiskOptions& disk,
+                 OptionsOf options)
+    : observer_of_(parts.observer_of),
+      options_(std::move(options)),
+      machine_({parts.world, parts.network, parts.trace, parts.on_disk_event},
+               id, disk) {}
+
+SimNode::~SimNode() {
+  if (up()) Kill(Death::kProcess, {});
+}
+
+void SimNode::Boot() {
+  machine_.Boot([this](env::Env* env) { StartProcess(env); });
+}
+
+void SimNode::StartProcess(env::Env* env) {
+  const Incarnation boot = runtime().incarnation();
+  node::NodeOptions options = options_();
+  for (replica::ReplicaOptions& one : options.replicas) {
+    one.replication.bootstrap = !born_.contains(one.group);
+  }
+  for (auto* const replicas : {&options.replicas, &options.spares}) {
+    for (replica::ReplicaOptions& one : *replicas) {
+      // With ClusterSpec::upgrade, the first boot runs the old program, which
+      // knows no newer log format.
+      if (boot == Incarnation{1}) one.newest_format = one.born_format;
+      one.keep_tombstones = keep_tombstones_;
+    }
+  }
+  if (options.shards.has_value()) {
+    options.shards->client.client.incarnation = boot;
+    options.shards->first_op = FirstOpOf(id(), boot);
+  }
+  if (options.transactions.has_value()) {
+    options.transactions->client.client.incarnation = boot;
+    options.transactions->first_op = FirstOpOf(id(), boot);
+  }
+  auto node = node::Node::Create(options, env, observer_of_);
+  WR_CHECK_MSG(node.ok(), std::string(node.status().message()));
+  node_ = std::move(*node);
+  node_->Boot();
+}
+
+void SimNode::KeepTombstonesFor(Nanos time) {
+  keep_tombstones_ = time;
+  if (!up()) return;
+  const WorldScope scope(runtime().world(), id());
+  for (const auto& replica : replicas()) replica->KeepTombstonesFor(time);
+}
+
+replica::ReplicaView SimNode::Inspect() const {
+  if (!replicas().empty()) return process().Inspect();
+  replica::ReplicaView none;
+  none.id = id();
+  return none;
+}
+
+bool SimNode::serving() const {
+  if (!up()) return false;
+  return absl::c_all_of(replicas(), [](const auto& replica) {
+    return replica->Inspect().state == replica::ReplicaState::kServing;
+  });
+}
+
+bool SimNode::halted() const {
+  if (!up()) return false;
+  return absl::c_any_of(replicas(), [](const auto& replica) {
+    return replica->Inspect().state == replica::ReplicaState::kHalted;
+  });
+}
+
+void SimNode::NoteLosses(const replica::Replica& replica, DeathReport* report) {
+  const replica::ReplicaView view = replica.Inspect();
+  if (view.durable != log_store::DurableMark{}) born_.insert(replica.group());
+  if (view.log_last.index > view.durable.log.index) {
+    report->log_entries_lost += view.log_last.index - view.durable.log.index;
+  }
+}
+
+DeathReport SimNode::Kill(Death death, const PowerLossChoice& choice) {
+  WR_CHECK(up());
+  DeathReport losses;
+  for (const auto& replica : replicas()) {
+    NoteLosses(*replica, &losses);
+    left_.erase(replica->group());
+  }
+  for (const auto& replica : node_->closing()) NoteLosses(*replica, &losses);
+  DeathReport report = machine_.Kill(death, choice, [this] { node_.reset(); });
+  report.log_entries_lost = losses.log_entries_lost;
+  return report;
+}
+
+namespace {
+
+bool Decode(bool has_log, Slice stored, SimNode::StoredItem* item) {
+  Slice value;
+  std::string held;
+  if (has_log) {
+    replica::StoredValue decoded;
+    if (!replica::DecodeStored(stored, &decoded)) return false;
+    item->tag = decoded.tag;
+    item->found = !decoded.tombstone;
+    value = decoded.value;
+  } else {
+    replication::Versioned decoded;
+    if (!replica::DecodeVersioned(stored, &decoded)) return false;
+    item->tag = decoded.version.op;
+    item->found = !decoded.tombstone;
+    held = std::move(decoded.value);
+    value = held;
+  }
+  item->digest = item->found ? Hash64(value) : 0;
+  return true;
+}
+
+}  // namespace
+
+void SimNode::Dump(GroupId group, OnDumped on_done) {
+  replica::Replica* const replica = Find(group);
+  WR_CHECK(replica != nullptr);
+  runtime().Spawn("dump", [replica, on_done = std::move(on_done)] {
+    std::vector<StoredItem> items;
+    const bool has_log = replica->capabilities().has_log;
+    absl::Status audit = replica::AuditState(
+        replica->engine(), has_log, [&](Slice key, Slice stored) {
+          StoredItem item;
+          item.key = std::string(key);
+          if (Decode(has_log, stored, &item)) items.push_back(std::move(item));
+        });
+    on_done(std::move(items), std::move(audit));
+  });
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,43 @@
+#include "sim/systems/kv/cluster/supervisor.h"
+
+namespace wringer::sim {
+
+void Supervisor::OnHalted(NodeId node) {
+  if (after_ == 0 || stopped_ || planned_.contains(node)) return;
+  Schedule(node);
+}
+
+void Supervisor::Stop() {
+  stopped_ = true;
+  for (const auto& [node, event] : planned_) cluster_->world().Cancel(event);
+  planned_.clear();
+}
+
+void Supervisor::Schedule(NodeId node) {
+  World& world = cluster_->world();
+  planned_[node] = world.Schedule({.at = world.now() + after_,
+                                   .kind = EventKind::kCluster,
+                                   .node = {},
+                                   .incarnation = {},
+                                   .op = node.value(),
+                                   .fn = &Supervisor::OnTime,
+                                   .object = this,
+                                   .arg = node.value()});
+}
+
+void Supervisor::OnTime(void* supervisor, std::uint64_t node) {
+  static_cast<Supervisor*>(supervisor)
+      ->Restart(NodeId(static_cast<std::uint32_t>(node)));
+}
+
+void Supervisor::Restart(NodeId node) {
+  planned_.erase(node);
+  // A fault may have restarted the node meanwhile, or may keep it down.
+  if (!halted_(node)) return;
+  // A paused node cannot be stopped now; try again later.
+  if (cluster_->Paused(node)) return Schedule(node);
+  cluster_->Kill(node, Death::kProcess, {});
+  cluster_->Restart(node);
+}
+
+}  // namespace wringer::sim

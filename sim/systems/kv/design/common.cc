@@ -1,0 +1,110 @@
+#include "sim/systems/kv/design/common.h"
+
+#include <cstdint>
+
+#include "absl/strings/str_cat.h"
+#include "sim/scenario/names.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+bool ClocksWithin(const Scenario& s, std::int64_t bound, FaultKind kind) {
+  const auto within = [bound](std::int64_t low, std::int64_t high) {
+    return low >= -bound && high <= bound;
+  };
+  if (!within(s.clocks.drift.low, s.clocks.drift.high)) return false;
+  if (kind != FaultKind::kClockDrift) return kind != FaultKind::kClockFreeze;
+  for (const FaultSpec& fault : s.faults.timeline) {
+    if (fault.kind == FaultKind::kClockDrift &&
+        !within(fault.rate, fault.rate)) {
+      return false;
+    }
+  }
+  if (!s.faults.random) return true;
+  const RandomFaultsSpec& random = *s.faults.random;
+  return random.clock_drift.weight == 0 ||
+         within(random.clock_drift.rate.low, random.clock_drift.rate.high);
+}
+
+}  // namespace
+
+InputError NoSuchReads(const Scenario& s, Slice reason, Slice help) {
+  return {absl::StrCat("model \"", NameOf(Kv(s).replication.model),
+                       "\" has no such reads: ", reason),
+          std::string(help)};
+}
+
+InputError CheckReadsOfALog(const Scenario& s) {
+  if (s.workload.levels.read.kind != ReadLevelSpec::Kind::kQuorum) return {};
+  return NoSuchReads(s, "\"quorum\" merges the answers of r owners",
+                     "use \"strong\"");
+}
+
+InputError NeedsAllItsNodes(const Scenario& s) {
+  return {absl::StrCat("model \"", NameOf(Kv(s).replication.model),
+                       "\" needs every node that it has"),
+          "use core = \"all\""};
+}
+
+InputError WhyWritesNeedAll(const Scenario& s) {
+  // Transactions do not use the write level of the workload.
+  const MixSpec& mix = s.workload.mix;
+  const bool others = mix.put > 0 || mix.del > 0 || mix.cas > 0;
+  if (mix.has_transactions() && !others && s.workload.script.empty()) return {};
+  const WriteLevelSpec& level = s.workload.levels.write;
+  const bool counts_all = level.kind == WriteLevelSpec::Kind::kCount &&
+                          level.copies >= DesignOf(s).CopiesOfAKey(s);
+  if (!WritesWaitForAll(s) && !counts_all) return {};
+  const std::string name =
+      counts_all ? absl::StrCat("k(", level.copies, ")") : "all";
+  return {
+      absl::StrCat("writes of the level \"", name, "\" wait for every replica"),
+      "workload.levels.write = \"default\" does not"};
+}
+
+void WarnAboutDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  constexpr Slice kPath = "replication.detector.kind";
+  if (Kv(s).replication.detector.kind == DetectorKind::kNone) return;
+  if (!diagnostics->IsWritten(kPath)) return;
+  diagnostics->Warning(
+      kPath,
+      absl::StrCat("model \"", NameOf(Kv(s).replication.model),
+                   "\" does not use the detector: it has timeouts of its own"),
+      "detectors are for primary_backup and quorum");
+}
+
+bool LeasesHold(const Scenario& s, Ppm bound, FaultKind kind) {
+  return WantsLeases(s) && ClocksWithin(s, bound, kind);
+}
+
+Design::Expectations RowsOf(const StrictRows& rows, const Scenario& s,
+                            bool synced) {
+  const Expectation* row = rows.strong;
+  if (WantsLeases(s)) row = rows.lease;
+  if (s.workload.levels.read.kind == ReadLevelSpec::Kind::kLeader) {
+    row = rows.leader;
+  }
+  if (synced) return {row};
+  if (row == rows.strong) return {rows.unsynced};
+  return {rows.unsynced, row};
+}
+
+std::vector<NodeId> Remaining(std::vector<NodeId> nodes,
+                              const ClusterState& state) {
+  std::erase_if(nodes, [&](NodeId node) { return state.IsLost(node); });
+  return nodes;
+}
+
+std::optional<Waived> WhoRefuses(const ClusterState& state) {
+  std::vector<NodeId> refused;
+  for (const NodeId node : state.Replicas()) {
+    if (state.Refuses(node)) refused.push_back(node);
+  }
+  if (refused.empty()) return std::nullopt;
+  return Waive(Waiver::kDamagedDisk, NodeNames(refused),
+               refused.size() == 1 ? " refuses" : " refuse",
+               " what is left on disk after a fault");
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,32 @@
+#include "sim/systems/kv/design/expectation.h"
+
+#include "absl/strings/str_cat.h"
+#include "sim/systems/kv/design/design.h"
+
+namespace wringer::sim {
+
+std::string ExpectationNames(const Scenario& scenario) {
+  std::string text;
+  for (const Expectation* row : DesignOf(scenario).ExpectationsOf(scenario)) {
+    absl::StrAppend(&text, text.empty() ? "" : "; ", row->design);
+  }
+  return text;
+}
+
+std::uint8_t MayViolate(const Scenario& scenario,
+                        const std::vector<FaultKind>& kinds) {
+  std::uint8_t allowed = kNothing;
+  for (const Expectation* row : DesignOf(scenario).ExpectationsOf(scenario)) {
+    allowed |= row->allowed[std::size_t(FaultClass::kNone)];
+    for (const FaultKind kind : kinds) {
+      const FaultClass fault_class = InfoOf(kind).breaks;
+      const bool withstood = fault_class == FaultClass::kClocks &&
+                             row->withstands != nullptr &&
+                             row->withstands(scenario, kind);
+      if (!withstood) allowed |= row->allowed[std::size_t(fault_class)];
+    }
+  }
+  return allowed;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,807 @@
+// "primary_backup": a primary sends its log to backups. With failover "fenced"
+// or "scripted", the config service decides who is primary and who is in sync.
+// With "unfenced", a backup makes itself primary after a timeout. With "none",
+// only an operator replaces the primary. The guarantees depend on which copies
+// a write waits for.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/settings/document.h"
+#include "sim/harness/nemesis/chooser.h"
+#include "sim/scenario/check/target.h"
+#include "sim/scenario/names.h"
+#include "sim/systems/kv/design/common.h"
+#include "sim/systems/kv/oracle/promises.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr DesignFacts kPrimaryBackupFacts = {
+    .has_log = true,
+    .has_leader = true,
+    .leader_changes = true,
+    .votes = false,
+    .many_groups = false,
+    .compare_and_set = true,
+    .real_processes = false,
+};
+
+bool PrimaryLeasesHold(const Scenario& s, FaultKind kind = FaultKind::kHeal) {
+  return LeasesHold(s, Kv(s).replication.primary_backup.drift_bound, kind);
+}
+
+// Each cell lists what may be violated under one class of faults (see
+// expectation.h). "commands" are an operator's.
+// clang-format off
+// what may be violated:      no fault   crash          power          partition      clocks         damage         commands
+constexpr Expectation kAsyncFenced = {"primary-backup async, fenced",
+                            {{kSessions, kLose,         kLose,         kLose,         kLose,         kLose,         kLose}}};
+constexpr Expectation kAsyncUnfenced = {"primary-backup async, unfenced",
+                            {{kSessions, kLose,         kLose,         kLose,         kLose,         kLose,         kLose}}};
+constexpr Expectation kSemiBeforeAck = {"semi-sync, visible before ack",
+                            {{kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kLose}}};
+constexpr Expectation kSemiDegrading = {"semi-sync, degrades to async",
+                            {{kSessions, kLose,         kLose,         kLose,         kLose,         kLose,         kLose}}};
+constexpr Expectation kSemiBlocking = {"semi-sync, blocking",
+                            {{kSessions, kSessions,     kSessions,     kSessions,     kSessions,     kSessions,     kLose}}};
+constexpr Expectation kSemiLeaderReads = {"semi-sync blocking, leader reads",
+                            {{kNothing,  kNothing,      kNothing,      kLin|kSessions, kLin|kSessions, kNothing,    kLose}}};
+constexpr Expectation kSemiLease = {"semi-sync blocking, lease reads",
+                            {{kNothing,  kNothing,      kNothing,      kNothing,      kLin|kSessions, kNothing,     kLose}}, PrimaryLeasesHold};
+constexpr Expectation kSyncFenced = {"primary-backup sync, fenced",
+                            {{kSessions, kSessions,     kSessions,     kSessions,     kSessions,     kSessions,     kSessions}}};
+constexpr Expectation kSyncUnfenced = {"primary-backup sync, unfenced",
+                            {{kSessions, kSessions,     kSessions,     kSessions,     kSessions,     kSessions,     kSessions}}};
+constexpr Expectation kSyncBeforeAck = {"sync, visible before ack",
+                            {{kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions}}};
+constexpr Expectation kSyncUnfencedBeforeAck = {"sync, unfenced, visible before ack",
+                            {{kSessions, kLin|kSessions, kLin|kSessions, kLin|kSessions, kSessions,  kLin|kSessions, kLin|kSessions}}};
+constexpr Expectation kSyncLeaderReads = {"primary-backup sync, leader reads",
+                            {{kNothing,  kNothing,      kNothing,      kLin|kSessions, kLin|kSessions, kNothing,    kNothing}}};
+constexpr Expectation kSyncLease = {"primary-backup sync, lease reads",
+                            {{kNothing,  kNothing,      kNothing,      kNothing,      kLin|kSessions, kNothing,     kNothing}}, PrimaryLeasesHold};
+constexpr Expectation kUnsyncedCopies = {"primary-backup, unsynced copies",
+                            {{kSessions, kSessions,     kLose,         kSessions,     kSessions,     kLose,         kSessions}}};
+// clang-format on
+
+const PrimaryBackupOptions& OptionsOf(const Scenario& s) {
+  return Kv(s).replication.primary_backup;
+}
+bool IsFenced(const Scenario& s) {
+  return OptionsOf(s).failover == FailoverRule::kFenced;
+}
+bool IsUnfenced(const Scenario& s) {
+  return OptionsOf(s).failover == FailoverRule::kUnfenced;
+}
+
+// ---- scenario files ---------------------------------------------------------
+
+constexpr char kAt[] = "replication.primary_backup.";
+
+// Reports a design that needs the config service, but has none or never uses
+// it.
+void CheckGrants(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  const bool no_service = s.cluster.config_service == ConfigServiceKind::kNone;
+  const bool shrinks = pb.degrade == DegradeRule::kShrink;
+  if (no_service && TakesEpochs(pb)) {
+    diagnostics->Error(
+        absl::StrCat(kAt, "failover"),
+        absl::StrCat("a ", NameOf(pb.failover),
+                     " failover needs a config service that grants epochs"),
+        absl::StrCat("set cluster.config_service = \"scripted\" or \"raft\", "
+                     "or failover = \"",
+                     IsFenced(s) ? "unfenced" : "none", "\""));
+  }
+  if (shrinks && !TakesEpochs(pb)) {
+    diagnostics->Error(
+        absl::StrCat(kAt, "degrade"),
+        absl::StrCat("the config service keeps the in-sync set, but "
+                     "failover = \"",
+                     NameOf(pb.failover), "\" does not use it"),
+        "set failover = \"fenced\" or \"scripted\", or degrade = "
+        "\"block\" or \"async\"");
+  } else if (shrinks && no_service) {
+    diagnostics->Error(absl::StrCat(kAt, "degrade"),
+                       "the config service keeps the in-sync set, but there is "
+                       "none",
+                       "set cluster.config_service = \"scripted\" or \"raft\"");
+  }
+}
+
+void CheckCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  if (pb.ack == AckRule::kSemiSync && pb.k >= s.cluster.nodes) {
+    diagnostics->Error(
+        absl::StrCat(kAt, "k"),
+        absl::StrCat("semi-sync waits for ", pb.k, " backups, but ",
+                     s.cluster.nodes, " nodes have ", s.cluster.nodes - 1),
+        absl::StrCat("k is at most nodes - 1 = ", s.cluster.nodes - 1,
+                     "; or raise cluster.nodes"));
+  }
+  if (pb.ack != AckRule::kAsync && pb.acked_by != AckedBy::kRemoteWrite &&
+      !SyncsBeforeAck(Kv(s).wal)) {
+    diagnostics->Error(
+        "wal.sync",
+        absl::StrCat("acked_by = \"", NameOf(pb.acked_by),
+                     "\" guarantees synced copies, but the WAL's sync is \"",
+                     NameOf(Kv(s).wal.sync), "\""),
+        "use wal.sync = \"every\" or \"group\", or acked_by = "
+        "\"remote-write\"");
+  }
+}
+
+// In a chain, a write is acknowledged and becomes visible only when the last
+// replica has it. Reports options that contradict this.
+void CheckChain(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  if (!replication::IsChain(pb.ship)) return;
+  const std::string ship(NameOf(pb.ship));
+  if (pb.ack != AckRule::kSync || pb.degrade == DegradeRule::kAsync) {
+    diagnostics->Error(
+        absl::StrCat(kAt, pb.ack != AckRule::kSync ? "ack" : "degrade"),
+        absl::StrCat("with ship = \"", ship,
+                     "\" a write is acknowledged when the whole chain has it"),
+        "use ack = \"sync\" and degrade = \"shrink\" or \"block\"");
+  }
+  if (pb.visible == Visibility::kBeforeAck) {
+    diagnostics->Error(absl::StrCat(kAt, "visible"),
+                       absl::StrCat("with ship = \"", ship,
+                                    "\" the replicas would return different "
+                                    "values"),
+                       "use visible = \"after-ack\"");
+  }
+}
+
+void CheckTimeouts(const Scenario& s, bool has_leases,
+                   DiagnosticsByPath* diagnostics) {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  const Nanos timeout = FailoverTimeoutOf(s).wait;
+  const Slice key = FailoverTimeoutOf(s).key;
+  const std::string own_key = absl::StrCat(kAt, "failover_timeout");
+  if (timeout != pb.failover_timeout && diagnostics->IsWritten(own_key) &&
+      !diagnostics->IsWritten("capsule")) {
+    diagnostics->Warning(
+        own_key,
+        absl::StrCat("a silent primary is replaced after ",
+                     DurationText(timeout),
+                     ", because the detector \"timeout\" uses ", key),
+        "give both keys the same value, or set replication.detector.kind = "
+        "\"none\"");
+  }
+  const std::string named =
+      absl::StrCat(key.substr(key.rfind('.') + 1), " ", DurationText(timeout));
+  if (timeout <= pb.heartbeat) {
+    diagnostics->Error(
+        key,
+        absl::StrCat(named, " is not longer than the heartbeat ",
+                     DurationText(pb.heartbeat)),
+        "a healthy primary would be replaced; several heartbeats "
+        "are usual");
+  }
+  // Do not warn about a long lease if reads use leases: they may need it.
+  if (pb.lease >= timeout && !WantsLeases(s)) {
+    diagnostics->Warning(absl::StrCat(kAt, "lease"),
+                         absl::StrCat("the lease ", DurationText(pb.lease),
+                                      " outlives the ", named),
+                         "a failover then waits for the lease to run out");
+  }
+  if (has_leases && pb.lease <= 2 * pb.heartbeat) {
+    diagnostics->Warning(
+        absl::StrCat(kAt, "lease"),
+        "a lease shorter than two heartbeats is mostly over before it is "
+        "renewed: reads then wait for a round of messages",
+        "make the lease several heartbeats long");
+  }
+}
+
+void CheckDetector(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const DetectorKind kind = Kv(s).replication.detector.kind;
+  if (kind == DetectorKind::kNone || IsUnfenced(s)) return;
+  if (IsFenced(s) && kind != DetectorKind::kSwim) return;
+  diagnostics->Error(
+      "replication.detector.kind",
+      IsFenced(s)
+          ? "the config service watches every replica itself and does not take "
+            "part in the gossip of \"swim\""
+          : "with this failover rule the replicas never act on what the "
+            "detector suspects",
+      "use \"phi\" or \"timeout\" with failover = \"fenced\"; \"swim\" goes "
+      "with \"unfenced\"");
+}
+
+// A lease is a promise of the config service to appoint no other primary.
+InputError CheckLeaseReads(const Scenario& s) {
+  if (IsUnfenced(s)) {
+    return {
+        "with an unfenced failover the config service is not asked, so it "
+        "grants no leases",
+        "set replication.primary_backup.failover = \"fenced\", or "
+        "read = \"strong\""};
+  }
+  if (OptionsOf(s).failover == FailoverRule::kNone) {
+    return {
+        "leases are granted with epochs, and with failover = \"none\" there "
+        "are none",
+        "set replication.primary_backup.failover = \"fenced\" or "
+        "\"scripted\", or workload.levels.read = \"strong\""};
+  }
+  if (s.cluster.config_service == ConfigServiceKind::kNone) {
+    return {"there is no config service to grant a lease",
+            "set cluster.config_service = \"scripted\" or \"raft\""};
+  }
+  return {};
+}
+
+// ---- what a run must satisfy ------------------------------------------------
+
+bool CopiesAreSynced(const Scenario& s) {
+  // With remote-write, a backup's copy need only be in its page cache.
+  return SyncsBeforeAck(Kv(s).wal) &&
+         OptionsOf(s).acked_by != AckedBy::kRemoteWrite;
+}
+
+bool HasCommand(const Scenario& s, std::optional<ConfigAction> action = {}) {
+  return absl::c_any_of(s.faults.timeline, [&](const FaultSpec& fault) {
+    return fault.kind == FaultKind::kConfig &&
+           (!action || fault.config == *action);
+  });
+}
+
+Design::Expectations SemiSyncRows(const Scenario& s) {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  if (pb.degrade != DegradeRule::kBlock || IsUnfenced(s)) {
+    return {&kSemiDegrading};
+  }
+  if (pb.visible == Visibility::kBeforeAck) {
+    if (CopiesAreSynced(s)) return {&kSemiBeforeAck};
+    return {&kUnsyncedCopies, &kSemiBeforeAck};
+  }
+  return RowsOf({.strong = &kSemiBlocking,
+                 .lease = &kSemiLease,
+                 .leader = &kSemiLeaderReads,
+                 .unsynced = &kUnsyncedCopies},
+                s, CopiesAreSynced(s));
+}
+
+Design::Expectations SyncRows(const Scenario& s) {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  if (pb.degrade == DegradeRule::kAsync) return {&kSemiDegrading};
+  if (pb.visible == Visibility::kBeforeAck) {
+    const Expectation* row =
+        IsUnfenced(s) ? &kSyncUnfencedBeforeAck : &kSyncBeforeAck;
+    if (CopiesAreSynced(s)) return {row};
+    return {&kUnsyncedCopies, row};
+  }
+  const bool unfenced = IsUnfenced(s);
+  return RowsOf({.strong = unfenced ? &kSyncUnfenced : &kSyncFenced,
+                 .lease = unfenced ? &kSyncUnfenced : &kSyncLease,
+                 .leader = unfenced ? &kSyncUnfenced : &kSyncLeaderReads,
+                 .unsynced = &kUnsyncedCopies},
+                s, CopiesAreSynced(s));
+}
+
+// ---- when the cluster must recover ------------------------------------------
+
+// Explains why the config service cannot appoint a primary, or returns nullopt
+// if it can. If `forgetful` is true, a member also counts as lost if it runs
+// but may not vote because it lost data. WhyNoService passes false, because the
+// current primary can serve without the votes of such members.
+std::optional<Waived> WhyNobodyAppoints(const ClusterState& state,
+                                        bool forgetful) {
+  const std::vector<NodeId> members = state.ConfigGroup();
+  std::vector<NodeId> lost = members;
+  std::erase_if(lost, [&](NodeId node) {
+    return !state.IsLost(node) &&
+           !(forgetful && state.ConfigMemberForgot(node));
+  });
+  if (members.empty() || members.size() - lost.size() > members.size() / 2) {
+    return std::nullopt;
+  }
+  return Waive(Waiver::kNoMajority,
+               "the config service has no majority: ", NodeNames(lost),
+               state.HowLost());
+}
+
+// Explains why no replica can become primary, or returns nullopt if one can. A
+// new primary must be in sync and have all acknowledged writes.
+std::optional<Waived> WhyNobodyInSync(const Scenario& s,
+                                      const ClusterState& state) {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  // The config service notices that a replica's log has become shorter, even if
+  // the replica does not. If the design syncs its copies, the service does not
+  // make such a replica primary.
+  const auto forgot = [&](NodeId node, const replication::Status& status) {
+    return status.forgot || (CopiesAreSynced(s) && state.LogWentBack(node));
+  };
+  const replication::ClusterView& view = *state.ConfigView();
+  std::vector<NodeId> lost;
+  LogPosition best;
+  for (const NodeId node : view.in_sync) {
+    const replication::Status* status =
+        state.IsLost(node) ? nullptr : state.StatusOf(node);
+    if (state.IsLost(node) || (status != nullptr && forgot(node, *status))) {
+      lost.push_back(node);
+    } else if (status != nullptr) {
+      best = std::max(best, state.DurableLog(node));
+    }
+  }
+  if (lost.empty()) return std::nullopt;
+  const std::size_t left = view.in_sync.size() - lost.size();
+  const bool counts = pb.ack == AckRule::kSemiSync && pb.k > 0;
+  const std::size_t needed =
+      counts && view.in_sync.size() > pb.k + 1 ? view.in_sync.size() - pb.k : 1;
+  if (left < needed) {
+    return Waive(Waiver::kNoCopy, NodeNames(lost), state.HowLost(),
+                 ", so the in-sync replicas (", NodeNames(view.in_sync),
+                 ") may lack acknowledged writes");
+  }
+  if (counts && best < view.floor) {
+    return Waive(Waiver::kNoCopy, NodeNames(lost), state.HowLost(),
+                 ", and no other in-sync replica has all that the last "
+                 "primary began with");
+  }
+  return std::nullopt;
+}
+
+// Explains why writes may wait forever for backups although there is a primary.
+std::optional<Waived> WhyWritesWait(const PrimaryBackupOptions& pb,
+                                    const ClusterState& state) {
+  const replication::ClusterView* view = state.ConfigView();
+  if (view == nullptr || pb.degrade != DegradeRule::kBlock) return std::nullopt;
+  const std::size_t left = Remaining(state.Replicas(), state).size();
+  if (pb.ack == AckRule::kSemiSync && left <= pb.k &&
+      left < state.Replicas().size()) {
+    return Waive(Waiver::kNeedsNodes, "writes wait for ", pb.k,
+                 " backups, and only ", left, " nodes are left");
+  }
+  std::vector<NodeId> lost = view->in_sync;
+  std::erase_if(lost, [&](NodeId node) { return !state.IsLost(node); });
+  const std::size_t copies = view->in_sync.size() - lost.size();
+  const bool enough = pb.ack == AckRule::kAsync ||
+                      (pb.ack == AckRule::kSemiSync && copies > pb.k);
+  if (lost.empty() || enough) return std::nullopt;
+  return Waive(Waiver::kNeedsNodes, NodeNames(lost), state.HowLost(),
+               ", and writes wait for all in sync: degrade = \"block\"");
+}
+
+// A replica that knows that it has lost data never makes itself primary.
+std::optional<Waived> WhyNoneTakesOver(const ClusterState& state) {
+  for (const NodeId node : Remaining(state.Replicas(), state)) {
+    const replication::Status* status = state.StatusOf(node);
+    if (status == nullptr || !status->forgot) return std::nullopt;
+  }
+  return Waive(Waiver::kNoCopy, NodeNames(state.Replicas()), state.HowLost(),
+               ", so no replica makes itself primary");
+}
+
+// Explains why there is no primary and none will come, or returns nullopt. With
+// failover "scripted" or "none", only an operator replaces the primary.
+// REQUIRES: the failover is not fenced.
+std::optional<Waived> WhyNobodyLeads(const PrimaryBackupOptions& pb,
+                                     const ClusterState& state) {
+  if (pb.failover == FailoverRule::kUnfenced) return WhyNoneTakesOver(state);
+  for (const NodeId node : Remaining(state.Replicas(), state)) {
+    const replication::Status* status = state.StatusOf(node);
+    if (status == nullptr || status->role == replication::Role::kLeader) {
+      return std::nullopt;
+    }
+  }
+  return Waive(Waiver::kNeedsOperator, "no node leads, and failover = \"",
+               NameOf(pb.failover),
+               "\" waits for an operator to appoint a primary");
+}
+
+class PrimaryBackup final : public Design {
+ public:
+  const DesignFacts& facts() const override { return kPrimaryBackupFacts; }
+
+  std::string Summary(const Scenario& s) const override;
+  std::string Title(const Scenario& s) const override;
+
+  // ---- scenario files ----
+
+  // Chain replication also defines how clients read, and that a failed replica
+  // leaves the chain. So a chain has its own defaults for these options.
+  void SetDefaults(const DocValue& document, Scenario* s) const override {
+    PrimaryBackupOptions& pb = Kv(*s).replication.primary_backup;
+    if (!replication::IsChain(pb.ship)) return;
+    if (!IsWritten(document, "replication.primary_backup.degrade")) {
+      pb.degrade = DegradeRule::kShrink;
+    }
+    const bool free = !IsWritten(document, "workload.levels.read");
+    if (free && CheckLeaseReads(*s).ok()) {
+      s->workload.levels.read.kind = ReadLevelSpec::Kind::kLease;
+    }
+    if (pb.ship == ShipRule::kCraq && !IsWritten(document, "workload.route")) {
+      s->workload.route = ClientRoute::kSticky;
+    }
+  }
+
+  void CheckOptions(const Scenario& s,
+                    DiagnosticsByPath* diagnostics) const override {
+    CheckChain(s, diagnostics);
+    CheckTarget(s, Target::Node(OptionsOf(s).primary),
+                absl::StrCat(kAt, "primary"), diagnostics);
+    CheckCopies(s, diagnostics);
+    CheckGrants(s, diagnostics);
+    CheckTimeouts(s, WantsLeases(s) && CheckLeaseReads(s).ok(), diagnostics);
+    CheckDetector(s, diagnostics);
+  }
+
+  InputError NeedsEveryNode(const Scenario& s) const override {
+    if (IsFenced(s)) return {};
+    return {
+        "without a fenced failover a primary that failed for good is never "
+        "replaced",
+        "set replication.primary_backup.failover = \"fenced\", or core = "
+        "\"all\""};
+  }
+
+  Patience PatienceOf(const Scenario& s) const override {
+    if (!IsFenced(s) && !IsUnfenced(s)) return {};
+    return FailoverTimeoutOf(s);
+  }
+
+  std::uint32_t CopiesOfAKey(const Scenario& s) const override {
+    return s.cluster.nodes;
+  }
+
+  // With `degrade` other than "block", the primary acknowledges writes without
+  // its absent backups. It does so at every write level.
+  bool LowersCopies(const Scenario& s) const override {
+    return OptionsOf(s).ack != AckRule::kAsync &&
+           OptionsOf(s).degrade != DegradeRule::kBlock;
+  }
+
+  std::uint32_t CopiesWhenAcknowledged(const Scenario& s) const override {
+    const PrimaryBackupOptions& pb = OptionsOf(s);
+    const WriteLevelSpec& level = s.workload.levels.write;
+    if (LowersCopies(s)) return 1;
+    if (WritesWaitForAll(s)) return s.cluster.nodes;
+    if (level.kind == WriteLevelSpec::Kind::kCount) return level.copies;
+    if (pb.ack == AckRule::kAsync) return 1;
+    return pb.ack == AckRule::kSync ? s.cluster.nodes : pb.k + 1;
+  }
+
+  WriteLevels WriteLevelsOf(const Scenario& s) const override {
+    using Write = WriteLevelSpec::Kind;
+    if (OptionsOf(s).ack == AckRule::kAsync) {
+      return {Write::kDefault, Write::kMem, Write::kOs, Write::kLocal};
+    }
+    return {Write::kDefault, Write::kMem,   Write::kOs,
+            Write::kLocal,   Write::kCount, Write::kAll};
+  }
+
+  InputError CheckReadLevel(const Scenario& s) const override {
+    return WantsLeases(s) ? CheckLeaseReads(s) : CheckReadsOfALog(s);
+  }
+
+  InputError WhyOneStops(const Scenario& s, bool reads) const override;
+
+  void CheckCommand(const Scenario& s, const FaultSpec& command,
+                    const std::string& path,
+                    DiagnosticsByPath* diagnostics) const override {
+    if (command.kind != FaultKind::kConfig) {
+      return Design::CheckCommand(s, command, path, diagnostics);
+    }
+    if (command.config != ConfigAction::kGrant || TakesEpochsOf(s)) return;
+    diagnostics->Error(
+        path + ".action",
+        absl::StrCat("with failover = \"", NameOf(OptionsOf(s).failover),
+                     "\" no replica follows the config service"),
+        "set replication.primary_backup.failover = \"scripted\" "
+        "or \"fenced\", or action = \"promote\"");
+  }
+
+  // ---- engine ----
+
+  void Configure(const Scenario& s,
+                 replication::ReplicationOptions* options) const override {
+    options->primary_backup.lease_reads = WantsLeases(s);
+    options->primary_backup.advised = RunsDetector(s);
+  }
+  // Only an unfenced failover uses the detectors of the replicas. A config
+  // service gets heartbeats from the replicas itself.
+  bool TakesAdvice(const Scenario& s) const override { return IsUnfenced(s); }
+  bool TakesEpochsOf(const Scenario& s) const override {
+    return TakesEpochs(OptionsOf(s));
+  }
+
+  // ---- what a run must satisfy ----
+
+  OracleGuarantees GuaranteesForOracles(const Scenario& s) const override;
+
+  Expectations ExpectationsOf(const Scenario& s) const override {
+    switch (OptionsOf(s).ack) {
+      case AckRule::kAsync:
+        return {IsUnfenced(s) ? &kAsyncUnfenced : &kAsyncFenced};
+      case AckRule::kSemiSync:
+        return SemiSyncRows(s);
+      case AckRule::kSync:
+        break;
+    }
+    return SyncRows(s);
+  }
+
+  bool ShowsUnacknowledgedWrites(const Scenario& s) const override {
+    return OptionsOf(s).visible == Visibility::kBeforeAck;
+  }
+
+  // ---- when the cluster must recover ----
+
+  Nanos RepairTime(const Scenario& s) const override {
+    return FailoverTime(s, /*stalls=*/true);
+  }
+
+  Nanos FailoverTime(const Scenario& s, bool stalls) const override {
+    const PrimaryBackupOptions& pb = OptionsOf(s);
+    // A primary whose disk hangs gives up its leadership after ten timeouts.
+    return (stalls ? 10 * pb.failover_timeout : 0) +
+           2 * (FailoverTimeoutOf(s).wait + pb.lease + pb.degrade_after);
+  }
+
+  bool CanSpareLost(const Scenario& s,
+                    const ClusterState& state) const override;
+
+  // The design does not guarantee progress with one-way links.
+  bool WithstandsOneWayLinks(const Scenario&) const override { return false; }
+
+  std::optional<Waived> WhyNoService(const Scenario& s,
+                                     const ClusterState& state) const override {
+    if (!IsFenced(s)) return std::nullopt;
+    auto why = WhyNobodyAppoints(state, /*forgetful=*/false);
+    if (why || state.ConfigView() == nullptr) return why;
+    return WhyNobodyInSync(s, state);
+  }
+
+  std::optional<Waived> WhyNoRecovery(
+      const Scenario& s, const ClusterState& state) const override {
+    if (IsFenced(s)) {
+      auto why = WhyNobodyAppoints(state, /*forgetful=*/true);
+      if (!why) why = WhyNoService(s, state);
+      return why ? why : WhyWritesWait(OptionsOf(s), state);
+    }
+    const auto why = WhyNobodyLeads(OptionsOf(s), state);
+    return why ? why : WhoRefuses(state);
+  }
+
+  std::optional<Waived> WhyNoReads(const Scenario& s,
+                                   const ClusterState& state) const override {
+    const replication::ClusterView* view = state.ConfigView();
+    if (view == nullptr || OptionsOf(s).degrade == DegradeRule::kShrink)
+      return std::nullopt;
+    std::vector<NodeId> lost = view->in_sync;
+    std::erase_if(lost, [&](NodeId node) { return !state.IsLost(node); });
+    if (lost.empty()) return std::nullopt;
+    return Waive(Waiver::kNeedsNodes, NodeNames(lost), state.HowLost(),
+                 ", and strong reads ask every backup that is in sync; "
+                 "degrade = \"shrink\" goes on without them");
+  }
+
+  // ---- the swarm ----
+
+  void DrawOptions(Chooser* draw, ReplicationSpec* replication) const override;
+
+  // The swarm avoids scripted failover. With it, no new primary is appointed
+  // automatically, and the backups of a restarted primary are not brought in
+  // sync, so their data stays different.
+  void LeaveOutGaps(ReplicationSpec* replication) const override {
+    FailoverRule& failover = replication->primary_backup.failover;
+    if (failover == FailoverRule::kScripted) failover = FailoverRule::kFenced;
+  }
+
+  void AllowForDrift(Ppm bound, ReplicationSpec* replication) const override {
+    Ppm& allowed = replication->primary_backup.drift_bound;
+    allowed = std::max(allowed, bound);
+  }
+
+  void Fit(Scenario* s) const override;
+
+  // An operator may appoint a new primary only if that is safe: the config
+  // service fences the old one, and ack = "sync" ensures that every in-sync
+  // replica has all acknowledged writes.
+  bool AllowsCommand(const Scenario& s,
+                     const FaultSpec& command) const override {
+    return command.kind == FaultKind::kConfig && IsFenced(s) &&
+           s.cluster.config_service != ConfigServiceKind::kNone &&
+           OptionsOf(s).ack == AckRule::kSync;
+  }
+
+  // If the run has other faults too (`others`), or with kShrink, the primary
+  // may become the only in-sync replica.
+  bool MayRestOnOneDisk(const Scenario& s, bool others) const override {
+    return others || OptionsOf(s).degrade == DegradeRule::kShrink;
+  }
+};
+
+InputError PrimaryBackup::WhyOneStops(const Scenario& s, bool reads) const {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  const bool shrinks = pb.degrade == DegradeRule::kShrink && TakesEpochs(pb);
+  if (s.cluster.nodes == 1 || shrinks) return {};
+  if (reads) {
+    if (s.workload.levels.read.kind != ReadLevelSpec::Kind::kStrong) return {};
+    return {"strong reads ask every backup that is in sync",
+            "workload.levels.read = \"leader\" asks the primary alone"};
+  }
+  if (pb.ack == AckRule::kSync && LowersCopies(s)) return {};
+  const bool needs_all =
+      pb.ack == AckRule::kSync ||
+      (pb.ack == AckRule::kSemiSync && pb.k + 1 == s.cluster.nodes);
+  if (!needs_all || pb.degrade != DegradeRule::kBlock) {
+    return WhyWritesNeedAll(s);
+  }
+  return {
+      "writes wait for every backup that is in sync",
+      "replication.primary_backup.degrade = \"shrink\" goes on without one"};
+}
+
+std::string PrimaryBackup::Summary(const Scenario& s) const {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  std::string out = "primary-backup ";
+  switch (pb.ack) {
+    case AckRule::kAsync:
+      absl::StrAppend(&out, "async");
+      break;
+    case AckRule::kSemiSync:
+      absl::StrAppend(&out, "semi-sync ", pb.k);
+      break;
+    case AckRule::kSync:
+      absl::StrAppend(&out, "sync");
+      break;
+  }
+  if (pb.ship == ShipRule::kRelay) absl::StrAppend(&out, " with relays");
+  if (pb.ship == ShipRule::kChain) out = "chain replication";
+  if (pb.ship == ShipRule::kCraq) out = "CRAQ";
+  return absl::StrCat(
+      out, ", ",
+      pb.failover == FailoverRule::kNone ? "no" : NameOf(pb.failover),
+      " failover");
+}
+
+std::string PrimaryBackup::Title(const Scenario& s) const {
+  if (OptionsOf(s).ship == ShipRule::kChain) return "Chain replication";
+  if (OptionsOf(s).ship == ShipRule::kCraq) return "CRAQ";
+  switch (OptionsOf(s).ack) {
+    case AckRule::kAsync:
+      return "Asynchronous replication";
+    case AckRule::kSemiSync:
+      return "Semi-synchronous replication";
+    case AckRule::kSync:
+      break;
+  }
+  return "Synchronous replication";
+}
+
+OracleGuarantees PrimaryBackup::GuaranteesForOracles(const Scenario& s) const {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  const bool synced = SyncsBeforeAck(Kv(s).wal);
+  // The operator action kPromote does not fence the old primary; kGrant does.
+  const bool unfenced = IsUnfenced(s) || HasCommand(s, ConfigAction::kPromote);
+  // An operator may appoint a replica that is not one of the k backups that
+  // acknowledged a write.
+  const bool commanded = pb.ack == AckRule::kSemiSync && HasCommand(s);
+  const bool is_final = !unfenced && !commanded && pb.ack != AckRule::kAsync &&
+                        pb.degrade != DegradeRule::kAsync &&
+                        pb.visible == Visibility::kAfterAck &&
+                        pb.acked_by != AckedBy::kRemoteWrite;
+  return {.synced = synced,
+          .applied_is_final = is_final,
+          .in_sync_holds_all = synced && is_final && pb.ack == AckRule::kSync,
+          .state_advances = false,  // a backup that diverged is rebuilt
+          .one_leader = !unfenced,
+          .stores_term_first = false,
+          .leases = PrimaryLeasesHold(s),
+          .drift_bound = pb.drift_bound,
+          .shared_leases = replication::IsChain(pb.ship)};
+}
+
+// The remaining nodes must include a replica with all acknowledged writes,
+// which can become primary, and enough backups for the write level.
+bool PrimaryBackup::CanSpareLost(const Scenario& s,
+                                 const ClusterState& state) const {
+  const PrimaryBackupOptions& pb = OptionsOf(s);
+  const replication::ClusterView* view = state.ConfigView();
+  if (!IsFenced(s) || view == nullptr || WritesWaitForAll(s)) return false;
+  const std::size_t left = Remaining(state.Replicas(), state).size();
+  if (pb.ack == AckRule::kSync && pb.degrade == DegradeRule::kBlock) {
+    // Writes wait for every in-sync replica, and any other replica may be about
+    // to join them. So no replica may be lost.
+    return left == state.Replicas().size();
+  }
+  const WriteLevelSpec& level = s.workload.levels.write;
+  std::size_t copies =
+      level.kind == WriteLevelSpec::Kind::kCount ? level.copies : 1;
+  const std::vector<NodeId> in_sync = Remaining(view->in_sync, state);
+  if (pb.ack == AckRule::kSemiSync) {
+    copies = std::max(copies, std::size_t{pb.k} + 1);
+    const std::size_t asked =
+        view->in_sync.size() - std::min<std::size_t>(pb.k, in_sync.size());
+    const bool has_floor = absl::c_any_of(in_sync, [&](NodeId node) {
+      return state.StatusOf(node) != nullptr &&
+             state.DurableLog(node) >= view->floor;
+    });
+    if (in_sync.size() < asked || !has_floor) return false;
+  }
+  return !in_sync.empty() && left >= copies;
+}
+
+void PrimaryBackup::DrawOptions(Chooser* draw,
+                                ReplicationSpec* replication) const {
+  PrimaryBackupOptions* pb = &replication->primary_backup;
+  constexpr AckRule kAcks[] = {AckRule::kSync,     AckRule::kSync,
+                               AckRule::kSync,     AckRule::kSemiSync,
+                               AckRule::kSemiSync, AckRule::kAsync};
+  pb->ack = draw->Of(kAcks);
+  pb->k = draw->Count(1, 3);
+  constexpr AckedBy kBy[] = {AckedBy::kRemoteSync, AckedBy::kRemoteSync,
+                             AckedBy::kRemoteApply, AckedBy::kRemoteWrite};
+  pb->acked_by = draw->Of(kBy);
+  pb->visible =
+      draw->Percent(85) ? Visibility::kAfterAck : Visibility::kBeforeAck;
+  constexpr DegradeRule kDegrade[] = {DegradeRule::kBlock, DegradeRule::kBlock,
+                                      DegradeRule::kShrink,
+                                      DegradeRule::kAsync};
+  pb->degrade = draw->Of(kDegrade);
+  pb->degrade_after = draw->Between(2, 20) * 50 * kMillisecond;
+  constexpr FailoverRule kFailover[] = {
+      FailoverRule::kFenced, FailoverRule::kFenced, FailoverRule::kFenced,
+      FailoverRule::kUnfenced, FailoverRule::kScripted};
+  pb->failover = draw->Of(kFailover);
+  pb->heartbeat = draw->Between(2, 8) * 10 * kMillisecond;
+  pb->failover_timeout = pb->heartbeat * draw->Between(4, 10);
+  pb->lease = pb->failover_timeout * draw->Between(5, 9) / 10;
+  pb->max_batch = draw->Doubling(1 * kKiB, 64 * kKiB);
+  constexpr std::uint32_t kInflight[] = {1, 2, 4, 16};
+  pb->max_inflight = draw->Of(kInflight);
+  pb->ship = draw->Percent(25) ? ShipRule::kRelay : ShipRule::kStar;
+  const ShipRule chain = draw->Percent(50) ? ShipRule::kChain : ShipRule::kCraq;
+  if (draw->Percent(25)) pb->ship = chain;
+}
+
+void PrimaryBackup::Fit(Scenario* s) const {
+  PrimaryBackupOptions& pb = Kv(*s).replication.primary_backup;
+  if (replication::IsChain(pb.ship)) {
+    pb.ack = AckRule::kSync;
+    pb.visible = Visibility::kAfterAck;
+    if (pb.degrade == DegradeRule::kAsync) pb.degrade = DegradeRule::kShrink;
+  }
+  pb.k = std::min(pb.k, s->cluster.nodes - 1);
+  pb.primary = NodeId(std::min(pb.primary.value(), s->cluster.nodes));
+  if (!SyncsBeforeAck(Kv(*s).wal)) pb.acked_by = AckedBy::kRemoteWrite;
+  if (s->cluster.config_service == ConfigServiceKind::kNone &&
+      TakesEpochs(pb)) {
+    pb.failover = FailoverRule::kUnfenced;
+  }
+  if (pb.degrade == DegradeRule::kShrink && !TakesEpochs(pb)) {
+    pb.degrade = DegradeRule::kBlock;
+  }
+  DetectorKind& detector = Kv(*s).replication.detector.kind;
+  if (!IsFenced(*s) && !IsUnfenced(*s)) {
+    detector = DetectorKind::kNone;
+  } else if (IsFenced(*s) && detector == DetectorKind::kSwim) {
+    detector = DetectorKind::kPhi;
+  }
+}
+
+}  // namespace
+
+Design::Patience FailoverTimeoutOf(const Scenario& s) {
+  const DetectorOptions& detector = Kv(s).replication.detector;
+  if (IsFenced(s) && detector.kind == DetectorKind::kTimeout) {
+    return {detector.timeout, "replication.detector.timeout"};
+  }
+  return {OptionsOf(s).failover_timeout,
+          "replication.primary_backup.failover_timeout"};
+}
+
+const Design& PrimaryBackupDesign() {
+  static const PrimaryBackup kDesign{};
+  return kDesign;
+}
+
+}  // namespace wringer::sim

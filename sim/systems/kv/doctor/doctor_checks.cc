@@ -1,0 +1,281 @@
+#include "sim/systems/kv/doctor/doctor_checks.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <map>
+#include <system_error>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "engine/base/counted.h"
+#include "engine/base/marks.h"
+#include "sim/campaign/sweep/build_id.h"
+#include "sim/campaign/sweep/files.h"
+#include "sim/campaign/sweep/host.h"
+#include "sim/campaign/worker_pool.h"
+#include "sim/explain/report/print_run.h"
+#include "sim/explain/report/program.h"
+#include "sim/explain/run_and_judge.h"
+#include "sim/harness/run.h"
+#include "sim/scenario/names.h"
+#include "sim/systems/kv/doctor/self_test.h"
+
+namespace wringer::cli {
+namespace {
+
+constexpr std::uint64_t kSeed = 7;
+constexpr std::uint64_t kCanaryRuns = 20;
+
+Diagnosis Fact(std::string name, std::string text) {
+  return {Health::kFact, std::move(name), std::move(text)};
+}
+
+Diagnosis Judged(bool good, std::string name, std::string text,
+                 ExitCode code = kSelfTestFailed) {
+  return {good ? Health::kGood : Health::kBad, std::move(name), std::move(text),
+          code};
+}
+
+// The first line that `program --version` prints, or a note that it is
+// missing.
+Diagnosis Program(const std::string& name, const std::string& program) {
+  const std::string line = FirstLineOf({program, "--version"});
+  if (line.empty()) {
+    return {
+        Health::kUnknown, name,
+        absl::StrCat(program, " was not found; see scripts/lib/packages.txt")};
+  }
+  return Fact(name, line);
+}
+
+// The jobs of CheckWorkers, named after what the worker does.
+enum WorkerJob : std::uint64_t { kAnswer, kAbort, kGrow, kSleepLong, kJobs };
+// The time limit is short for the job that hangs, because the check waits for
+// it. The other jobs end by themselves, so a long limit costs nothing.
+constexpr std::int64_t kHangNs = 1'500'000'000;
+constexpr std::int64_t kPatienceNs = 60'000'000'000;
+constexpr std::uint64_t kWorkerBytes = std::uint64_t{256} << 20;
+
+std::string Misbehave(std::uint64_t job) {
+  std::vector<std::string> hoard;
+  switch (job) {
+    case kAbort:
+      std::abort();
+    case kSleepLong:
+      for (;;) ::pause();
+    case kGrow:
+      for (;;) {
+        hoard.push_back(std::string(std::size_t{16} << 20, 'x'));
+        ::usleep(2000);
+      }
+    default:
+      return "fine";
+  }
+}
+
+std::string Above(std::filesystem::path place) {
+  std::error_code error;
+  for (; !place.empty(); place = place.parent_path()) {
+    if (std::filesystem::exists(place / "tests/golden/digests.txt", error) &&
+        std::filesystem::exists(place / "scripts/wringer", error)) {
+      return place.string();
+    }
+    if (place == place.root_path()) break;
+  }
+  return "";
+}
+
+// Finds the source checkout, which has scripts and stored digests. Searches the
+// current folder and its parents, then the parents of the executable. Returns
+// "" if there is no checkout.
+std::string FindTree() {
+  std::error_code error;
+  const std::string here = Above(std::filesystem::current_path(error));
+  if (!here.empty()) return here;
+  return Above(OwnPath());
+}
+
+}  // namespace
+
+Diagnosis BuildFacts() {
+#ifdef WR_MUTANTS_ENABLED
+  const char* mutants = "planted bugs compiled in";
+#else
+  const char* mutants = "no planted bugs compiled in";
+#endif
+  return Fact("build",
+              absl::StrCat(BuildId(), ", ", Build().flags, ", ", mutants));
+}
+
+std::vector<Diagnosis> MachineFacts() {
+  const long pages = ::sysconf(_SC_PHYS_PAGES);
+  const long page = ::sysconf(_SC_PAGESIZE);
+  std::vector<Diagnosis> facts = {
+      Fact("machine", absl::StrCat(Cores(), " cores, ", (pages * page) >> 30,
+                                   " GiB of memory"))};
+  facts.push_back(Program("g++", "g++"));
+  facts.push_back(Program("clang++", "clang++-19"));
+  facts.push_back(Program("cmake", "cmake"));
+  facts.push_back(Program("git", "git"));
+  return facts;
+}
+
+Diagnosis CheckRepeat() {
+  const sim::Scenario scenario =
+      sim::ScenarioForCheck(sim::FaultKind::kPowerLoss);
+  sim::RunOptions options;
+  options.seed = kSeed;
+  const auto first = sim::Run(scenario, options);
+  const auto second = sim::Run(scenario, options);
+  const bool same =
+      first.ok() && second.ok() && first->digest == second->digest;
+  return Judged(
+      same, "repeat",
+      same ? absl::StrCat("two runs of ", CountText(first->events),
+                          " events, same digest ", DigestText(first->digest))
+           : "two runs of one seed differ: wringer verify shows where",
+      kNotDeterministic);
+}
+
+std::vector<Diagnosis> CheckFaultKinds() {
+  std::vector<Diagnosis> all;
+  for (const sim::FaultKind kind : sim::CheckedKinds()) {
+    const sim::FaultCheck check = sim::CheckFault(kind);
+    const std::string name = absl::StrCat("fault ", settings::NameOf(kind));
+    if (!check.had_effect) {
+      all.push_back(
+          Judged(false, name, absl::StrCat("no effect: ", check.effect)));
+    } else if (!check.inert_noticed) {
+      all.push_back(Judged(false, name,
+                           "disabled, but the ledger still counts an effect"));
+    } else {
+      all.push_back(Judged(true, name, check.effect));
+    }
+  }
+  return all;
+}
+
+Diagnosis CheckCanary() {
+#ifndef WR_MUTANTS_ENABLED
+  return {Health::kUnknown, "canary", "planted bugs are not compiled in"};
+#else
+  const sim::Scenario sick = sim::CanaryScenario();
+  sim::Scenario sound = sick;
+  sound.mutants.clear();
+  const std::string name(Info(sick.mutants.at(0)).name);
+  std::string caught;
+  for (std::uint64_t seed = 1; seed <= kCanaryRuns; ++seed) {
+    const sim::RunRecord clean = sim::RunAndJudge({sound, seed, ""});
+    if (clean.verdict == sim::RunVerdict::kInconclusive) {
+      return Judged(false, "canary",
+                    absl::StrCat("a run without a bug proves nothing, seed ",
+                                 seed, ": ", clean.summary));
+    }
+    if (clean.verdict != sim::RunVerdict::kPassed) {
+      return Judged(false, "canary",
+                    absl::StrCat("false alarm without a bug, seed ", seed, ": ",
+                                 clean.violation, " ", clean.summary));
+    }
+    if (!caught.empty()) continue;
+    const sim::RunRecord record = sim::RunAndJudge({sick, seed, ""});
+    if (record.verdict != sim::RunVerdict::kFailed) continue;
+    caught = absl::StrCat("planted ", name, " caught after ",
+                          Counted(seed, "run"), ": ", record.violation);
+  }
+  if (caught.empty()) {
+    return Judged(false, "canary",
+                  absl::StrCat("planted ", name, " not caught in ", kCanaryRuns,
+                               " runs"));
+  }
+  return Judged(true, "canary",
+                absl::StrCat(caught, "; no failure without it"));
+#endif
+}
+
+Diagnosis CheckWorkers() {
+  std::map<std::uint64_t, sim::JobFate> fates;
+  const auto run = [&fates](std::uint64_t from, std::uint64_t to,
+                            std::int64_t limit) {
+    sim::WorkerPool pool(
+        {.workers = 2, .job_real_ns = limit, .worker_bytes = kWorkerBytes},
+        Misbehave);
+    pool.Run(
+        [&]() -> std::optional<std::uint64_t> {
+          if (from == to) return std::nullopt;
+          return from++;
+        },
+        [&](const sim::JobResult& r) { fates[r.job] = r.fate; },
+        [] { return true; });
+  };
+  run(kAnswer, kSleepLong, kPatienceNs);
+  run(kSleepLong, kJobs, kHangNs);
+  const bool good = fates[kAnswer] == sim::JobFate::kAnswered &&
+                    fates[kAbort] == sim::JobFate::kCrashed &&
+                    fates[kSleepLong] == sim::JobFate::kHung &&
+                    fates[kGrow] == sim::JobFate::kOutOfMemory;
+  return Judged(good, "workers",
+                good ? "a crash, a hang and excessive memory use are detected"
+                     : "a worker that failed was not detected",
+                kToolFailed);
+}
+
+Diagnosis CheckStoredDigests() {
+  const std::string tree = FindTree();
+  const auto text = ReadFile(tree + "/tests/golden/digests.txt");
+  if (tree.empty() || !text.ok()) {
+    return {Health::kUnknown, "digests", "not in a checkout of wringer"};
+  }
+  std::vector<std::string> wrong;
+  std::size_t checked = 0;
+  for (const Slice line : absl::StrSplit(*text, '\n')) {
+    if (line.empty() || line[0] == '#') continue;
+    const std::vector<std::string> row = absl::StrSplit(line, ' ');
+    const auto seed = row.size() == 3 ? ParseSeed(row[1]) : std::nullopt;
+    std::uint64_t digest = 0;
+    if (!seed || !absl::SimpleHexAtoi(row[2], &digest)) continue;
+    const auto loaded = Load(absl::StrCat(tree, "/", row[0]), {});
+    if (!loaded.ok())
+      return Judged(false, "digests", row[0] + " cannot be loaded");
+    ++checked;
+    const sim::RunRecord record =
+        sim::RunAndJudge({*loaded.scenario, *seed, ""});
+    if (record.digest != digest) wrong.push_back(row[0]);
+  }
+  return Judged(wrong.empty() && checked > 0, "digests",
+                wrong.empty()
+                    ? absl::StrCat(checked, " as stored")
+                    : absl::StrCat("different from the stored digest: ",
+                                   absl::StrJoin(wrong, ", ")),
+                kNotDeterministic);
+}
+
+Diagnosis CheckMatrix() {
+  const std::string tree = FindTree();
+  // The user asked for this check with --deep, so report a failure if it cannot
+  // run.
+  if (tree.empty()) {
+    return Judged(
+        false, "matrix",
+        "--deep builds wringer and needs a checkout, and there is none here",
+        kToolFailed);
+  }
+  // Redirect the script's progress table to stderr, because stdout is reserved
+  // for the diagnosis.
+  const Ended ended =
+      RunProgram({.words = {"sh", "-c", "exec scripts/determinism-matrix >&2"},
+                  .folder = tree,
+                  .capture = false});
+  return Judged(ended.ok(), "matrix",
+                ended.ok() ? "one digest under every compiler and environment"
+                           : absl::StrCat("scripts/determinism-matrix ended "
+                                          "with ",
+                                          ended.code),
+                ended.code == 1 ? kNotDeterministic : kToolFailed);
+}
+
+}  // namespace wringer::cli

@@ -1,0 +1,50 @@
+// The checks of `wringer doctor`, one function each.
+#ifndef WR_SIM_SYSTEMS_KV_DOCTOR_DOCTOR_CHECKS_H_
+#define WR_SIM_SYSTEMS_KV_DOCTOR_DOCTOR_CHECKS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/explain/report/exit_code.h"
+
+namespace wringer::cli {
+
+enum class Health : std::uint8_t {
+  kFact,  // information only
+  kGood,
+  kUnknown,  // the check could not run here; `text` says why
+  kBad,
+};
+
+struct Diagnosis {
+  Health health = Health::kFact;
+  std::string name;
+  std::string text;
+  ExitCode code = kSelfTestFailed;  // exit code if the check failed
+};
+
+// Version, commit, compiler, flags and the hash of the executable.
+Diagnosis BuildFacts();
+// Cores, memory, and the versions of the compilers, of cmake and of git.
+std::vector<Diagnosis> MachineFacts();
+// Checks that two runs of one seed have the same digest.
+Diagnosis CheckRepeat();
+// Checks that each kind of fault has an effect, and that the ledger reports no
+// effect when the fault is disabled.
+std::vector<Diagnosis> CheckFaultKinds();
+// Checks that a mutant is detected, and that the same scenario passes without
+// the mutant.
+Diagnosis CheckCanary();
+// Checks that a crash, a hang and excessive memory use of a worker are each
+// recognized.
+Diagnosis CheckWorkers();
+// Checks that the digests of scenarios equal those in tests/golden/digests.txt.
+Diagnosis CheckStoredDigests();
+// Runs scripts/determinism-matrix, which compares digests across all compilers,
+// and without fused multiply-add (FMA). Takes minutes.
+Diagnosis CheckMatrix();
+
+}  // namespace wringer::cli
+
+#endif  // WR_SIM_SYSTEMS_KV_DOCTOR_DOCTOR_CHECKS_H_

@@ -1,0 +1,154 @@
+#include "sim/systems/kv/explain/kv_explainer.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
+#include "engine/base/marks.h"
+#include "reports/report/figures.h"
+#include "sim/scenario/names.h"
+#include "sim/systems/kv/explain/why_unserved.h"
+#include "sim/systems/kv/run/kv_result.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::LineSign;
+using Lines = std::vector<reports::VerdictLine>;
+
+void TellConfigLoss(const JudgedRun& run, Lines* lines) {
+  const auto lost = [](const LedgerEntry& entry) {
+    return entry.effect.silent_losses > 0 &&
+           absl::c_any_of(entry.nodes, IsConfigNode);
+  };
+  if (absl::c_none_of(run.result.ledger.entries(), lost)) return;
+  lines->push_back(
+      {LineSign::kWarning, "config service",
+       absl::StrCat("it lost data, so it may appoint a primary that lacks "
+                    "acknowledged writes",
+                    Kv(run.result).term_reused
+                        ? "; an epoch began twice, and oracles ended there"
+                        : ""),
+       ""});
+}
+
+// Reports how long writes waited for the storage engine, if that was more
+// than 1% of the load's duration. This explains slow writes that no fault
+// explains.
+void TellStalls(const JudgedRun& run, Lines* lines) {
+  const std::map<NodeId, Nanos>& stalled = Kv(run.result).stalled;
+  const auto most = std::ranges::max_element(
+      stalled, {}, [](const auto& one) { return one.second; });
+  if (most == stalled.end() || most->second * 100 <= run.result.load_ended)
+    return;
+  lines->push_back(
+      {LineSign::kNeutral, "stalls",
+       absl::StrCat("writes on ", NodeName(most->first), " waited ",
+                    reports::ShortDuration(most->second),
+                    " for flushes and merges"),
+       ""});
+}
+
+// Reports the disk space that replication.keep_log used, and whether
+// snapshots were still needed.
+std::string KeptLogText(const Scenario& scenario, const RunResult& result) {
+  if (Kv(scenario).replication.keep_log == 0) return "";
+  std::uint64_t longest = 0;
+  NodeId node;
+  std::uint64_t received = 0;
+  for (const NodeCurve& curve : result.curves.nodes) {
+    for (const std::uint64_t bytes : curve.log) {
+      if (bytes <= longest) continue;
+      longest = bytes;
+      node = curve.node;
+    }
+    for (const NodeWork& work : curve.work) received += work.received;
+  }
+  if (node == kNoNode) return "";
+  return absl::StrCat(
+      "up to ", reports::SizeText(longest), " on ", NodeName(node),
+      received == 0
+          ? "; no replica needed a snapshot"
+          : absl::StrCat("; snapshots of ", reports::SizeText(received),
+                         " were sent nevertheless"));
+}
+
+}  // namespace
+
+Reason KvExplainer::WhyUnserved(const Scenario& scenario,
+                                const RunResult& result, const Streams& streams,
+                                const reports::ServedStream& stream,
+                                const reports::Interval& time) const {
+  return WhyClusterUnserved(scenario, result, streams, stream, time);
+}
+
+std::string KvExplainer::Describe(const JudgedRun& run,
+                                  const RuleResult& result) const {
+  WR_CHECK(result.rule == Rule::kConflict);
+  const WriteConflicts& conflicts = *Kv(run.result).conflicts;
+  std::string text = absl::StrCat(
+      conflicts.lost, " of ", conflicts.answered,
+      " acknowledged writes gave way to writes that did not know them");
+  if (conflicts.changes > 0) {
+    absl::StrAppend(&text, "; ", conflicts.changes_missing, " of ",
+                    conflicts.changes,
+                    " changes of counters and sets are missing");
+  }
+  if (conflicts.changes_doubled > 0) {
+    absl::StrAppend(&text, "; ", Counted(conflicts.changes_doubled, "addition"),
+                    " took effect twice");
+  }
+  if (conflicts.dropped > 0) {
+    absl::StrAppend(&text, "; stores dropped ",
+                    Counted(conflicts.dropped, "value"),
+                    " for others that did not know them");
+  }
+  if (conflicts.revived > 0) {
+    absl::StrAppend(&text, "; ", Counted(conflicts.revived, "value"),
+                    " came back after a write had replaced it");
+  }
+  return text;
+}
+
+// A node received snapshots for much of the load, and the faults do not explain
+// their number.
+std::string KvExplainer::HiddenWork(const RunResult& result) const {
+  std::uint64_t count = 0;
+  for (const auto& [mark, times] : result.marks) {
+    if (mark == Mark::kRaftSnapshotInstalled ||
+        mark == Mark::kPrimaryBackupSnapshot) {
+      count += times;
+    }
+  }
+  if (count < 5 + result.ledger.entries().size()) return "";
+  for (const NodeCurve& curve : result.curves.nodes) {
+    const Nanos busy = result.curves.bucket *
+                       absl::c_count_if(curve.work, [](const NodeWork& work) {
+                         return work.received > 0;
+                       });
+    if (4 * busy < result.load_ended) continue;
+    return absl::StrCat("replicas needed ", count, " snapshots, and ",
+                        NodeName(curve.node), " spent ",
+                        reports::ShortDuration(busy),
+                        " receiving them: the leader may delete its log faster "
+                        "than a snapshot arrives; see replication.keep_log");
+  }
+  return "";
+}
+
+void KvExplainer::AddRemarks(const JudgedRun& run, Lines* lines) const {
+  const auto tell = [lines](const char* name, std::string text) {
+    if (text.empty()) return;
+    lines->push_back({LineSign::kNeutral, name, std::move(text), ""});
+  };
+  tell("snapshots", HiddenWork(run.result));
+  TellConfigLoss(run, lines);
+  TellStalls(run, lines);
+  tell("kept log", KeptLogText(run.scenario, run.result));
+}
+
+}  // namespace wringer::sim

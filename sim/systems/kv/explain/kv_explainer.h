@@ -1,0 +1,27 @@
+// What the design and the insides of our database explain about a run.
+#ifndef WR_SIM_SYSTEMS_KV_EXPLAIN_KV_EXPLAINER_H_
+#define WR_SIM_SYSTEMS_KV_EXPLAIN_KV_EXPLAINER_H_
+
+#include <string>
+#include <vector>
+
+#include "sim/explain/explainer.h"
+
+namespace wringer::sim {
+
+class KvExplainer final : public Explainer {
+ public:
+  Reason WhyUnserved(const Scenario& scenario, const RunResult& result,
+                     const Streams& streams,
+                     const reports::ServedStream& stream,
+                     const reports::Interval& time) const override;
+  std::string Describe(const JudgedRun& run,
+                       const RuleResult& result) const override;
+  void AddRemarks(const JudgedRun& run,
+                  std::vector<reports::VerdictLine>* lines) const override;
+  std::string HiddenWork(const RunResult& result) const override;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_EXPLAIN_KV_EXPLAINER_H_

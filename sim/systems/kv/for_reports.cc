@@ -1,0 +1,88 @@
+#include "sim/systems/kv/for_reports.h"
+
+#include "absl/strings/str_cat.h"
+#include "reports/history/describe.h"
+#include "reports/report/figures.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/synced_store.h"
+
+namespace wringer::sim {
+namespace {
+
+std::string WalWords(const WalOptions& wal) {
+  using reports::DurationText;
+  switch (wal.sync) {
+    case SyncPolicy::kEvery:
+      return "wal synced every record";
+    case SyncPolicy::kGroup:
+      return wal.gather ? "wal group"
+                        : absl::StrCat("wal group ", DurationText(wal.delay));
+    case SyncPolicy::kInterval:
+      return absl::StrCat("wal synced every ", DurationText(wal.delay));
+    case SyncPolicy::kNone:
+      break;
+  }
+  return "wal never synced";
+}
+
+struct Choice {
+  const char* model;  // the model that the choice applies to; null: all
+  std::vector<std::string> settings;
+  const char* text;
+};
+
+const std::vector<Choice>& Choices() {
+  static const auto* const choices = new std::vector<Choice>{
+      {"primary_backup",
+       {"replication.primary_backup.ack=sync"},
+       "Confirm a write only when every copy has it."},
+      {"primary_backup",
+       {"replication.primary_backup.visible=after-ack"},
+       "Show a write to readers only when it is confirmed."},
+      {"quorum",
+       {"replication.quorum.sloppy=false"},
+       "Store a write only on the nodes that own its key."},
+      {"quorum",
+       {"replication.quorum.versions=abd", "workload.levels.read=strong"},
+       "Store what a read finds at a majority before the client gets it."},
+      {nullptr, {"wal.sync=group"}, "Sync a write before it is confirmed."},
+      {nullptr,
+       {"workload.levels.read=strong"},
+       "Let a node prove that it leads before it answers a read."},
+      {nullptr,
+       {"workload.levels.isolation=snapshot"},
+       "Let a transaction read all keys as of one moment."},
+      {nullptr,
+       {"workload.levels.isolation=serializable"},
+       "Let a transaction begin again if what it read has changed."},
+      {nullptr, {"replication.model=raft"}, "Let a majority decide (Raft)."}};
+  return *choices;
+}
+
+}  // namespace
+
+SystemWords WordsOfDesign(const Scenario& scenario) {
+  const Design& design = DesignOf(scenario);
+  return {.title = design.Title(scenario),
+          .summary = absl::StrCat(design.Summary(scenario), ", ",
+                                  WalWords(Kv(scenario).wal)),
+          .design_class = ExpectationNames(scenario),
+          .model = std::string(NameOf(Kv(scenario).replication.model)),
+          .weakness = SyncsItsStore(Kv(scenario).storage)
+                          ? ""
+                          : " (storage.sqlite.synchronous is \"off\")"};
+}
+
+std::vector<Alternative> SaferSettings(const Scenario& scenario) {
+  std::vector<Alternative> all;
+  for (const Choice& choice : Choices()) {
+    if (choice.model == nullptr ||
+        NameOf(Kv(scenario).replication.model) == Slice(choice.model)) {
+      all.push_back({choice.settings, choice.text});
+    }
+  }
+  return all;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,174 @@
+// Our database as a system under test. A program that links this library has it
+// as its default system.
+#include "sim/harness/record/recorders.h"
+#include "sim/harness/system/system.h"
+#include "sim/systems/kv/check/checks.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/explain/kv_explainer.h"
+#include "sim/systems/kv/for_campaigns.h"
+#include "sim/systems/kv/for_reports.h"
+#include "sim/systems/kv/record/cluster_scene.h"
+#include "sim/systems/kv/record/cluster_story.h"
+#include "sim/systems/kv/record/entry_path.h"
+#include "sim/systems/kv/record/page_recorder.h"
+#include "sim/systems/kv/run/kv_deployment.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/schema.h"
+#include "sim/systems/kv/scenario/synced_store.h"
+#include "sim/systems/kv/swarm/draws.h"
+#include "sim/systems/kv/swarm/features.h"
+#include "sim/systems/kv/swarm/swarm.h"
+#include "sim/systems/kv/verdict/kv_inspector.h"
+
+namespace wringer::sim {
+namespace {
+
+class ClusterRecorders final : public Recorders {
+  std::unique_ptr<SceneRecorder> NewScene(
+      const Scenario& scenario,
+      const SceneRecorder::Options& options) const override {
+    return std::make_unique<ClusterScene>(scenario, options);
+  }
+  std::unique_ptr<CausalPath> NewPath(
+      const PathQuestion& question) const override {
+    return std::make_unique<EntryPath>(question);
+  }
+  std::unique_ptr<StoryRecorder> NewStory(
+      const Scenario& scenario, const StoryQuestion& question) const override {
+    return std::make_unique<ClusterStory>(scenario, question);
+  }
+  std::unique_ptr<CopyRecorder> NewCopies(
+      const std::vector<CopyRecorder::Entry>& entries,
+      const std::vector<NodeId>& nodes) const override {
+    return std::make_unique<PageRecorder>(entries, nodes);
+  }
+};
+
+class KvSystem final : public System {
+ public:
+  Slice name() const override { return "kv"; }
+  const Table& table() const override { return ScenarioTable(); }
+
+  void SetDefaults(const DocValue& document,
+                   Scenario* scenario) const override {
+    DesignOf(*scenario).SetDefaults(document, scenario);
+  }
+
+  std::vector<CrossCheck> Checks() const override {
+    return {
+        {CheckDesign, {"cluster", "wal", "replication", "expect"}},
+        {CheckWorkload, {"run", "cluster", "wal", "replication", "workload"}},
+        {CheckDeployment,
+         {"cluster", "storage", "wal", "replication", "deployment"}},
+        {CheckOwnFaults,
+         {"run", "cluster", "workload"},
+         /*reads_valid_faults=*/true}};
+  }
+
+  // Removes the whole [deployment] table, so that a saved copy of the scenario
+  // cannot be deployed without its passwords. It does not change a run.
+  void RemoveSecrets(Scenario* scenario) const override {
+    std::optional<DeploymentSpec>& table = Kv(*scenario).deployment;
+    if (table && !(table->password.empty() && table->users.empty())) {
+      table.reset();
+    }
+  }
+
+  absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
+      Testbed* testbed) const override {
+    return DeployCluster(testbed);
+  }
+
+  SystemTraits TraitsOf(const Scenario& scenario) const override {
+    const Design& design = DesignOf(scenario);
+    const Design::Patience patience = design.PatienceOf(scenario);
+    return {.transparent = true,
+            .has_log = design.facts().has_log,
+            .has_leader = design.facts().has_leader,
+            .sharded = Kv(scenario.cluster).groups > 1,
+            .one_copy = design.CopiesOfAKey(scenario) == 1,
+            .uses_config_service = design.TakesEpochsOf(scenario),
+            .syncs_before_ack = SyncsBeforeAck(Kv(scenario).wal),
+            .syncs_its_store = SyncsItsStore(Kv(scenario).storage),
+            .node_timeout = patience.wait,
+            .node_timeout_key = patience.key};
+  }
+
+  std::uint8_t MayViolate(const Scenario& scenario,
+                          const std::vector<FaultKind>& kinds) const override {
+    return sim::MayViolate(scenario, kinds);
+  }
+
+  const Inspector* inspector() const override { return &inspector_; }
+
+  InputError WhyOneStops(const Scenario& scenario, bool reads) const override {
+    return DesignOf(scenario).WhyOneStops(scenario, reads);
+  }
+
+  SystemWords WordsFor(const Scenario& scenario) const override {
+    return WordsOfDesign(scenario);
+  }
+  const Recorders& recorders() const override { return recorders_; }
+  const Explainer* explainer() const override { return &explainer_; }
+  std::vector<Alternative> Remedies(const Scenario& scenario) const override {
+    return SaferSettings(scenario);
+  }
+
+  NemesisFacts NemesisFactsOf(const Scenario& scenario) const override {
+    return swarm::FactsOf(scenario);
+  }
+  Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
+                     const SwarmChoice& choice) const override {
+    return sim::DrawSwarm(base, seed,
+                          {.beyond = choice.beyond,
+                           .model = FindName<ReplicationModel>(choice.model),
+                           .feature = FindFeature(choice.feature),
+                           .adjust = choice.adjust});
+  }
+  SwarmNames swarm_names() const override {
+    SwarmNames names;
+    for (const ReplicationModel model : AllModels()) {
+      names.models.emplace_back(NameOf(model));
+    }
+    for (const Feature& one : AllFeatures())
+      names.features.emplace_back(one.name);
+    return names;
+  }
+  std::vector<std::string> PropertiesOf(
+      const Scenario& scenario) const override {
+    return DrawnPropertiesOf(scenario);
+  }
+  bool CanReach(const Scenario& scenario, Slice mark) const override {
+    return CanReachMark(scenario, mark);
+  }
+
+  std::vector<ScriptedOp> ScriptOf(const Scenario& scenario,
+                                   const RunResult& result) const override {
+    return OperationsOf(scenario, result);
+  }
+  bool IsUnused(const Scenario& scenario, Slice path) const override {
+    return IsUnusedSetting(scenario, path);
+  }
+  bool RemoveNode(NodeId node, Scenario* scenario) const override {
+    return RemoveReplica(node, scenario);
+  }
+  std::vector<std::pair<std::string, Scenario>> Variants(
+      const Scenario& scenario) const override {
+    return WithOtherEngines(scenario);
+  }
+
+ private:
+  const ClusterRecorders recorders_{};
+  const KvExplainer explainer_{};
+  const KvInspector inspector_{};
+};
+
+const KvSystem kKv;
+
+}  // namespace
+
+// The linker keeps this object because CMakeLists.txt asks for its name.
+extern "C" const SystemRegistration wringer_kv_system;
+const SystemRegistration wringer_kv_system(&kKv, SystemRegistration::kDefault);
+
+}  // namespace wringer::sim

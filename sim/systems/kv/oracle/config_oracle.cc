@@ -1,0 +1,137 @@
+#include "sim/systems/kv/oracle/config_oracle.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim {
+namespace {
+
+using Nodes = std::vector<NodeId>;
+
+}  // namespace
+
+// In the worst case, each majority contains all nodes that are only in its own
+// set, and takes the rest from the common nodes. So the majorities always
+// overlap if together they need more common nodes than exist.
+bool MajoritiesMeet(const Nodes& a, const Nodes& b) {
+  std::size_t common = 0;
+  for (const NodeId node : a)
+    common += absl::c_binary_search(b, node) ? 1U : 0U;
+  const auto needed = [common](const Nodes& set) {
+    const std::size_t majority = set.size() / 2 + 1;
+    const std::size_t own = set.size() - common;
+    return majority > own ? majority - own : 0;
+  };
+  return needed(a) + needed(b) > common;
+}
+
+void ConfigOracle::OnView(const replica::ViewInstalled& installed) {
+  const replication::ClusterView& view = *installed.view;
+  const auto [it, first] = views_.emplace(view.epoch, view);
+  if (!first) {
+    if (it->second == view) return;
+    if (view.epoch <= forgettable_) {
+      if (!before_regrant_) before_regrant_ = log_->findings().size();
+      return;
+    }
+    log_->Add(installed.node, "view",
+              absl::StrCat("installed a view of epoch ", view.epoch.value(),
+                           " that differs from the one installed before"));
+    return;
+  }
+  log_->Checked(Rule::kView);
+  const bool sealed = view.primary == kNoNode;
+  if ((!sealed && !absl::c_binary_search(view.in_sync, view.primary)) ||
+      !absl::c_includes(view.members, view.in_sync)) {
+    log_->Add(
+        installed.node, "view",
+        absl::StrCat("the primary of epoch ", view.epoch.value(),
+                     " is not in sync, or an in-sync node is not a member"));
+  }
+  if (it == views_.begin() || std::prev(it)->first <= forgettable_) return;
+  CheckStep(installed.node, std::prev(it)->second, view);
+}
+
+void ConfigOracle::CheckStep(NodeId node,
+                             const replication::ClusterView& before,
+                             const replication::ClusterView& view) {
+  // Epochs are divided into rounds of kEpochsPerRound. The config service jumps
+  // to the first epoch of a new round after an operator has promoted a node, or
+  // when it has used up the first half of a round (config_state.h).
+  const bool jumps = view.epoch > before.epoch &&
+                     view.epoch.value() % replication::kEpochsPerRound == 0;
+  if (view.epoch != before.epoch.next() && !jumps) {
+    log_->Add(node, "view",
+              absl::StrCat("epoch ", view.epoch.value(), " follows ",
+                           before.epoch.value()));
+    return;
+  }
+  if (view.floor < before.floor) {
+    log_->Add(node, "view",
+              absl::StrCat(
+                  "epoch ", view.epoch.value(),
+                  " requires less of the next primary than the epoch before"));
+  }
+  if (view.primary == kNoNode) {
+    if (before.primary == kNoNode || view.in_sync != before.in_sync) {
+      log_->Add(
+          node, "view",
+          absl::StrCat(
+              "epoch ", view.epoch.value(),
+              " is sealed twice, or has another in-sync set than before"));
+    }
+    return;
+  }
+  // After a restore, nobody is in sync, so the service may appoint any member.
+  if (view.primary == before.primary || before.in_sync.empty()) return;
+  if (!absl::c_binary_search(before.in_sync, view.primary)) {
+    log_->Add(
+        node, "view",
+        absl::StrCat(NodeName(view.primary), " leads epoch ",
+                     view.epoch.value(), " and was not in sync before it"));
+  } else if (!absl::c_includes(before.in_sync, view.in_sync)) {
+    log_->Add(node, "view",
+              absl::StrCat("epoch ", view.epoch.value(),
+                           " has a new primary and a node newly in sync"));
+  }
+}
+
+bool ConfigOracle::Meet(const Voters& a, const Voters& b) {
+  // A joint decision needs a majority of both `old` and `next`. So it is enough
+  // if the majorities of one set of `a` and one set of `b` overlap.
+  for (const Nodes* left : {&a.old, &a.next}) {
+    for (const Nodes* right : {&b.old, &b.next}) {
+      if (left->empty() || right->empty()) continue;
+      if (MajoritiesMeet(*left, *right)) return true;
+    }
+  }
+  return false;
+}
+
+void ConfigOracle::SetLeads(NodeId node, bool leads) {
+  leaders_[node].leads = leads;
+  if (!leads) leaders_[node].seen.term = Term();
+}
+
+void ConfigOracle::CheckLeader(NodeId node, const replication::Status& status,
+                               Leader* leader) {
+  Voters& seen = leader->seen;
+  if (seen.term == status.term && seen.version == status.voters_version) return;
+  Voters now{status.term, status.voters_version, status.voters,
+             status.voters_next};
+  // Changes of the voters are log entries, and a leader removes no entries in
+  // its term. So `now` is the next configuration after `seen`.
+  if (seen.term == now.term && !Meet(seen, now)) {
+    log_->Add(node, "quorum",
+              absl::StrCat(
+                  "leads term ", now.term.value(),
+                  " with voters whose majorities need not overlap with those "
+                  "before"));
+  }
+  seen = std::move(now);
+}
+
+}  // namespace wringer::sim

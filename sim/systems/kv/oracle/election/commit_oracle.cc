@@ -1,0 +1,194 @@
+#include "sim/systems/kv/oracle/election/commit_oracle.h"
+
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "sim/systems/kv/oracle/position_text.h"
+
+namespace wringer::sim {
+namespace {
+
+// CheckRivals tries all subsets of the voters, so it is limited to small
+// groups.
+constexpr std::size_t kRivalsAmong = 10;
+
+// Returns a predicate that tells whether bit i of `set` is set.
+auto In(std::uint64_t set) {
+  return [set](std::size_t i) { return ((set >> i) & 1) != 0; };
+}
+
+bool SameVoters(const replication::Status& a, const replication::Status& b) {
+  return a.voters == b.voters && a.voters_next == b.voters_next;
+}
+
+// A position covered by a snapshot counts as held.
+bool Holds(const replication::LogView& log, const LogPosition& position) {
+  return position.index <= log.base().index || log.Holds(position);
+}
+
+}  // namespace
+
+void CommitOracle::AfterEvent(NodeId node, const replication::Status* status) {
+  if (!holds_) return;
+  if (status != nullptr && status->commit > committed_.index) {
+    const replication::LogView& log = *probe_->ElectionOf(node).log;
+    const Term term = log.TermAt(status->commit);
+    if (term >= first_term_) {
+      committed_ = {term, status->commit};
+      committed_by_ = node;
+      changed_ = true;
+    }
+  } else if (status != nullptr && WasLost(node, *status)) {
+    committed_ = {status->term, status->commit};
+    committed_by_ = node;
+  }
+  if (changed_ && committed_ != LogPosition()) Check();
+  changed_ = false;
+}
+
+// If a damaged disk lost entries and its node could not notice (a "silent
+// loss"), a leader may have been elected without the last committed entry. Once
+// this leader has committed an entry of its own term, the old entry is lost
+// forever.
+bool CommitOracle::WasLost(NodeId node,
+                           const replication::Status& status) const {
+  if (status.term <= committed_.term || status.commit >= committed_.index) {
+    return false;
+  }
+  if (!LostSilently()) return false;
+  const replication::LogView& log = *probe_->ElectionOf(node).log;
+  return log.TermAt(status.commit) == status.term;
+}
+
+// True if a node may have silently lost the last committed entry. A leader of a
+// later term may then lack that entry, and may have replaced it on other nodes.
+bool CommitOracle::LostSilently() const {
+  return absl::c_any_of(
+      nodes_, [this](NodeId one) { return losses_->Of(one) >= committed_; });
+}
+
+void CommitOracle::Check() {
+  ++checked_;
+  log_->Checked(Rule::kCommit);
+  log_->Checked(Rule::kQuorum);
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    electors_[i] = {probe_->StatusOf(nodes_[i]), probe_->ElectionOf(nodes_[i])};
+  }
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    const Elector& candidate = electors_[i];
+    if (candidate.status == nullptr || !candidate.election.may_lead) continue;
+    const replication::LogView& log = *candidate.election.log;
+    if (Holds(log, committed_)) continue;
+    if (log.last().term > committed_.term && LostSilently()) continue;
+    const NodeId node = nodes_[i];
+    const auto votes = [&](std::size_t voter) {
+      return VotesFor(voter, i) && !Lost(voter) &&
+             log.last() >= losses_->Of(nodes_[voter]);
+    };
+    if (!Majority(*candidate.status, votes)) continue;
+    log_->Add(
+        node, "commit",
+        absl::StrCat("could be elected by ", Names(votes),
+                     " with a log that ends at ", PositionText(log.last()),
+                     " and lacks ", PositionText(committed_), ", which ",
+                     NodeName(committed_by_), " committed"),
+        committed_.index);
+  }
+  CheckRivals();
+}
+
+void CommitOracle::CheckRivals() {
+  if (nodes_.size() > kRivalsAmong || AgreeOnVoters()) return;
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    for (std::size_t j = i + 1; j < nodes_.size(); ++j) {
+      const std::optional<Votes> votes = BothWin(i, j);
+      if (!votes) continue;
+      log_->Add(nodes_[i], "quorum",
+                absl::StrCat("could be elected by ", Names(In(votes->one)),
+                             " and ", NodeName(nodes_[j]), " by ",
+                             Names(In(votes->other)), ", both in one term"));
+    }
+  }
+}
+
+// If all nodes know the same voters, any two majorities overlap.
+bool CommitOracle::AgreeOnVoters() const {
+  const replication::Status* first = nullptr;
+  for (const Elector& elector : electors_) {
+    const replication::Status* const status = elector.status;
+    if (status == nullptr) continue;
+    if (first == nullptr) first = status;
+    if (!SameVoters(*first, *status)) return false;
+  }
+  return true;
+}
+
+std::optional<CommitOracle::Votes> CommitOracle::BothWin(
+    std::size_t one, std::size_t other) const {
+  const replication::Status* const a = electors_[one].status;
+  const replication::Status* const b = electors_[other].status;
+  if (a == nullptr || b == nullptr) return {};
+  if (SameVoters(*a, *b)) return {};
+  if (!electors_[one].election.may_lead) return {};
+  if (!electors_[other].election.may_lead) return {};
+  const std::uint64_t for_one = VotersFor(one) & ~(std::uint64_t{1} << other);
+  const std::uint64_t for_other = VotersFor(other) & ~(std::uint64_t{1} << one);
+  const std::uint64_t either = for_one & for_other;
+  // Try every split of the voters that would vote for either candidate.
+  std::uint64_t part = either;
+  while (true) {
+    const Votes votes{.one = (for_one & ~either) | part,
+                      .other = (for_other & ~either) | (either & ~part)};
+    if (Majority(*a, In(votes.one)) && Majority(*b, In(votes.other))) {
+      return votes;
+    }
+    if (part == 0) return {};
+    part = (part - 1) & either;
+  }
+}
+
+bool CommitOracle::VotesFor(std::size_t voter, std::size_t candidate) const {
+  const auto& floor = electors_[voter].election.votes_from;
+  return floor.has_value() &&
+         *floor <= electors_[candidate].election.log->last();
+}
+
+bool CommitOracle::Lost(std::size_t voter) const {
+  return losses_->Of(nodes_[voter]) >= committed_ &&
+         !Holds(*electors_[voter].election.log, committed_);
+}
+
+std::uint64_t CommitOracle::VotersFor(std::size_t candidate) const {
+  WR_CHECK(nodes_.size() <= kRivalsAmong);
+  std::uint64_t votes = 0;
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    votes |= std::uint64_t{VotesFor(i, candidate)} << i;
+  }
+  return votes;
+}
+
+bool CommitOracle::Majority(const replication::Status& status,
+                            VotesOf votes) const {
+  for (const auto* set : {&status.voters, &status.voters_next}) {
+    std::size_t won = 0;
+    for (std::size_t i = 0; i < nodes_.size(); ++i) {
+      const bool counts = absl::c_linear_search(*set, nodes_[i]);
+      won += counts && votes(i);
+    }
+    if (!set->empty() && won < set->size() / 2 + 1) return false;
+  }
+  return true;
+}
+
+std::string CommitOracle::Names(VotesOf votes) const {
+  std::string names;
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    if (!votes(i)) continue;
+    absl::StrAppend(&names, names.empty() ? "" : ", ", NodeName(nodes_[i]));
+  }
+  return names;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,106 @@
+// Committed entries survive every election that the rules allow (Leader
+// Completeness, Ongaro and Ousterhout 2014, section 5.4.3).
+//
+// The oracle checks this before such an election happens. Whenever an entry
+// commits, a replica restarts or a leader is elected, it examines each possible
+// candidate that lacks a committed entry: would a majority of its voters, with
+// their current logs, vote for it? This finds entries that commit too early,
+// logs that were truncated too far, and configurations that do not overlap.
+//
+// It also looks at pairs of possible candidates that know different voters:
+// could both win the same term, although each voter votes once? If so, a
+// membership change began before the previous one was committed (Ongaro's
+// correction of single-server changes, raft-dev, 10 July 2015).
+//
+// Replicas that are down count neither as candidates nor as voters, because
+// their state after the restart is not known. A vote does not count if it is
+// given only because a damaged disk has silently lost entries
+// (silent_losses.h).
+#ifndef WR_SIM_SYSTEMS_KV_ORACLE_ELECTION_COMMIT_ORACLE_H_
+#define WR_SIM_SYSTEMS_KV_ORACLE_ELECTION_COMMIT_ORACLE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "sim/systems/kv/oracle/election/silent_losses.h"
+#include "sim/systems/kv/oracle/oracle.h"
+
+namespace wringer::sim {
+
+class CommitOracle final : public Oracle {
+ public:
+  // `nodes`: the voting group. `losses` must get each event before this oracle.
+  CommitOracle(std::vector<NodeId> nodes, const ReplicaProbe* probe,
+               const SilentLosses* losses, FindingLog* log)
+      : nodes_(std::move(nodes)),
+        electors_(nodes_.size()),
+        probe_(probe),
+        losses_(losses),
+        log_(log) {}
+
+  void OnServing(const replica::ReplicaView&) override { changed_ = true; }
+  void OnRole(const replica::RoleChanged&) override { changed_ = true; }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
+  // The group has lost the committed entries for good. A later restore may
+  // bring them back to a replica, but no candidate needs them any more.
+  void OnEntriesLost(Term term) override {
+    committed_ = {};
+    first_term_ = term;
+  }
+  void AfterEvent(NodeId node, const replication::Status* status);
+
+ private:
+  void TurnOff(Waiver why) {
+    holds_ = false;
+    log_->TurnOff({Rule::kCommit, Rule::kQuorum}, why);
+  }
+
+  struct Elector {
+    const replication::Status* status = nullptr;  // null: down, or booting
+    replication::ElectionView election;
+  };
+
+  bool WasLost(NodeId node, const replication::Status& status) const;
+  bool LostSilently() const;
+  void Check();
+  void CheckRivals();
+  bool AgreeOnVoters() const;
+  // Bit masks of the nodes that vote for each of two candidates. BothWin
+  // returns nullopt if no split of the votes elects both.
+  struct Votes {
+    std::uint64_t one = 0;
+    std::uint64_t other = 0;
+  };
+  std::optional<Votes> BothWin(std::size_t one, std::size_t other) const;
+  using VotesOf = absl::FunctionRef<bool(std::size_t voter)>;
+  // `voter` and `candidate` are indexes into nodes_ and electors_.
+  bool VotesFor(std::size_t voter, std::size_t candidate) const;
+  // Whether the voter's damaged disk silently lost the committed entry, and the
+  // voter has not received it again.
+  bool Lost(std::size_t voter) const;
+  // Bit i is set if nodes_[i] would vote for nodes_[candidate].
+  std::uint64_t VotersFor(std::size_t candidate) const;
+  // Whether `votes` contain a majority of each voter set in `status`.
+  bool Majority(const replication::Status& status, VotesOf votes) const;
+  std::string Names(VotesOf votes) const;
+
+  bool holds_ = true;
+  const std::vector<NodeId> nodes_;  // ascending
+  // Parallel to nodes_; valid while Check runs.
+  std::vector<Elector> electors_;
+  const ReplicaProbe* const probe_;
+  const SilentLosses* const losses_;
+  FindingLog* const log_;
+  LogPosition committed_;  // the greatest commit position of any replica
+  NodeId committed_by_;
+  Term first_term_;       // commits of entries of earlier terms are ignored
+  bool changed_ = false;  // a role or replica changed in the current event
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_ORACLE_ELECTION_COMMIT_ORACLE_H_

@@ -1,0 +1,99 @@
+#include "sim/systems/kv/oracle/election/vote_oracle.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim {
+namespace {
+
+// Votes are counted soon after they are given, so old ones can be dropped.
+constexpr std::size_t kVotesKept = 16;
+
+}  // namespace
+
+void VoteOracle::OnRole(const replica::RoleChanged& role) {
+  if (role.role == replication::Role::kLeader) elected_ = role.node;
+}
+
+void VoteOracle::Check(NodeId node, const replication::Status* status) {
+  if (status == nullptr) {
+    elected_.reset();
+    return;
+  }
+  Voter& voter = voters_[node];
+  if (voter.term != status->term || voter.candidate != status->voted_for) {
+    Note(node, *status);
+  }
+  if (voter.writing) NoteDurable(probe_->DurableMetaOf(node), &voter);
+  if (elected_ == node) CheckElected(node, *status);
+  elected_.reset();
+}
+
+void VoteOracle::Note(NodeId node, const replication::Status& status) {
+  Voter& voter = voters_[node];
+  voter.term = status.term;
+  voter.candidate = status.voted_for;
+  if (status.voted_for == kNoNode) return;
+  for (const Vote& vote : voter.votes) {
+    if (vote.term != status.term || !vote.binding) continue;
+    // This is not a new vote: the node has read it from disk at a boot.
+    if (vote.candidate == status.voted_for) return;
+    log_->Add(node, "election",
+              absl::StrCat("voted for ", NodeName(status.voted_for),
+                           " in term ", status.term.value(), ", and for ",
+                           NodeName(vote.candidate), " before"));
+  }
+  if (voter.votes.size() == kVotesKept) voter.votes.erase(voter.votes.begin());
+  voter.votes.push_back(
+      {status.term, status.voted_for, probe_->ElectionOf(node).hard_state});
+  voter.writing = true;
+}
+
+void VoteOracle::NoteDurable(MetaVersion durable, Voter* voter) {
+  voter->writing = false;
+  for (Vote& vote : voter->votes) {
+    vote.durable |= durable >= vote.version;
+    voter->writing |= !vote.durable;
+  }
+}
+
+void VoteOracle::CheckElected(NodeId leader,
+                              const replication::Status& status) {
+  ++checked_;
+  log_->Checked(Rule::kElection);
+  for (const auto* set : {&status.voters, &status.voters_next}) {
+    if (set->empty()) continue;
+    const auto votes = absl::c_count_if(
+        *set, [&](NodeId node) { return VotedFor(node, status.term, leader); });
+    const std::size_t majority = set->size() / 2 + 1;
+    if (static_cast<std::size_t>(votes) >= majority) continue;
+    log_->Add(
+        leader, "election",
+        absl::StrCat("leads term ", status.term.value(), " with ", votes,
+                     " of ", set->size(), " votes that are kept on disk"));
+  }
+}
+
+bool VoteOracle::VotedFor(NodeId voter, Term term, NodeId candidate) {
+  const std::vector<Vote>& votes = voters_[voter].votes;
+  return absl::c_any_of(votes, [&](const Vote& vote) {
+    return vote.durable && vote.term == term && vote.candidate == candidate;
+  });
+}
+
+void VoteOracle::Release(NodeId node) {
+  for (Vote& vote : voters_[node].votes) vote.binding = false;
+}
+
+// Forgets the votes that were not durable, because a node must not send a vote
+// before it is durable.
+void VoteOracle::OnDeath(const DeathNotice& death) {
+  Voter& voter = voters_[death.node];
+  std::erase_if(voter.votes, [](const Vote& vote) { return !vote.durable; });
+  voter.term = Term();
+  voter.candidate = kNoNode;
+  voter.writing = false;
+  if (death.disk_wiped) Release(death.node);
+}
+
+}  // namespace wringer::sim

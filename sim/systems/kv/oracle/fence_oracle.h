@@ -1,0 +1,43 @@
+// Rules for epochs that the config service grants: only the primary that was
+// granted an epoch acknowledges writes in it, and a replica that has adopted
+// an epoch accepts nothing from an older one.
+//
+//   fence  the epoch in which a replica acts never decreases while it is up
+//   fence  all replies to writes of one epoch come from one replica
+//   grant  the leader of an epoch is the primary that the config service named
+//
+// The last two rules are not checked in designs where a replica may take an
+// epoch without a grant.
+#ifndef WR_SIM_SYSTEMS_KV_ORACLE_FENCE_ORACLE_H_
+#define WR_SIM_SYSTEMS_KV_ORACLE_FENCE_ORACLE_H_
+
+#include <map>
+#include <utility>
+
+#include "sim/systems/kv/oracle/oracle.h"
+
+namespace wringer::sim {
+
+class FenceOracle final : public Oracle {
+ public:
+  FenceOracle(const OracleGuarantees& promises, FindingLog* log)
+      : promises_(promises), log_(log) {}
+
+  void OnPromise(const replica::PromisingMessageSent& promise) override;
+  void OnRole(const replica::RoleChanged& role) override;
+  // Reset at every boot. Incarnation numbers cannot identify a boot, because
+  // they start again after a wipe.
+  void OnBoot(NodeId node, Incarnation) override { acting_.erase(node); }
+  void OnView(const replica::ViewInstalled& installed) override;
+
+ private:
+  const OracleGuarantees promises_;
+  FindingLog* const log_;
+  std::map<Term, NodeId> acknowledged_by_;
+  std::map<NodeId, Term> acting_;  // latest epoch since the last boot
+  std::map<Term, NodeId> granted_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_ORACLE_FENCE_ORACLE_H_

@@ -1,0 +1,60 @@
+#include "sim/systems/kv/oracle/leader_oracle.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim {
+
+void LeaderOracle::OnRole(const replica::RoleChanged& role) {
+  Replica& replica = replicas_[role.node];
+  replica.leads = role.role == replication::Role::kLeader;
+  if (!replica.leads) return;
+  if (promises_.one_leader) {
+    log_->Checked(Rule::kOneLeader);
+    const auto [it, first] = leaders_.emplace(role.term, role.node);
+    if (!first && it->second != role.node) {
+      log_->Add(role.node, "one-leader",
+                absl::StrCat("leads in term ", role.term.value(), ", in which ",
+                             NodeName(it->second), " led before"));
+    }
+  }
+  if (role.term < replica.greatest) {
+    log_->Add(
+        role.node, "fence",
+        absl::StrCat("leads in term ", role.term.value(),
+                     " after it had led in term ", replica.greatest.value()));
+  }
+  replica.term = role.term;
+  replica.meta = role.meta;
+  // Without `one_leader` a replica picks its own term. Then OnPromise updates
+  // `greatest`, when the replica first makes a promise as leader.
+  if (promises_.one_leader) {
+    replica.greatest = std::max(replica.greatest, role.term);
+  }
+}
+
+void LeaderOracle::OnPromise(const replica::PromisingMessageSent& sent) {
+  Replica& replica = replicas_[sent.node];
+  if (!replica.leads) return;
+  // A promise that the node made earlier, as a backup, may become durable and
+  // be sent only now. Such a promise does not count as an act of the leader.
+  const replication::Promise& promise = *sent.promise;
+  const bool as_leader = promise.meta >= replica.meta ||
+                         promise.log.term == replica.term ||
+                         promise.written.term == replica.term;
+  if (!as_leader) return;
+  replica.greatest = std::max(replica.greatest, replica.term);
+  replica.promised = std::max(replica.promised, replica.term);
+}
+
+void LeaderOracle::OnDeath(const DeathNotice& death) {
+  Replica& replica = replicas_[death.node];
+  replica.leads = false;
+  if (!promises_.stores_term_first) replica.greatest = replica.promised;
+  if (death.disk_wiped || (death.power_lost && !promises_.synced)) {
+    OnDiskDamaged(death.node);
+  }
+}
+
+}  // namespace wringer::sim

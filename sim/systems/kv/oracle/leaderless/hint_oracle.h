@@ -1,0 +1,89 @@
+// Checks that acknowledged writes of a leaderless group have enough durable
+// copies, and that durable copies are not lost. The owners of a key are the
+// nodes that must store it; the owner of a hint is the node it is kept for.
+// The rules, each with the name under which a violation is reported:
+//
+//   hint   when a write is acknowledged, as many owners as its level requires
+//          hold its version or a newer one. Hints count as copies if the level
+//          or the design allows that
+//   hint   a reply claims the level `any` (hints count as copies) only if the
+//          client asked for it, or if the design counts hints
+//   hint   a hint is dropped only when its owner has the version, or when the
+//          hint is too old
+//   store  a boot finds every version that was durable before, or a newer one,
+//          unless the disk was damaged or restored from a backup and the node
+//          reports the loss
+//
+// An owner that once held a version counts as a copy even if it has lost its
+// disk since, because the design did not cause that loss. Clocks that run fast
+// let hints expire early, so the oracle accepts a hint as too old after half of
+// its time to live.
+#ifndef WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_HINT_ORACLE_H_
+#define WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_HINT_ORACLE_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/systems/kv/oracle/by_node.h"
+#include "sim/systems/kv/oracle/leaderless/store_mirror.h"
+#include "sim/systems/kv/oracle/oracle.h"
+
+namespace wringer::sim {
+
+class HintOracle final : public Oracle {
+ public:
+  // `mirror` must get every event before this oracle does. `mirror`, `world`
+  // and `log` must outlive the oracle.
+  HintOracle(const CopyGuarantees& promises, StoreMirror* mirror,
+             const World* world, FindingLog* log)
+      : promises_(promises), mirror_(mirror), world_(world), log_(log) {}
+
+  void OnStoreChanged(const replica::StoreChanged& change) override;
+  void OnWriteAnswered(const replica::WriteAnswered& answer) override;
+  void OnDeath(const DeathNotice& death) override;
+  // A node with a damaged disk may lose data only if it reports the loss. But a
+  // node that does not sync may mistake the damage for a torn write, so it may
+  // lose data without a report.
+  void OnDiskDamaged(NodeId node) override {
+    lives_[node].damaged |= !promises_.synced;
+    lives_[node].may_forget = true;
+  }
+  void OnSilentLoss(NodeId node) override { lives_[node].damaged = true; }
+  void OnServing(const replica::ReplicaView& view) override;
+
+ private:
+  using Place = std::pair<NodeId, std::string>;  // node, key
+  struct Life {
+    StoreMirror::Items before;  // the store's contents at the last death
+    bool died = false;
+    bool damaged = false;     // the store may have lost data
+    bool may_forget = false;  // may lose data if it reports the loss
+  };
+  struct Hint {
+    replication::Version version;
+    Nanos since = 0;
+  };
+
+  void OnHint(const replica::StoreChanged& change);
+  bool EverHeld(NodeId node, Slice key,
+                const replication::Version& version) const;
+  // The number of copies that `answer` must have, by its write level.
+  std::size_t Need(const replica::WriteAnswered& answer) const;
+
+  const CopyGuarantees promises_;
+  StoreMirror* const mirror_;
+  const World* const world_;
+  FindingLog* const log_;
+  // The newest version that a node ever held durably.
+  std::map<Place, replication::Version> ever_;
+  // The hints that each node keeps, by owner and key.
+  std::map<std::pair<NodeId, Place>, Hint> hints_;
+  ByNode<Life> lives_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_HINT_ORACLE_H_

@@ -1,0 +1,135 @@
+// Checks reads of leaderless groups against the copies that the owners of a key
+// really held. The two rules below hold for any quorum sizes, even with wrong
+// clocks and other faults.
+//
+//   overlap  if n - r + 1 of the n owners held a version throughout a read, the
+//            read returns that version or a newer one, because it asks r
+//            owners and so reaches at least one of them
+//   store    a store never replaces a version by an older one, and removes only
+//            tombstones that have expired
+//
+// So a stale answer is accepted only if the copies were really missing.
+// HintOracle checks that enough copies existed when a write was acknowledged.
+// Together, the two oracles ensure that an acknowledged write is lost only if
+// its owners lose their disks.
+//
+// The copies of a node that is down still count. The oracle forgets them at a
+// wipe. If the design does not sync, it also forgets them at a power loss or
+// when the disk is damaged. If the design syncs, a node with a damaged or
+// restored disk reports its remaining data at the next boot; HintOracle checks
+// whether it may serve with that data.
+#ifndef WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_OVERLAP_ORACLE_H_
+#define WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_OVERLAP_ORACLE_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "engine/base/slice.h"
+#include "sim/systems/kv/oracle/leaderless/store_mirror.h"
+#include "sim/systems/kv/oracle/oracle.h"
+
+namespace wringer::sim {
+
+class OverlapOracle final : public Oracle {
+ public:
+  // The result that a client got. `called` and `answered` are the numbers of
+  // the simulator's events in which the operation was called and answered.
+  struct Answer {
+    OpId op;
+    Slice key;
+    std::uint64_t called = 0;
+    std::uint64_t answered = 0;
+    Nanos at = 0;
+    NodeId by{};  // the node that answered
+    OpId seen{};  // reads: the write whose version was returned; 0: none
+  };
+
+  // `mirror` gives the owners of a key. A node keeps a tombstone for
+  // `keeps_tombstones` after the deletion, by its own clock; 0: forever.
+  // Pointers must outlive the oracle.
+  OverlapOracle(const CopyGuarantees& promises, Nanos keeps_tombstones,
+                StoreMirror* mirror, const World* world, FindingLog* log)
+      : promises_(promises),
+        keeps_tombstones_(keeps_tombstones),
+        mirror_(mirror),
+        world_(world),
+        log_(log) {}
+
+  void OnStoreChanged(const replica::StoreChanged& change) override;
+  void OnWriteAnswered(const replica::WriteAnswered& answer) override;
+  void OnDeath(const DeathNotice& death) override {
+    const bool lost =
+        death.disk_wiped || (death.MayLackUnsynced() && !promises_.synced);
+    if (lost) Forget(death.node);
+  }
+  void OnDiskDamaged(NodeId node) override {
+    if (!promises_.synced) Forget(node);
+    damaged_.insert(node);
+  }
+  void OnBoot(NodeId node, Incarnation) override {
+    if (damaged_.erase(node) > 0) Forget(node);
+  }
+  void OnSilentLoss(NodeId node) override { Forget(node); }
+  void OnClockStep(NodeId node) override { NoteClock(node); }
+
+  // Call these after the load, once for each answer. JudgeRead reports a read
+  // that breaks the rule "overlap". It returns true if this check would have
+  // caught a read that misses an acknowledged write.
+  bool JudgeRead(const Answer& read);
+  // True if the write is newer than all writes that were acknowledged before it
+  // was called, and some owner holds its version or a newer one. The second
+  // condition is skipped if a tombstone of the key was ever removed.
+  bool JudgeWrite(const Answer& write) const;
+
+ private:
+  using Version = replication::Version;
+  struct Since {
+    std::uint64_t event = 0;
+    Version version;
+  };
+  struct Copy {
+    NodeId owner;
+    Version version;
+    bool tombstone = false;
+  };
+  struct Copies {
+    std::vector<Copy> held;
+    std::vector<Since> met;           // oldest version a read may return
+    std::vector<Since> acknowledged;  // newest acknowledged version
+    // The events in which a tombstone was garbage collected.
+    std::vector<std::uint64_t> removals;
+  };
+
+  Copies& Of(Slice key);
+  // Returns the latest time that the wall clock of the node has ever shown.
+  Nanos NoteClock(NodeId node);
+  void CheckAge(const replica::StoreChanged& removal, const Copy& tombstone);
+  void Forget(NodeId node);
+  void Note(Copies* copies) const;
+  Version VersionOf(OpId op) const;
+  // Returns the version that was current at the end of event `at`.
+  static Version At(const std::vector<Since>& values, std::uint64_t at);
+  // Returns the oldest version that was current between the events `from` and
+  // `to`.
+  static Version Least(const std::vector<Since>& values, std::uint64_t from,
+                       std::uint64_t to);
+
+  const CopyGuarantees promises_;
+  const Nanos keeps_tombstones_;
+  StoreMirror* const mirror_;
+  const World* const world_;
+  FindingLog* const log_;
+  StringMap<Copies> keys_;
+  std::set<NodeId> damaged_;        // nodes damaged since their last boot
+  std::map<NodeId, Nanos> latest_;  // see NoteClock
+  // The greatest version that each write got. Never iterated.
+  absl::flat_hash_map<OpId, Version> versions_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_OVERLAP_ORACLE_H_

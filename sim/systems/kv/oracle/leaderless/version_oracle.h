@@ -1,0 +1,45 @@
+// Checks the hybrid clock of last-writer-wins versions (Kulkarni et al.,
+// Logical Physical Clocks, OPODIS 2014). A coordinator must give every write a
+// version that is greater than all versions that it has assigned or stored
+// before, even if its wall clock goes back.
+//
+// Otherwise an acknowledged write loses to an earlier one. A check of the
+// history cannot find this, because for concurrent writes the design lets the
+// clock decide which one wins.
+#ifndef WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_VERSION_ORACLE_H_
+#define WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_VERSION_ORACLE_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/systems/kv/oracle/by_node.h"
+#include "sim/systems/kv/oracle/oracle.h"
+
+namespace wringer::sim {
+
+class VersionOracle final : public Oracle {
+ public:
+  VersionOracle(const OracleGuarantees& promises, FindingLog* log)
+      : promises_(promises), log_(log) {}
+
+  void OnStoreChanged(const replica::StoreChanged& change) override;
+  void OnDeath(const DeathNotice& death) override;
+  void OnDiskDamaged(NodeId node) override { clocks_[node] = Clock(); }
+  void AfterEvent(NodeId node, const replication::Status* status);
+
+ private:
+  struct Clock {
+    // Greatest version that the node stored or assigned before this event.
+    std::uint64_t known = 0;
+    std::uint64_t heard = 0;     // like `known`, including the current event
+    std::uint64_t numbered = 0;  // last version assigned since the boot
+  };
+
+  const OracleGuarantees promises_;
+  FindingLog* const log_;
+  ByNode<Clock> clocks_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_VERSION_ORACLE_H_

@@ -1,0 +1,63 @@
+#include "sim/systems/kv/oracle/lease_oracle.h"
+
+#include <cstdlib>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "sim/world/core/rounded_time.h"
+
+namespace wringer::sim {
+
+void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
+  const replication::ClusterView& view = *installed.view;
+  if (view.epoch <= newest_) return;
+  newest_ = view.epoch;
+  if (view.primary == kNoNode) return;
+  for (const NodeId holder : holders_) {
+    const bool may = shared_ ? absl::c_binary_search(view.in_sync, holder)
+                             : holder == view.primary;
+    const Nanos left = may ? 0 : probe_->LeaseLeft(holder);
+    if (left <= 0) continue;
+    log_->Add(installed.node, "lease",
+              absl::StrCat(shared_ ? "changed the chain of " : "appointed ",
+                           NodeName(view.primary), " while ", NodeName(holder),
+                           " has a lease for another ", RoundedTime(left)));
+  }
+}
+
+void LeaseOracle::OnClockDrift(std::int64_t ppm) {
+  if (std::abs(ppm) <= drift_bound_) return;
+  clocks_hold_ = false;
+  log_->TurnOff({Rule::kLease}, Waiver::kBeyondDesign);
+  holders_.clear();
+}
+
+void LeaseOracle::AfterEvent(const EventRecord& event) {
+  if (!clocks_hold_ || !IsReplica(event.node)) return;
+  if (probe_->LeaseLeft(event.node) <= 0) {
+    holders_.erase(event.node);
+    return;
+  }
+  ++checked_;
+  log_->Checked(Rule::kLease);
+  holders_.insert(event.node);
+  if (holders_.size() < 2 || shared_) return;
+  for (auto it = holders_.begin(); it != holders_.end();) {
+    const NodeId other = *it;
+    if (other == event.node) {
+      ++it;
+      continue;
+    }
+    const Nanos left = probe_->LeaseLeft(other);
+    if (left <= 0) {
+      it = holders_.erase(it);
+      continue;
+    }
+    log_->Add(event.node, "lease",
+              absl::StrCat("holds a lease while ", NodeName(other),
+                           " has one for another ", RoundedTime(left)));
+    ++it;
+  }
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,66 @@
+#include "sim/systems/kv/oracle/log/claim_oracle.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim {
+
+using wire::WriteLevelKind;
+
+std::size_t ClaimOracle::Claimed(const wire::WriteLevel& level,
+                                 Term term) const {
+  if (level.kind == WriteLevelKind::kCopies) return level.copies;
+  if (level.kind != WriteLevelKind::kAll) return 0;
+  // The primary may have counted the copies in any epoch since it appended the
+  // entry. So use the smallest in-sync set of these epochs.
+  std::size_t all = levels_.all;
+  for (auto it = in_sync_.lower_bound(term); it != in_sync_.end(); ++it) {
+    all = std::min(all, it->second);
+  }
+  return all;
+}
+
+// A config service that has lost data may use the number of an epoch again. So
+// keep the smallest in-sync set that the epoch ever had.
+void ClaimOracle::OnView(const replica::ViewInstalled& installed) {
+  const std::size_t size = installed.view->in_sync.size();
+  const Term epoch(installed.view->epoch.value());
+  std::size_t& least = in_sync_.try_emplace(epoch, size).first->second;
+  least = std::min(least, size);
+}
+
+void ClaimOracle::OnAppended(const replica::EntriesAppended& appended) {
+  HeldLogs::OnAppended(appended);
+  for (const replication::LogEntry& entry : *appended.entries) {
+    if (entry.kind == replication::EntryKind::kConfig) levels_.all = 0;
+  }
+}
+
+void ClaimOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
+  const Term term = answer.position.term;
+  const std::size_t claimed =
+      std::max(Claimed(answer.given, term),
+               levels_.as_asked ? Claimed(answer.asked, term) : 0);
+  if (claimed == 0) return;
+  ++checked_;
+  log_->Checked(Rule::kClaim);
+  if (Copies(answer.position) >= claimed) return;
+  doubtful_.push_back({answer.node, answer.position, claimed});
+}
+
+void ClaimOracle::CheckDoubtful() {
+  LookAround();
+  for (const Claim& claim : doubtful_) {
+    const std::size_t copies = Copies(claim.entry);
+    if (copies >= claim.copies) continue;
+    log_->Add(claim.node, "claim",
+              absl::StrCat("acknowledged log entry ", claim.entry.index.value(),
+                           " as held by ", claim.copies, " replicas, and ",
+                           copies, " ever held it durably"),
+              claim.entry.index);
+  }
+  doubtful_.clear();
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,63 @@
+// Checks, for designs with a replicated log, that a reply to a write claims no
+// more durable copies than exist.
+//
+//   claim  if the level of an acknowledged write means n copies, then at least
+//          n replicas have held the log durably up to that write
+//
+// A replica counts if it ever held the entry (held_logs.h). A level that names
+// a number of copies is checked against that number. The level `quorum` is left
+// to majority_oracle.h. With primary-backup, `all` means the in-sync set. With
+// Raft, `all` means all voters, and is checked only until the members of the
+// group change (for example, after a replica has lost its disk).
+#ifndef WR_SIM_SYSTEMS_KV_ORACLE_LOG_CLAIM_ORACLE_H_
+#define WR_SIM_SYSTEMS_KV_ORACLE_LOG_CLAIM_ORACLE_H_
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "sim/systems/kv/oracle/log/held_logs.h"
+#include "sim/systems/kv/oracle/oracle.h"
+
+namespace wringer::sim {
+
+class ClaimOracle final : public HeldLogs, public WorldObserver {
+ public:
+  struct Levels {
+    // The number of copies that `all` means at first; 0: do not check it.
+    std::size_t all = 0;
+    // True: also check the level that the client asked for, because this
+    // design must not answer with a lower one.
+    bool as_asked = false;
+  };
+  ClaimOracle(std::vector<NodeId> replicas, Levels levels,
+              const ReplicaProbe* probe, FindingLog* log)
+      : HeldLogs(std::move(replicas), probe), levels_(levels), log_(log) {}
+
+  void OnAppended(const replica::EntriesAppended& appended) override;
+  void OnView(const replica::ViewInstalled& installed) override;
+  void OnWriteAnswered(const replica::WriteAnswered& answer) override;
+  void AfterEvent(const EventRecord&) override {
+    if (!doubtful_.empty()) CheckDoubtful();
+  }
+
+ private:
+  struct Claim {
+    NodeId node;
+    LogPosition entry;
+    std::size_t copies = 0;
+  };
+
+  void CheckDoubtful();
+  std::size_t Claimed(const wire::WriteLevel& level, Term term) const;
+
+  Levels levels_;
+  std::map<Term, std::size_t> in_sync_;  // size of the set, by epoch
+  FindingLog* const log_;
+  // Claims of the current event for which too few copies are known so far.
+  std::vector<Claim> doubtful_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_ORACLE_LOG_CLAIM_ORACLE_H_

@@ -1,0 +1,206 @@
+#include "sim/systems/kv/oracle/log/lineage_oracle.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/container/flat_hash_set.h"
+#include "engine/txn/batch.h"
+#include "engine/wire/messages.h"
+
+namespace wringer::sim {
+
+LineageOracle::Place LineageOracle::Ancestor(Place place,
+                                             std::uint64_t index) const {
+  while (place != kUnknown && IndexOf(place) > index) {
+    place = entries_[place].parent;
+  }
+  return place != kUnknown && IndexOf(place) == index ? place : kUnknown;
+}
+
+LineageOracle::Place LineageOracle::OnlyOneAt(std::uint64_t index) const {
+  const Place first = FirstAt(index);
+  const bool one = first != 0 && entries_[first].next_here == 0;
+  return one ? first : kUnknown;
+}
+
+void LineageOracle::OnApplied(const replica::EntryApplied& applied) {
+  if (applied.node == witness_) return;
+  const std::uint64_t index = applied.position.index.value();
+  const auto term = static_cast<std::uint32_t>(applied.position.term.value());
+  std::optional<Place>& standing = last_executed_[applied.node];
+  // A replica that restarted executes again the entries that its disk had not
+  // stored yet.
+  Place parent = Ancestor(standing.value_or(0), index - 1);
+  if (parent == kUnknown) parent = OnlyOneAt(index - 1);
+  for (Place here = FirstAt(index); here != 0;
+       here = entries_[here].next_here) {
+    const Entry& entry = entries_[here];
+    if (entry.parent == parent && entry.term == term &&
+        entry.state_digest == applied.state_digest) {
+      standing = here;
+      return;
+    }
+  }
+  if (index >= at_index_.size()) at_index_.resize(index + 1);
+  entries_.push_back({.parent = parent,
+                      .next_here = at_index_[index],
+                      .index = static_cast<std::uint32_t>(index),
+                      .term = term,
+                      .state_digest = applied.state_digest,
+                      .first_op = ops_.size()});
+  standing = static_cast<Place>(entries_.size() - 1);
+  AddOps(*standing, applied);
+  at_index_[index] = *standing;
+}
+
+void LineageOracle::AddOps(Place place, const replica::EntryApplied& applied) {
+  wire::CommandView command;
+  if (applied.kind != replication::EntryKind::kCommand) return;
+  if (!wire::DecodeCommand(applied.payload, &command).ok()) return;
+  txn::Batch batch;
+  const bool is_batch = command.kind == wire::OpKind::kBatch &&
+                        txn::DecodeBatch(command.value, &batch).ok();
+  if (!is_batch) ops_.emplace_back(place, command.op);
+  for (const txn::Op& op : batch.ops) ops_.emplace_back(place, op.op);
+}
+
+void LineageOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
+  if (installed.node == witness_) return;
+  Stand(installed.node, installed.position, installed.state_digest);
+}
+
+// A replica may have died after it stored a snapshot and before it reported the
+// installation. So check at each boot which entry its state belongs to.
+void LineageOracle::OnServing(const replica::ReplicaView& view) {
+  const std::optional<Place> standing = last_executed_[view.id];
+  if (!standing.has_value()) return;
+  const Place known = Ancestor(*standing, view.applied.index.value());
+  if (known != kUnknown && IsAt(known, view.applied, view.state_digest)) return;
+  Stand(view.id, view.applied, view.state_digest);
+}
+
+void LineageOracle::Stand(NodeId node, LogPosition at,
+                          std::uint64_t state_digest) {
+  std::optional<Place>& standing = last_executed_[node];
+  standing = at.index.value() == 0 ? 0 : kUnknown;
+  for (Place here = FirstAt(at.index.value()); here != 0;
+       here = entries_[here].next_here) {
+    if (IsAt(here, at, state_digest)) standing = here;
+  }
+}
+
+bool LineageOracle::IsAt(Place place, LogPosition at,
+                         std::uint64_t state_digest) const {
+  const Entry& entry = entries_[place];
+  return entry.term == at.term.value() && entry.state_digest == state_digest;
+}
+
+void LineageOracle::OnDeath(const DeathNotice& death) {
+  if (death.disk_wiped) last_executed_[death.node] = 0;
+}
+
+void LineageOracle::OnWriteAnswered(const replica::WriteAnswered& answer) {
+  const std::uint64_t index = answer.position.index.value();
+  if (index == 0) return;
+  const Place place = Ancestor(LastExecutedOf(answer.node), index);
+  if (place == kUnknown) return;
+  auto op = ops_.begin() + std::ptrdiff_t(entries_[place].first_op);
+  if (op == ops_.end() || op->first != place) {
+    answered_.emplace_back(answer.version.op, place);
+  }
+  for (; op != ops_.end() && op->first == place; ++op) {
+    answered_.emplace_back(op->second, place);
+  }
+}
+
+LineageOracle::Line LineageOracle::LineOf(const Survivors& survivors) const {
+  Line line{.kept = std::vector<bool>(entries_.size())};
+  for (const auto& [node, applied] : survivors) {
+    if (applied.value() == 0) continue;
+    Place place = Ancestor(LastExecutedOf(node), applied.value());
+    if (place != kUnknown && IndexOf(place) > IndexOf(line.last)) {
+      line.last = place;
+    }
+    std::uint64_t least = applied.value() + 1;
+    while (place != kUnknown && place != 0) {
+      line.kept[place] = true;
+      least = IndexOf(place);
+      place = entries_[place].parent;
+    }
+    if (place == kUnknown) line.known_from = std::max(line.known_from, least);
+  }
+  return line;
+}
+
+absl::flat_hash_map<OpId, bool> LineageOracle::Kept(
+    const Survivors& survivors) const {
+  const Line line = LineOf(survivors);
+  absl::flat_hash_map<OpId, bool> result;
+  result.reserve(answered_.size());
+  for (const auto& [write, place] : answered_) {
+    if (IndexOf(place) < line.known_from) continue;
+    bool& is_kept = result[write];
+    is_kept = is_kept || line.kept[place];
+  }
+  return result;
+}
+
+// One pass is enough, because an entry comes after its parent in entries_.
+std::vector<LineageOracle::Place> LineageOracle::ForksOf(
+    const Line& line) const {
+  std::vector<Place> forks(entries_.size());
+  for (Place place = 1; place < entries_.size(); ++place) {
+    const Place parent = entries_[place].parent;
+    forks[place] = line.kept[place]     ? place
+                   : parent == kUnknown ? kUnknown
+                                        : forks[parent];
+  }
+  return forks;
+}
+
+std::vector<Term> LineageOracle::TermsOf(const Line& line) const {
+  std::set<Term> terms;
+  for (Place place = 1; place < entries_.size(); ++place) {
+    if (line.kept[place]) terms.emplace(entries_[place].term);
+  }
+  return {terms.begin(), terms.end()};
+}
+
+std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
+    const Survivors& survivors) const {
+  const Line line = LineOf(survivors);
+  if (line.known_from > 0) return std::nullopt;
+  Forks result{.dropped = {}, .kept = TermsOf(line)};
+  const auto kept = [&line](const auto& op) { return line.kept[op.first]; };
+  if (std::ranges::all_of(ops_, kept)) return result;
+  std::vector<Place> by_index(IndexOf(line.last) + std::size_t{2});
+  for (Place at = line.last; at != 0; at = entries_[at].parent) {
+    by_index[IndexOf(at)] = at;
+  }
+  absl::flat_hash_set<OpId> done;
+  absl::flat_hash_map<OpId, std::uint32_t> effects;  // index of the first one
+  for (const auto& [place, op] : ops_) {
+    if (!line.kept[place]) continue;
+    done.insert(op);
+    if (ChangedData(place)) effects.try_emplace(op, IndexOf(place));
+  }
+  const std::vector<Place> forks = ForksOf(line);
+  for (const auto& [place, op] : ops_) {
+    if (line.kept[place]) continue;
+    const Entry& entry = entries_[place];
+    const std::size_t next =
+        forks[place] == kUnknown ? 0 : IndexOf(forks[place]) + std::size_t{1};
+    const Place other = next < by_index.size() ? by_index[next] : 0;
+    const auto effect = effects.find(op);
+    result.dropped.push_back(
+        {.op = op,
+         .entry = {Term(entry.term), LogIndex(entry.index)},
+         .instead = Term(entries_[other].term),
+         .repeated = done.contains(op) && !ChangedData(place),
+         .takes_effect = effect != effects.end() && effect->second >= next});
+  }
+  return result;
+}
+
+}  // namespace wringer::sim

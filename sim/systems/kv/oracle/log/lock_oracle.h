@@ -1,0 +1,57 @@
+// Checks that a group keeps the locks of a transaction from its vote to its
+// decision (strict two-phase locking; Bernstein, Hadzilacos and Goodman 1987,
+// section 3.2).
+//
+//   locks  while a transaction is prepared, no put and no other prepared
+//          transaction writes a key that it has read or written
+//
+// The oracle finds a missing lock at the first conflict. The checker of
+// histories finds it only if the conflict also closes a dependency cycle.
+#ifndef WR_SIM_SYSTEMS_KV_ORACLE_LOG_LOCK_ORACLE_H_
+#define WR_SIM_SYSTEMS_KV_ORACLE_LOG_LOCK_ORACLE_H_
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "engine/txn/step.h"
+#include "sim/systems/kv/oracle/oracle.h"
+
+namespace wringer::sim {
+
+// One instance checks the replicas of one group. It looks at each entry once,
+// when the first replica executes it.
+class LockOracle final : public Oracle {
+ public:
+  LockOracle(const OracleGuarantees& promises, FindingLog* log)
+      : final_(promises.applied_is_final), log_(log) {}
+
+  void OnApplied(const replica::EntryApplied& applied) override;
+  void OnDeath(const DeathNotice& death) override {
+    final_ &= !death.disk_wiped;  // it may have been the only copy
+  }
+  void OnSilentLoss(NodeId) override { TurnOff(Waiver::kSilentLoss); }
+  void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
+
+ private:
+  void TurnOff(Waiver why) {
+    final_ = false;
+    log_->TurnOff({Rule::kLocks}, why);
+  }
+
+  void OnPrepared(const replica::EntryApplied& applied, const txn::Step& step);
+  void CheckWrite(const replica::EntryApplied& applied, Slice key);
+
+  // False if executed entries may be replaced, or if the oracle has missed one.
+  // It then checks nothing.
+  bool final_;
+  FindingLog* const log_;
+  LogIndex executed_;  // the greatest index that any replica has executed
+  std::map<OpId, std::vector<std::string>> locked_;  // by prepared transaction
+  std::set<OpId> voted_;  // a repeated vote takes no locks
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_ORACLE_LOG_LOCK_ORACLE_H_

@@ -1,0 +1,42 @@
+#include "sim/systems/kv/oracle/log/once_oracle.h"
+
+#include "absl/strings/str_cat.h"
+#include "engine/wire/messages.h"
+#include "sim/systems/kv/oracle/position_text.h"
+
+namespace wringer::sim {
+
+void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
+  if (applied.kind != replication::EntryKind::kCommand) return;
+  const LineageOracle::Place place = lineage_->LastExecutedOf(applied.node);
+  if (place == LineageOracle::kUnknown || !lineage_->ChangedData(place)) return;
+  if (place >= known_.size()) known_.resize(place + 1);
+  if (known_[place]) return;
+  wire::CommandView command;
+  if (!wire::DecodeCommand(applied.payload, &command).ok()) return;
+  if (command.kind == wire::OpKind::kExpire ||
+      command.kind == wire::OpKind::kPurge) {
+    return;  // no client requested it
+  }
+  log_->Checked(Rule::kOnce);
+  std::vector<Effect>& effects = effects_[command.client];
+  // Search from the end, because request numbers mostly ascend.
+  auto same = effects.end();
+  while (same != effects.begin() && std::prev(same)->seq >= command.seq) --same;
+  if (same == effects.end() || same->seq != command.seq) ++requests_;
+  for (; same != effects.end() && same->seq == command.seq; ++same) {
+    const LineageOracle::Place earlier = same->place;
+    if (!lineage_->Follows(place, earlier)) continue;
+    log_->Add(
+        applied.node, "once",
+        absl::StrCat("executed request ", command.seq.value(),
+                     " of a client session at ", PositionText(applied.position),
+                     ", although it had changed the data at entry ",
+                     lineage_->IndexOf(earlier), " before"),
+        applied.position.index);
+  }
+  effects.insert(same, {command.seq, place});
+  known_[place] = true;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,41 @@
+#include "sim/systems/kv/oracle/oracle.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+
+namespace wringer::sim {
+namespace {
+
+// Findings of the same rule whose texts begin with the same kAlike characters
+// count as one kind. Only a few of each kind are kept, so that a frequent kind
+// leaves room for the others.
+constexpr std::ptrdiff_t kKeptAlike = 8;
+constexpr std::size_t kAlike = 21;
+
+bool Alike(const Finding& a, const Finding& b) {
+  const Slice left = Slice(a.text).substr(0, kAlike);
+  const Slice right = Slice(b.text).substr(0, kAlike);
+  return a.rule == b.rule && left == right;
+}
+
+}  // namespace
+
+void FindingLog::AddAt(Nanos at, NodeId node, Slice rule, std::string text,
+                       LogIndex entry) {
+  ++total_;
+  // The first finding of a rule is always kept, because the verdict needs it.
+  const auto same_rule = [rule](const Finding& f) { return f.rule == rule; };
+  if (findings_.size() >= kKept && absl::c_any_of(findings_, same_rule)) return;
+  Finding finding{.at = at,
+                  .event = world_->events_run(),
+                  .node = node,
+                  .rule = std::string(rule),
+                  .text = std::move(text),
+                  .entry = entry};
+  const auto alike = absl::c_count_if(
+      findings_, [&](const Finding& f) { return Alike(f, finding); });
+  if (alike < kKeptAlike) findings_.push_back(std::move(finding));
+}
+
+}  // namespace wringer::sim

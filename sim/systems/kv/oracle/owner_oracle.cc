@@ -1,0 +1,144 @@
+#include "sim/systems/kv/oracle/owner_oracle.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim {
+namespace {
+
+using shard::Holding;
+using shard::KeyRange;
+
+// Returns the intersection of the ranges; nullopt if they do not overlap.
+std::optional<KeyRange> Common(const KeyRange& a, const KeyRange& b) {
+  KeyRange both{std::max(a.begin, b.begin), a.end};
+  if (both.end.empty() || (!b.end.empty() && b.end < both.end)) {
+    both.end = b.end;
+  }
+  if (!both.end.empty() && both.begin >= both.end) return std::nullopt;
+  return both;
+}
+
+}  // namespace
+
+OwnerOracle::OwnerOracle(const shard::Table& table, FindingLog* log)
+    : log_(log), table_(table) {
+  std::map<GroupId, std::vector<KeyRange>> born;
+  for (const shard::Row& row : table.rows()) {
+    born[row.group].push_back(row.keys);
+  }
+  for (const auto& [group, ranges] : born) {
+    groups_[group].owned = shard::Ownership(ranges);
+    groups_[group].history.emplace(LogIndex(), groups_[group].owned);
+  }
+}
+
+void OwnerOracle::OnOwnership(const replica::OwnershipChanged& change) {
+  Group& group = groups_[change.group];
+  if (!holds_ || change.position.index <= group.at) return;
+  group.at = change.position.index;
+  group.owned = *change.owned;
+  ++checked_;
+  log_->Checked(Rule::kOneOwner);
+  const shard::Change::Kind kind = change.change->kind;
+  if (kind == shard::Change::Kind::kFreeze) {
+    frozen_[change.change->epoch] = change.held;
+  } else if (kind == shard::Change::Kind::kGrant) {
+    CheckContents(change);
+  } else {
+    return;  // ownership does not change
+  }
+  group.history.emplace(group.at, group.owned);
+  CheckAgainst(change.node, change.group, group);
+}
+
+void OwnerOracle::CheckContents(const replica::OwnershipChanged& change) {
+  const auto frozen = frozen_.find(change.change->epoch);
+  if (frozen == frozen_.end()) return;
+  log_->Checked(Rule::kShardMove);
+  if (frozen->second == change.held) return;
+  const std::uint64_t count = frozen->second.count;
+  log_->Add(change.node, "shard-move",
+            absl::StrCat(
+                "group ", change.group.value(), " took over ",
+                shard::RangeText(change.change->keys, table_.placement()),
+                " with ", change.held.count, " records, but the old owner had ",
+                count == change.held.count ? "others" : absl::StrCat(count)),
+            change.position.index);
+}
+
+void OwnerOracle::OnServed(const KeysServed& served) {
+  if (!holds_ || served.group < kFirstDataGroup) return;
+  // A group that starts without a shard has no entry before its first grant.
+  log_->Checked(Rule::kServed);
+  const auto& history = groups_[served.group].history;
+  const auto after = history.upper_bound(served.at);
+  if (after != history.begin() &&
+      std::prev(after)->second.Owns(served.keys, served.routed)) {
+    return;
+  }
+  log_->Add(
+      served.node, "served",
+      absl::StrCat("group ", served.group.value(), " answered for ",
+                   served.keys.end == served.keys.begin + '\0'
+                       ? std::string(shard::UserKey(table_.placement(),
+                                                    served.keys.begin))
+                       : shard::RangeText(served.keys, table_.placement()),
+                   ", which it did not own for a client with epoch ",
+                   served.routed.value()),
+      served.at);
+}
+
+void OwnerOracle::CheckAgainst(NodeId node, GroupId id, const Group& changed) {
+  for (const auto& [other_id, other] : groups_) {
+    if (other_id == id) continue;
+    for (const auto& [first, mine] : changed.owned.intervals()) {
+      if (mine.holding != Holding::kOwned) continue;
+      for (const auto& [begin, theirs] : other.owned.intervals()) {
+        if (theirs.holding != Holding::kOwned) continue;
+        const auto both = Common({first, mine.end}, {begin, theirs.end});
+        if (!both) continue;
+        log_->Add(node, "one-owner",
+                  absl::StrCat("groups ", id.value(), " and ", other_id.value(),
+                               " both own ",
+                               shard::RangeText(*both, table_.placement())),
+                  changed.at);
+      }
+    }
+  }
+}
+
+// Checks only new rows. An old row may be out of date: during a move, the table
+// still names the old owner, which has already frozen the range.
+void OwnerOracle::OnTable(const shard::Table& table) {
+  for (const shard::Row& row : table.rows()) {
+    const shard::Row& before = table_.Find(row.keys.begin);
+    const bool is_new = before.group != row.group || before.since != row.since;
+    if (is_new) CheckRow(row);
+  }
+  table_ = table;
+}
+
+void OwnerOracle::OnRest() {
+  for (const shard::Row& row : table_.rows()) CheckRow(row);
+}
+
+void OwnerOracle::CheckRow(const shard::Row& row) {
+  if (!holds_) return;
+  const auto group = groups_.find(row.group);
+  if (group != groups_.end() && group->second.owned.Owns(row.keys, row.since)) {
+    return;
+  }
+  log_->Add(
+      kNoNode, "one-owner",
+      absl::StrCat("the directory gives ",
+                   shard::RangeText(row.keys, table_.placement()), " to group ",
+                   row.group.value(), ", which does not own it"));
+}
+
+}  // namespace wringer::sim

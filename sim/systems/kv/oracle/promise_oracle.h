@@ -1,0 +1,148 @@
+// Checks that data which a node has promised (by a vote, an acknowledgement or
+// a reply) is durable when the promise is sent, and survives every later crash.
+//
+// There are four checks:
+//   1. At the end of the event in which a promise was sent, the log store of
+//      the node must report the promised entries as durable.
+//   2. Recovery, run on a copy of the node's durable disk image, must also
+//      find these entries. This check does not rely on the engine's reports.
+//      It is slow, so it runs only for a few promises of each node: number 1,
+//      8, 64 ..., the first after a power loss, and some after the disk began
+//      to fail. It skips entries that an installed snapshot covers, because
+//      the log on disk may still be the old one.
+//   3. After a log was truncated at either end, such a recovery must still find
+//      every entry that the log store reports as durable (rule `recovery`).
+//      Of the truncations at the start, only number 1, 2, 4 ... are checked.
+//   4. After the next boot, recovery must have found all promised data.
+//
+// Checks 2 and 3 are skipped if the design does not sync, or if the node's disk
+// is damaged.
+//
+// A promise about log entries ends if a new leader makes the node remove them.
+// The leader may truncate the log, or replace it by a snapshot, which may end
+// earlier or in an older term. A snapshot counts even if the node stored it and
+// died before it could report that.
+//
+// A wiped disk cancels all promises. A damaged disk cancels them if the node:
+// - reports a loss or refuses to serve, or
+// - cannot detect the loss, because no later record proves that the entries
+//   existed (LogStore::proven).
+// A damaged entry may stay in the log if recovery has reported it and the
+// storage engine already contains its effects.
+//
+// Other checks seldom find such bugs: a replica that forgets an acknowledgement
+// is usually repaired before the replicas visibly differ
+// (tigerbeetle/tigerbeetle#843).
+#ifndef WR_SIM_SYSTEMS_KV_ORACLE_PROMISE_ORACLE_H_
+#define WR_SIM_SYSTEMS_KV_ORACLE_PROMISE_ORACLE_H_
+
+#include <utility>
+#include <vector>
+
+#include "sim/systems/kv/oracle/by_node.h"
+#include "sim/systems/kv/oracle/oracle.h"
+
+namespace wringer::sim {
+
+class PromiseOracle final : public Oracle, public WorldObserver {
+ public:
+  PromiseOracle(const OracleGuarantees& promises, const ReplicaProbe* probe,
+                FindingLog* log)
+      : promises_(promises), probe_(probe), log_(log) {}
+
+  void OnAppended(const replica::EntriesAppended& appended) override;
+  void OnPromise(const replica::PromisingMessageSent& promise) override;
+  void OnInstalling(const replica::SnapshotInstalling& installing) override;
+  void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
+  void OnServing(const replica::ReplicaView& view) override;
+  void OnRole(const replica::RoleChanged& change) override;
+  void OnHalted(const replica::ReplicaHalted& halted) override;
+  void OnDeath(const DeathNotice& death) override;
+  void OnDiskDamaged(NodeId node) override;
+  void OnSilentLoss(NodeId) override { silent_loss_ = true; }
+  void OnStateLost(NodeId node, const absl::Status& damage) override;
+  void OnDiskError(NodeId node, bool) override {
+    ledgers_[node].suspect = kSuspected;
+  }
+  void AfterEvent(const EventRecord& event) override {
+    if (!fresh_.empty()) CheckFresh();
+    // Only a message or a snapshot can cause a node to truncate its log.
+    const bool snapshot = std::exchange(snapshot_replaces_, false);
+    if (event.kind == EventKind::kDelivery || snapshot) {
+      NoticeReplaced(event.node);
+    }
+  }
+
+  std::uint64_t shadows_checked() const { return shadows_; }
+
+ private:
+  // A "shadow" is a recovery on a copy of the disk (checks 2 and 3).
+  static constexpr std::uint64_t kFirstShadow = 1;
+  static constexpr std::uint64_t kShadowGrowth = 8;
+  static constexpr std::uint64_t kLastShadow = 4096;
+  static constexpr std::uint32_t kSuspected = 8;  // promises
+
+  // What one node has promised. This is not the ledger of faults.
+  struct Ledger {
+    LogPosition log;     // greatest log position promised
+    LogPosition proven;  // the part of `log` whose damage would be noticed
+    MetaVersion meta;    // greatest hard state promised
+    // Greatest position promised as written to the page cache.
+    LogPosition written;
+    Term term;  // the node's term, as last reported
+    // Position of the snapshot that is replacing the log, and the node's term
+    // when the installation began. {}: none.
+    LogPosition installing;
+    Term installing_term;
+    std::uint64_t promises = 0;  // so far
+    std::uint64_t next_shadow = kFirstShadow;
+    std::uint32_t suspect = 0;  // promises that still get check 2
+    bool fresh = false;         // made a promise in the current event
+    bool damaged = false;       // a fault may have destroyed promised data
+    bool ever_damaged = false;
+    // The disk was damaged during the current boot, maybe after recovery had
+    // read the damaged data.
+    bool damaged_in_boot = false;
+    bool power_lost = false;
+    LogIndex end;             // index of the last appended entry
+    LogIndex base;            // the log's base index, as last seen
+    std::uint32_t drops = 0;  // truncations at the start of the log
+    // Damaged entries that the node's own recovery has reported, and whose
+    // effects its state holds. Ascending.
+    std::vector<LogIndex> known_damage;
+    // Damaged entries because of which the node halted. A later boot may read
+    // them from the page cache, although they are still damaged on the disk.
+    std::vector<LogIndex> damage_at_halt;
+    // Set when the log was truncated: run check 3 once the log is durable up to
+    // this index. 0: no check is pending.
+    LogIndex check_at;
+  };
+
+  void CheckFresh();
+  void NoticeReplaced(NodeId node);
+  static void ReleaseReplaced(const replica::ReplicaView& view, Ledger* ledger);
+  // Cancels the promises about entries that a snapshot replaced just before the
+  // node died. Call it after the restart.
+  static void ReleaseInstalled(const replica::ReplicaView& view,
+                               Ledger* ledger);
+  void CheckInstant(NodeId node, const Ledger& ledger,
+                    const replica::ReplicaView& view);
+  void CheckShadow(const replica::ReplicaView& view, Ledger* ledger);
+  static void NoticeDrop(const replica::ReplicaView& view, Ledger* ledger);
+  void CheckCut(const replica::ReplicaView& view, Ledger* ledger);
+
+  const OracleGuarantees promises_;
+  const ReplicaProbe* const probe_;
+  FindingLog* const log_;
+
+  ByNode<Ledger> ledgers_;
+  std::vector<NodeId> fresh_;  // nodes that promised in this event
+  // In the current event, the installation of a snapshot began or ended.
+  bool snapshot_replaces_ = false;
+  bool silent_loss_ = false;  // on any replica, at any time so far
+  std::uint64_t shadows_ = 0;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_ORACLE_PROMISE_ORACLE_H_

@@ -1,0 +1,97 @@
+#include "sim/systems/kv/oracle/state_oracle.h"
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "sim/systems/kv/oracle/position_text.h"
+
+namespace wringer::sim {
+StateOracle::Slot& StateOracle::At(LogIndex index) {
+  WR_CHECK(index.value() > 0);
+  const auto i = std::size_t{index.value() - 1};
+  if (i >= slots_.size()) slots_.resize(i + 1);
+  return slots_[i];
+}
+
+void StateOracle::OnApplied(const replica::EntryApplied& applied) {
+  ++checked_;
+  CheckCursor(applied);
+  if (applied.node == promises_.witness) return;
+  Slot& slot = At(applied.position.index);
+  const bool known = slot.term != Term();
+  const bool same = known && slot.term == applied.position.term &&
+                    slot.payload_hash == applied.payload_hash;
+  if (known) log_->Checked(Rule::kLog);
+  if (same) log_->Checked(Rule::kState);
+  if (known && !same &&
+      (final_ ||
+       (slot.term == applied.position.term && !reused_.contains(slot.term)))) {
+    log_->Add(
+        applied.node, "log",
+        absl::StrCat("applied ", PositionText(applied.position), ", but ",
+                     slot.node == applied.node ? "it" : NodeName(slot.node),
+                     " had applied another entry at this index, of term ",
+                     slot.term.value(), " (State Machine Safety)"),
+        applied.position.index);
+  }
+  if (same && slot.state_digest != applied.state_digest && reused_.empty()) {
+    log_->Add(applied.node, "state",
+              absl::StrCat("holds other data after ",
+                           PositionText(applied.position), " than ",
+                           NodeName(slot.node), " held after the same entry"),
+              applied.position.index);
+  }
+  if (!same) {
+    slot = {.term = applied.position.term,
+            .payload_hash = applied.payload_hash,
+            .state_digest = applied.state_digest,
+            .node = applied.node};
+  }
+}
+
+void StateOracle::CheckCursor(const replica::EntryApplied& applied) {
+  const auto cursor = std::exchange(cursors_[applied.node], applied.position);
+  if (!cursor.has_value()) return;
+  log_->Checked(Rule::kFence);
+  const LogPosition before = *cursor;
+  if (applied.position.index != before.index.next()) {
+    log_->Add(applied.node, "fence",
+              absl::StrCat("applied ", PositionText(applied.position),
+                           " directly after ", PositionText(before),
+                           applied.position.index > before.index
+                               ? ", and skipped the entries between them"
+                               : ", and so went back in its log"),
+              applied.position.index);
+  } else if (applied.position.term < before.term) {
+    log_->Add(applied.node, "fence",
+              absl::StrCat("applied ", PositionText(applied.position),
+                           " after ", PositionText(before)),
+              applied.position.index);
+  }
+}
+
+void StateOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
+  const auto cursor =
+      std::exchange(cursors_[installed.node], installed.position);
+  if (promises_.state_advances && cursor && installed.position < *cursor) {
+    log_->Add(installed.node, "state",
+              absl::StrCat("installed a snapshot as of ",
+                           PositionText(installed.position),
+                           ", although it had already applied ",
+                           PositionText(*cursor)),
+              installed.position.index);
+  }
+  if (installed.position.index == LogIndex()) return;
+  if (installed.node == promises_.witness) return;
+  const Slot& slot = At(installed.position.index);
+  if (slot.term == installed.position.term &&
+      slot.state_digest != installed.state_digest && reused_.empty()) {
+    log_->Add(installed.node, "state",
+              absl::StrCat("installed a snapshot as of ",
+                           PositionText(installed.position),
+                           " that holds other data than ", NodeName(slot.node),
+                           " did"),
+              installed.position.index);
+  }
+}
+
+}  // namespace wringer::sim

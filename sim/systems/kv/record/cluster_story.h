@@ -1,0 +1,85 @@
+// The StoryRecorder of our database. It follows the log entry of the question
+// itself, and leaves keys, transactions, shard moves, elections and the storage
+// engine to the other stories of this folder. The context is made of restarts,
+// snapshots, shard moves and coverage probes.
+#ifndef WR_SIM_SYSTEMS_KV_RECORD_CLUSTER_STORY_H_
+#define WR_SIM_SYSTEMS_KV_RECORD_CLUSTER_STORY_H_
+
+#include <array>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/base/run_context.h"
+#include "sim/scenario/scenario.h"
+#include "sim/systems/kv/oracle/cluster_observer.h"
+#include "sim/systems/kv/record/engine_story.h"
+#include "sim/systems/kv/record/key_story.h"
+#include "sim/systems/kv/record/move_story.h"
+#include "sim/systems/kv/record/raft_story.h"
+#include "sim/systems/kv/record/step_list.h"
+#include "sim/systems/kv/record/txn_story.h"
+
+namespace wringer::sim {
+
+class ClusterStory final : public StoryRecorder, public ClusterObserver {
+ public:
+  ClusterStory(const Scenario& scenario, StoryQuestion question);
+
+  NodeAccount Account(const reports::History& history) const override;
+
+  void Attach(const World* world, const NodeAccess&) override {
+    world_ = world;
+  }
+  void AttachReplicas(LookAt look) override { look_ = std::move(look); }
+  void OnSent(const MessageSent& message) override {
+    if (uses_raft_) raft_.OnSent(now(), message);
+  }
+  void OnArrived(std::uint64_t id) override { raft_.OnArrived(now(), id); }
+  Oracle* AttachGroup(const FirstGroup& group) override;
+  void AfterEvent(const EventRecord& event) override;
+  void OnNodeStopped(const DeathNotice& death) override;
+  void OnServed(const KeysServed& served) override { txns_.OnServed(served); }
+
+ private:
+  class GroupReports;
+  // The last time that something rare happened, and how often it did.
+  struct Rare {
+    NodeStep last;
+    std::uint64_t count = 0;
+  };
+
+  Nanos now() const { return world_->now() - question_.load_began; }
+  void NoteSync(NodeId node);
+  // Notes an event of the context. `kind` is equal for events that repeat.
+  void Note(NodeId node, std::string kind, std::string text);
+
+  const StoryQuestion question_;
+  const shard::Placement placement_;
+  const NodeId witness_;  // kNoNode if there is none
+  const bool uses_raft_;
+  LookAt look_;
+  const World* world_ = nullptr;  // valid only during the run
+  std::vector<std::unique_ptr<Oracle>> groups_;
+  StepList entry_;
+  KeyStory key_;
+  TxnStory txns_;
+  MoveStory moves_;
+  RaftStory raft_;
+  EngineStory engine_;
+  // The nodes that have the entry of the question, and have not yet counted it
+  // as durable, or not yet acknowledged it.
+  std::map<NodeId, LogPosition> unsynced_;
+  std::map<NodeId, LogPosition> unacknowledged_;
+  std::array<std::uint64_t, kMaxMarks> marks_{};  // counts at the last event
+  // By kind, and by whether it happened on the node of the question.
+  std::map<std::pair<std::string, bool>, Rare> context_;
+  std::set<NodeId> stops_;  // nodes that have been down
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_RECORD_CLUSTER_STORY_H_

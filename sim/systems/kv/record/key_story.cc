@@ -1,0 +1,137 @@
+#include "sim/systems/kv/record/key_story.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/replication/dotted.h"
+#include "reports/history/describe.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::DurationText;
+using reports::VersionText;
+
+std::string ValuesOf(const replication::Versioned& held) {
+  std::vector<std::string> values;
+  if (!held.dots.empty()) {
+    for (const replication::Version& one : replication::RegistersIn(held)) {
+      values.push_back(VersionText(one.op.value()));
+    }
+  }
+  if (values.empty()) return VersionText(held.version.op.value());
+  return absl::StrJoin(values, " and ");
+}
+
+}  // namespace
+
+bool KeyStory::IsTold(Nanos now, const Copy& copy) const {
+  return now >= question_.from &&
+         (question_.writes.empty() ||
+          absl::c_linear_search(question_.writes, copy.version.op.value()));
+}
+
+void KeyStory::OnStoreChanged(Nanos now, const replica::StoreChanged& change) {
+  if (change.key != Slice(question_.key)) return;
+  const bool hint = change.space == replication::StoreSpace::kHint;
+  const std::pair place(change.node, hint ? change.owner : change.node);
+  const auto old = copies_.find(place);
+  if (change.held == nullptr) {
+    if (old == copies_.end()) return;
+    Remove(now, change, old->second);
+    copies_.erase(old);
+    return;
+  }
+  const Copy copy{change.held->version, change.held->tombstone,
+                  ValuesOf(*change.held), now};
+  // A boot reports every key again.
+  if (old != copies_.end() && old->second.values == copy.values) return;
+  const reports::Tag tag = copy.version.op.value();
+  if (tag == question_.older || tag == question_.newer) {
+    versions_[tag] = copy.version;
+  }
+  if (IsTold(now, copy)) {
+    steps_.Add(
+        now, change.node,
+        absl::StrCat(hint ? "keeps " : "stores ",
+                     copy.tombstone ? "the tombstone " : "", copy.values,
+                     " of ", change.key,
+                     hint ? " as a hint for " + NodeName(change.owner) : ""),
+        old == copies_.end()
+            ? ""
+            : absl::StrCat("It had ", old->second.values, "."));
+  }
+  copies_[place] = copy;
+}
+
+void KeyStory::Remove(Nanos now, const replica::StoreChanged& change,
+                      const Copy& copy) {
+  if (!IsTold(now, copy)) return;
+  const std::string age = DurationText(now - copy.since);
+  if (change.space == replication::StoreSpace::kHint) {
+    return steps_.Add(now, change.node,
+                      absl::StrCat("removes the hint of ", change.key, " for ",
+                                   NodeName(change.owner)),
+                      absl::StrCat("It kept it for ", age, " (hint_ttl = ",
+                                   DurationText(options_.hint_ttl), ")."));
+  }
+  if (!copy.tombstone) {
+    return steps_.Add(
+        now, change.node,
+        absl::StrCat("removes ", copy.values, " of ", change.key));
+  }
+  const std::string kept =
+      absl::StrCat(age, " (gc_grace = ", DurationText(options_.gc_grace), ")");
+  steps_.Add(
+      now, change.node,
+      absl::StrCat("purges the tombstone ", copy.values, " of ", change.key),
+      absl::StrCat("It kept it for ", kept, "."));
+  if (copy.version.op.value() != question_.newer) return;
+  for (const auto& [place, other] : copies_) {
+    if (other.version.op.value() != question_.older || other.tombstone)
+      continue;
+    purge_text_ = absl::StrCat(
+        NodeName(change.node), " purged the tombstone of ", change.key,
+        " after ", kept, ", while ", NodeName(place.first), " still held ",
+        other.values, ". So the deleted value came back.");
+  }
+}
+
+void KeyStory::OnWriteAnswered(const replica::WriteAnswered& answer) {
+  if (answer.version.op.value() != question_.newer) return;
+  versions_[question_.newer] = answer.version;
+}
+
+void KeyStory::OnWiped(NodeId node) {
+  std::erase_if(copies_,
+                [node](const auto& copy) { return copy.first.first == node; });
+}
+
+std::string KeyStory::ClockText() const {
+  const auto older = versions_.find(question_.older);
+  const auto newer = versions_.find(question_.newer);
+  if (options_.versions != replication::VersionScheme::kLww ||
+      older == versions_.end() || newer == versions_.end() ||
+      newer->second.time >= older->second.time) {
+    return "";
+  }
+  return absl::StrCat(
+      VersionText(newer->first), " was written after ",
+      VersionText(older->first), ", but its timestamp, from the clock of ",
+      NodeName(newer->second.node), ", is ",
+      DurationText(Nanos(older->second.time - newer->second.time)),
+      " earlier than that from the clock of ", NodeName(older->second.node),
+      ". So last-writer-wins kept ", VersionText(older->first), ".");
+}
+
+void KeyStory::AddTo(NodeAccount* account) const {
+  constexpr std::size_t kShown = 8;
+  for (const NodeStep& step : steps_.Last(kShown)) {
+    account->steps.push_back(step);
+  }
+  const std::string clocks = ClockText();
+  if (account->why.empty())
+    account->why = clocks.empty() ? purge_text_ : clocks;
+}
+
+}  // namespace wringer::sim

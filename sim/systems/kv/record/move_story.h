@@ -1,0 +1,58 @@
+// The story of a shard that arrives incomplete: a key that was written in the
+// old group, and whose new version the new group never received.
+#ifndef WR_SIM_SYSTEMS_KV_RECORD_MOVE_STORY_H_
+#define WR_SIM_SYSTEMS_KV_RECORD_MOVE_STORY_H_
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "engine/shard/change.h"
+#include "sim/harness/record/story_recorder.h"
+
+namespace wringer::sim {
+
+class MoveStory {
+ public:
+  // `question` must outlive this object.
+  MoveStory(const StoryQuestion* question, shard::Placement placement)
+      : question_(*question), placement_(placement) {}
+
+  // Where and when the first replica of a group has executed an entry.
+  struct Place {
+    Nanos at = 0;
+    NodeId node{};
+    GroupId group{};
+  };
+  // `key` is a routing key, and `command` reads like "put k3 = v77".
+  void OnWrite(const Place& place, Slice key, OpId tag, std::string command);
+  void OnChange(const Place& place, const shard::Change& change);
+  void AddTo(NodeAccount* account) const;
+
+ private:
+  struct Key {
+    Place written{};
+    std::string command{};
+    OpId tag{};
+    std::set<OpId> older_tags{};
+    std::optional<Place> copied{};
+    OpId copied_tag{};
+  };
+
+  static bool IsBehind(const Key& key, GroupId new_owner);
+  void Tell(const std::string& routing_key, const Key& key, GroupId new_owner);
+
+  const StoryQuestion& question_;
+  const shard::Placement placement_;
+  std::map<std::string, Key> keys_;
+  Place frozen_;  // by the last move
+  ShardEpoch frozen_epoch_;
+  Place last_;  // the last step of a move
+  shard::Change::Kind last_kind_ = shard::Change::Kind::kDrop;
+  NodeAccount account_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_RECORD_MOVE_STORY_H_

@@ -1,0 +1,48 @@
+// The messages of Raft that decide a story: the votes for the last leader
+// before the wrong step, and the message that made the blamed node commit the
+// entry.
+#ifndef WR_SIM_SYSTEMS_KV_RECORD_RAFT_STORY_H_
+#define WR_SIM_SYSTEMS_KV_RECORD_RAFT_STORY_H_
+
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "engine/base/types.h"
+#include "sim/harness/record/story_recorder.h"
+#include "sim/world/core/message_watcher.h"
+
+namespace wringer::sim {
+
+class RaftStory {
+ public:
+  // `question` must outlive this object.
+  explicit RaftStory(const StoryQuestion* question) : question_(*question) {}
+
+  // These two are only for the group of the question.
+  void OnLogEnd(NodeId node, LogPosition last) { log_ends_[node] = last; }
+  void OnLeader(Nanos now, NodeId node, Term term);
+
+  // REQUIRES: the data groups use Raft.
+  void OnSent(Nanos now, const MessageSent& message);
+  void OnArrived(Nanos now, std::uint64_t id);
+  void AddTo(NodeAccount* account) const;
+
+ private:
+  struct Election {
+    LogPosition candidate_end;
+    std::vector<NodeStep> votes;
+  };
+
+  const StoryQuestion& question_;
+  std::map<NodeId, LogPosition> log_ends_;
+  std::map<std::pair<NodeId, Term>, Election> elections_;  // by candidate
+  std::vector<NodeStep> votes_;                // of the last one that was won
+  std::map<std::uint64_t, NodeStep> commits_;  // on their way, by message
+  std::vector<NodeStep> commit_;               // the first that has arrived
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_RECORD_RAFT_STORY_H_

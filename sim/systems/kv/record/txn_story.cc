@@ -1,0 +1,235 @@
+#include "sim/systems/kv/record/txn_story.h"
+
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/txn/participant.h"
+#include "reports/history/describe.h"
+
+namespace wringer::sim {
+namespace {
+
+using StepKind = txn::Step::Kind;
+
+constexpr std::size_t kTxnsShown = 2;
+// A lock explains a wait if it is held this long, and for a third of the story.
+constexpr Nanos kLongLock = 100 * kMillisecond;
+
+// "transaction v362 of client 2".
+std::string TxnName(const reports::History& history, reports::Tag tag) {
+  for (const reports::Transaction& txn : history.transactions()) {
+    if (txn.op_id != tag) continue;
+    return absl::StrCat("transaction ", reports::VersionText(tag),
+                        " of client ", txn.client);
+  }
+  return tag == 0 ? "a read-only transaction"
+                  : "transaction " + reports::VersionText(tag);
+}
+
+// "the query of client 4".
+std::string QueryName(const reports::History& history, reports::Tag tag) {
+  for (const reports::Transaction& txn : history.transactions()) {
+    if (txn.op_id == tag)
+      return absl::StrCat("the query of client ", txn.client);
+  }
+  return absl::StrCat("scan ", tag);
+}
+
+}  // namespace
+
+void TxnStory::OnEntry(Nanos now, GroupId group, LogIndex index) {
+  applied_at_[group].resize(index.value() + 1, now);
+}
+
+void TxnStory::OnServed(const KeysServed& served) {
+  if (absl::c_linear_search(question_.writes, served.query.value())) {
+    read_[{served.query.value(), served.group}] = served.at;
+  }
+}
+
+void TxnStory::OnStep(Nanos now, GroupId group,
+                      const replica::EntryApplied& applied, OpId op,
+                      const txn::Step& step, const txn::StepResult& result) {
+  if (step.kind == StepKind::kIndex) return;
+  const bool yes = result.vote == txn::StepResult::Vote::kYes;
+  for (const OpId number : step.txns) {
+    // An attempt that has begun in time is followed to its end.
+    if (now > question_.until && !attempts_.contains(number)) continue;
+    Attempt& attempt = attempts_[number];
+    Event event{now,       applied.node, group,
+                step.kind, yes,          applied.position.index};
+    attempt.at_entry |=
+        group == question_.group && applied.position.index == question_.entry;
+    if (step.kind == StepKind::kDecide) {
+      if (!yes) continue;  // the group had nothing prepared
+      event.yes = step.commit;
+      const auto locked = attempt.locked_since.extract(group);
+      if (locked && now >= question_.from) {
+        attempt.longest_lock =
+            std::max(attempt.longest_lock, now - locked.mapped());
+      }
+    }
+    const auto is_same = [&](const Event& other) {
+      return other.group == group && other.kind == event.kind &&
+             other.yes == event.yes;
+    };
+    if (absl::c_any_of(attempt.events, is_same)) continue;  // a retry
+    for (const txn::Op& one : step.part.ops) {
+      event.keys.insert(one.key);
+      if (!txn::OnlyReads(one)) attempt.tag = one.op.value();
+    }
+    for (const txn::Expect& expect : step.part.expects) {
+      event.keys.insert(expect.key.empty() ? "all keys" : expect.key);
+      if (expect.kind != txn::Expect::Kind::kNoWriter) continue;
+      attempt.pin = true;
+      attempt.tag = op.value();
+    }
+    if (step.kind == StepKind::kPrepare && yes) {
+      attempt.locked_since[group] = now;
+    }
+    attempt.events.push_back(std::move(event));
+  }
+}
+
+bool TxnStory::Attempt::taken_over() const {
+  return std::ranges::count(events, StepKind::kVote, &Event::kind) > 0;
+}
+
+Nanos TxnStory::LockTime(const Attempt& attempt) const {
+  Nanos longest = attempt.longest_lock;
+  for (const auto& [group, since] : attempt.locked_since) {
+    longest = std::max(longest, question_.until - since);
+  }
+  return longest;
+}
+
+// Prefers the attempts that an oracle names, then the last attempt of each
+// transaction of the story. If clients waited, it is the longest lock holder.
+std::vector<OpId> TxnStory::Chosen() const {
+  std::vector<OpId> named;
+  std::map<reports::Tag, OpId> last;
+  OpId blocker;
+  Nanos longest = std::max(kLongLock, (question_.until - question_.from) / 3);
+  for (const auto& [number, attempt] : attempts_) {
+    if (attempt.at_entry ||
+        absl::StrContains(question_.evidence,
+                          absl::StrCat("transaction ", number.value()))) {
+      named.push_back(number);
+    }
+    if (attempt.tag != 0 &&
+        absl::c_linear_search(question_.writes, attempt.tag)) {
+      last[attempt.tag] = number;
+    }
+    if (question_.waiting && LockTime(attempt) > longest) {
+      longest = LockTime(attempt);
+      blocker = number;
+    }
+  }
+  if (blocker != OpId()) return {blocker};
+  if (named.empty()) {
+    for (const auto& [tag, number] : last) named.push_back(number);
+  }
+  named.resize(std::min(named.size(), kTxnsShown));
+  return named;
+}
+
+std::string TxnStory::WhyOf(const Attempt& attempt, const std::string& name) {
+  std::map<bool, GroupId> decided;
+  for (const Event& event : attempt.events) {
+    if (event.kind == StepKind::kDecide)
+      decided.emplace(event.yes, event.group);
+  }
+  if (!decided.contains(true)) return "";
+  for (const Event& event : attempt.events) {
+    if (event.kind != StepKind::kPrepare || event.yes) continue;
+    return absl::StrCat("Group ", event.group.value(), " voted no on ", name,
+                        ", but group ", decided[true].value(),
+                        " committed it.");
+  }
+  if (!decided.contains(false)) return "";
+  return absl::StrCat("Group ", decided[true].value(), " committed ", name,
+                      ", and group ", decided[false].value(), " aborted it.");
+}
+
+void TxnStory::AddVotes(const Attempt& attempt, const std::string& name,
+                        NodeAccount* account) {
+  for (const Event& event : attempt.events) {
+    const char* const vote = event.yes ? "yes" : "no";
+    std::string text;
+    std::string detail = absl::StrCat("On ", NodeName(event.node), ".");
+    if (event.kind == StepKind::kPrepare) {
+      text = absl::StrCat("votes ", vote, " on ", name);
+      absl::StrAppend(&detail, event.yes ? " It locks " : " It is about ",
+                      absl::StrJoin(event.keys, ", "), ".");
+    } else if (event.kind == StepKind::kVote) {
+      text = absl::StrCat("is asked for its vote on ", name, ": ", vote);
+    } else if (event.kind == StepKind::kDecide) {
+      text = absl::StrCat(event.yes ? "commits " : "aborts ", name);
+    } else if (attempt.taken_over()) {
+      text = absl::StrCat("deletes its record of ", name);
+    } else {
+      continue;
+    }
+    account->steps.push_back(
+        {event.at, event.node,
+         absl::StrCat("Group ", event.group.value(), " ", text, "."), detail});
+  }
+}
+
+void TxnStory::AddPin(const Attempt& pin, const std::string& name,
+                      NodeAccount* account) const {
+  for (const Event& event : pin.events) {
+    const std::string group = absl::StrCat("Group ", event.group.value());
+    const auto add = [&](Slice text) {
+      account->steps.push_back(
+          {event.at, event.node, absl::StrCat(group, text, name, "."),
+           absl::StrCat("On ", NodeName(event.node), ", at entry ",
+                        event.entry.value(), ".")});
+    };
+    if (event.kind == StepKind::kPrepare && event.yes)
+      add(" stops its writes for ");
+    if (event.kind != StepKind::kDecide) continue;
+    add(" lets its writes go on, which it had stopped for ");
+    const auto read = read_.find({pin.tag, event.group});
+    if (read == read_.end() || read->second < event.entry) continue;
+    const std::uint64_t entry = read->second.value();
+    account->steps.push_back(
+        {applied_at_.at(event.group).at(entry), kNoNode,
+         absl::StrCat(group, " reaches entry ", entry, ", the state that ",
+                      name, " reads.")});
+    absl::StrAppend(&account->why, account->why.empty() ? "" : " ", group,
+                    " let its writes go on at entry ", event.entry.value(),
+                    ", and ", name, " read it only afterwards, as of entry ",
+                    entry, ".");
+  }
+}
+
+void TxnStory::AddTo(const reports::History& history,
+                     NodeAccount* account) const {
+  for (const OpId number : Chosen()) {
+    const Attempt& attempt = attempts_.at(number);
+    const std::string name =
+        (attempt.pin ? QueryName : TxnName)(history, attempt.tag);
+    attempt.pin ? AddPin(attempt, name, account)
+                : AddVotes(attempt, name, account);
+    if (account->why.empty() && !attempt.pin)
+      account->why = WhyOf(attempt, name);
+    if (!account->why.empty() || !question_.waiting) continue;
+    account->why = absl::StrCat(
+        "The locks of ", name, " were held for ",
+        reports::DurationText(LockTime(attempt)),
+        !attempt.locked_since.empty()
+            ? (attempt.taken_over()
+                   ? ", and it was still not decided."
+                   : ", and it was still not decided: no decision of its "
+                     "client arrived, and no leader asked for the votes.")
+        : attempt.taken_over()
+            ? ", until a leader asked for the votes and ended it."
+            : ".");
+  }
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,261 @@
+#include "sim/systems/kv/run/curve_recorder.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+
+namespace wringer::sim {
+namespace {
+
+// The run calls Look every 10 ms, so each bucket gets at least one sample.
+constexpr Nanos kFirstWidth = 20 * kMillisecond;
+constexpr Nanos kLooksInBucket = 8;
+
+bool GetsTheLog(const replication::Status& leader, NodeId node) {
+  const auto has = [node](const std::vector<NodeId>& list) {
+    return absl::c_linear_search(list, node);
+  };
+  return has(leader.voters) || has(leader.voters_next) ||
+         has(leader.learners) || has(leader.demoted);
+}
+
+// The work since the node started; zero while it is down.
+NodeWork WorkOf(const SimNode& node) {
+  NodeWork work;
+  if (!node.up()) return work;
+  for (const auto& replica : node.replicas()) {
+    if (replica->status() == nullptr) continue;
+    const storage::EngineStats stats = replica->engine_stats();
+    work += {.stalled = stats.stalled,
+             .flushes = stats.checkpoints,
+             .merged = stats.merged_bytes,
+             .received = replica->Inspect().snapshot_progress,
+             .executed = replica->counters().entries_applied};
+  }
+  return work;
+}
+
+std::uint64_t LogBytesOf(const SimNode& node) {
+  std::uint64_t bytes = 0;
+  if (!node.up()) return bytes;
+  for (const auto& replica : node.replicas()) {
+    if (replica->status() == nullptr) continue;
+    const log_store::LogStore& log = replica->log();
+    bytes += log.BytesAfter(log.base().index);
+  }
+  return bytes;
+}
+
+// The work done since `before`. Counters begin at 0 again after a restart.
+NodeWork Added(const NodeWork& before, const NodeWork& now) {
+  const auto added = [](auto was, auto is) {
+    return is >= was ? is - was : is;
+  };
+  return {.stalled = added(before.stalled, now.stalled),
+          .flushes = added(before.flushes, now.flushes),
+          .merged = added(before.merged, now.merged),
+          .received = added(before.received, now.received),
+          .executed = added(before.executed, now.executed)};
+}
+
+}  // namespace
+
+CurveRecorder::CurveRecorder(const Cluster* cluster,
+                             std::optional<std::uint64_t> lag_most)
+    : cluster_(cluster),
+      lag_most_(lag_most),
+      width_(kFirstWidth),
+      next_look_(std::numeric_limits<Nanos>::max()) {
+  for (const auto& node : cluster->nodes())
+    nodes_.emplace_back().node = node.get();
+  if (cluster->stores() != nullptr) return;
+  for (const client::GroupNodes& group : cluster->all_groups()) {
+    Group& one = groups_.emplace_back();
+    one.id = group.group;
+    for (std::size_t i = 0; i < nodes_.size(); ++i) {
+      const NodeId id = nodes_[i].node->id();
+      if (absl::c_binary_search(group.nodes, id)) {
+        one.copies.emplace_back().node = i;
+      }
+    }
+  }
+}
+
+void CurveRecorder::Start(Nanos now) {
+  start_ = last_look_ = next_look_ = now;
+  for (Node& node : nodes_) {
+    node.queue_time = node.node->disk().device().queue_time().Until(now);
+    node.work = WorkOf(*node.node);
+    node.node->disk()
+        .TakePeakBytes();  // disk usage before the load does not count
+  }
+}
+
+void CurveRecorder::UpdateMembers(NodeId leader,
+                                  const replication::Status& status,
+                                  Group* group) const {
+  group->leader = leader;
+  group->voters_version = status.voters_version;
+  for (Copy& copy : group->copies) {
+    copy.member = GetsTheLog(status, nodes_[copy.node].node->id());
+  }
+}
+
+void CurveRecorder::LookAtLogs(Group* group) {
+  LogPosition newest;
+  NodeId leader;
+  const replication::Status* leads = nullptr;
+  for (Copy& copy : group->copies) {
+    const SimNode& node = *nodes_[copy.node].node;
+    const replica::Replica* const replica = node.Find(group->id);
+    const replication::Status* const status =
+        replica == nullptr ? nullptr : replica->status();
+    if (status == nullptr) continue;
+    copy.executed = replica->applied();
+    newest = std::max(newest, copy.executed);
+    if (status->role != replication::Role::kLeader) continue;
+    nodes_[copy.node].backlog +=
+        status->last.index - std::min(status->last.index, copy.executed.index);
+    if (leads != nullptr && leads->term > status->term) continue;
+    leads = status;
+    leader = node.id();
+  }
+  if (newest.index != LogIndex()) group->newest = newest;
+  if (leads != nullptr && (leader != group->leader ||
+                           leads->voters_version != group->voters_version)) {
+    UpdateMembers(leader, *leads, group);
+  }
+  for (const Copy& copy : group->copies) {
+    const LogIndex reached = copy.executed.index;
+    if (!copy.member || reached >= group->newest.index) continue;
+    nodes_[copy.node].lag += group->newest.index.value() - reached.value();
+  }
+}
+
+void CurveRecorder::LookAtStores() {
+  for (Node& node : nodes_) {
+    // While a node boots, the simulator's record of its keys (StoreMirror) is
+    // incomplete. So keep the previous lag.
+    if (node.node->up() && !node.node->serving()) continue;
+    node.lag = cluster_->stores()->KeysBehind(node.node->id());
+  }
+}
+
+void CurveRecorder::LookAtLag() {
+  if (cluster_->stores() != nullptr) {
+    LookAtStores();
+  } else {
+    for (Node& node : nodes_) node.lag = node.backlog = 0;
+    for (Group& group : groups_) LookAtLogs(&group);
+  }
+}
+
+void CurveRecorder::RecordSpells(Nanos now) {
+  if (now != last_look_) LookAtLag();  // otherwise Record has just done this
+  for (Node& node : nodes_) {
+    const bool was_behind = std::exchange(node.behind, node.lag > *lag_most_);
+    if (!node.behind) continue;
+    if (!was_behind) node.spells.push_back({.first = now - start_});
+    LagSpell& spell = node.spells.back();
+    spell.last = now - start_;
+    spell.greatest = std::max(spell.greatest, node.lag);
+  }
+}
+
+void CurveRecorder::Record(Nanos now) {
+  LookAtLag();
+  // Returns the bucket of time `at`. A bucket includes its end, not its start.
+  const auto bucket_of = [this](Nanos at) {
+    return static_cast<std::size_t>(std::max<Nanos>(0, at - start_ - 1) /
+                                    width_);
+  };
+  while (bucket_of(now) >= kBucketsMost) MergeBuckets();
+  CountWaiting(now);
+  const std::size_t bucket = bucket_of(now);
+  observed_.resize(std::max(observed_.size(), bucket + 1));
+  observed_[bucket] += now - last_look_;
+  for (Node& node : nodes_) {
+    node.points.resize(observed_.size());
+    Point& point = node.points[bucket];
+    const Nanos total = node.node->disk().device().queue_time().Until(now);
+    point.queue_time += total - node.queue_time;
+    point.lag = std::max(point.lag, node.lag);
+    point.backlog = std::max(point.backlog, node.backlog);
+    point.waiting = std::max(point.waiting, node.waiting);
+    point.disk_used =
+        std::max(point.disk_used, node.node->disk().TakePeakBytes());
+    point.log = std::max(point.log, LogBytesOf(*node.node));
+    const NodeWork work = WorkOf(*node.node);
+    point.work += Added(std::exchange(node.work, work), work);
+    node.queue_time = total;
+  }
+  last_look_ = now;
+  next_look_ = now + width_ / kLooksInBucket;
+}
+
+// Counts the messages that wait for each node. This visits all links and their
+// messages, so it is done less often if there are many nodes or messages.
+void CurveRecorder::CountWaiting(Nanos now) {
+  constexpr std::uint64_t kFew = 1000;
+  if (now < next_count_) return;
+  const SimNetwork& network = cluster_->network();
+  for (Node& node : nodes_) node.waiting = network.WaitingFor(node.node->id());
+  const std::uint64_t nodes = nodes_.size();
+  const auto pause = static_cast<Nanos>(1 + network.in_flight() / kFew +
+                                        nodes * nodes * nodes / (100 * kFew));
+  next_count_ = now + width_ * pause;
+}
+
+void CurveRecorder::MergeBuckets() {
+  width_ *= 2;
+  const std::size_t pairs = (observed_.size() + 1) / 2;
+  observed_.resize(2 * pairs);
+  for (std::size_t i = 0; i < pairs; ++i) {
+    observed_[i] = observed_[2 * i] + observed_[2 * i + 1];
+  }
+  observed_.resize(pairs);
+  for (Node& node : nodes_) {
+    std::vector<Point>& points = node.points;
+    points.resize(2 * pairs);
+    for (std::size_t i = 0; i < pairs; ++i) {
+      Point both = points[2 * i];
+      const Point& next = points[2 * i + 1];
+      both.lag = std::max(both.lag, next.lag);
+      both.backlog = std::max(both.backlog, next.backlog);
+      both.queue_time += next.queue_time;
+      both.waiting = std::max(both.waiting, next.waiting);
+      both.disk_used = std::max(both.disk_used, next.disk_used);
+      both.log = std::max(both.log, next.log);
+      both.work += next.work;
+      points[i] = both;
+    }
+    points.resize(pairs);
+  }
+}
+
+NodeCurves CurveRecorder::Curves() const {
+  NodeCurves curves;
+  curves.bucket = width_;
+  for (const Node& node : nodes_) {
+    NodeCurve& curve = curves.nodes.emplace_back();
+    curve.node = node.node->id();
+    curve.lag_spells = node.spells;
+    for (std::size_t i = 0; i < node.points.size(); ++i) {
+      const Point& point = node.points[i];
+      const Nanos time = std::max<Nanos>(1, observed_[i]);
+      curve.lag.push_back(point.lag);
+      curve.backlog.push_back(point.backlog);
+      curve.waiting.push_back(point.waiting);
+      curve.disk_used.push_back(point.disk_used);
+      curve.log.push_back(point.log);
+      curve.work.push_back(point.work);
+      curve.disk_queue.push_back(
+          static_cast<std::uint64_t>(point.queue_time * 1000 / time));
+    }
+  }
+  return curves;
+}
+
+}  // namespace wringer::sim

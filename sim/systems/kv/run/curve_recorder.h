@@ -1,0 +1,97 @@
+// Samples the nodes over time, for the charts in reports (node_curves.h).
+//
+// The run calls Look between events, so recording schedules nothing and does
+// not change the digest. Samples are combined in buckets, which are periods of
+// equal length. There are at most kBucketsMost buckets: when all are used,
+// neighbours are merged in pairs.
+#ifndef WR_SIM_SYSTEMS_KV_RUN_CURVE_RECORDER_H_
+#define WR_SIM_SYSTEMS_KV_RUN_CURVE_RECORDER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "engine/base/types.h"
+#include "sim/harness/node_curves.h"
+#include "sim/systems/kv/cluster/cluster.h"
+
+namespace wringer::sim {
+
+class CurveRecorder {
+ public:
+  static constexpr std::size_t kBucketsMost = 512;
+
+  // If `lag_most` is set, also records the periods in which a node's lag
+  // exceeds it. REQUIRES: `cluster` outlives this object.
+  CurveRecorder(const Cluster* cluster, std::optional<std::uint64_t> lag_most);
+
+  // Call it when the load begins. Until then, Look does nothing.
+  void Start(Nanos now);
+  void Look(Nanos now) {
+    if (now >= next_look_) Record(now);
+    if (lag_most_ && !observed_.empty()) RecordSpells(now);
+  }
+  NodeCurves Curves() const;
+
+ private:
+  // A replica. Keeps its last values while its node is down or boots.
+  struct Copy {
+    std::size_t node = 0;  // index in nodes_
+    LogPosition executed;
+    bool member = true;  // false: removed from the group; gets no new entries
+  };
+  struct Group {
+    GroupId id;
+    std::vector<Copy> copies;
+    LogPosition newest;  // the newest entry that any copy has executed
+    // The leader whose member list was used to set Copy::member.
+    NodeId leader;
+    std::uint64_t voters_version = 0;
+  };
+  struct Point {
+    std::uint64_t lag = 0;
+    std::uint64_t backlog = 0;
+    Nanos queue_time = 0;
+    std::uint64_t waiting = 0;
+    std::uint64_t disk_used = 0;
+    std::uint64_t log = 0;
+    NodeWork work;
+  };
+  struct Node {
+    const SimNode* node = nullptr;
+    std::uint64_t lag = 0;      // now
+    std::uint64_t backlog = 0;  // now
+    std::uint64_t waiting = 0;  // messages queued for the CPU (CountWaiting)
+    Nanos queue_time = 0;       // its disk's total, at the last sample
+    NodeWork work;              // total since its start, at the last sample
+    std::vector<Point> points;
+    std::vector<LagSpell> spells;
+    bool behind = false;  // the last of `spells` has not ended
+  };
+
+  void Record(Nanos now);
+  void RecordSpells(Nanos now);
+  void LookAtLag();
+  void LookAtLogs(Group* group);
+  void LookAtStores();
+  void UpdateMembers(NodeId leader, const replication::Status& status,
+                     Group* group) const;
+  void MergeBuckets();
+  void CountWaiting(Nanos now);
+
+  const Cluster* const cluster_;
+  const std::optional<std::uint64_t> lag_most_;
+  std::vector<Node> nodes_;
+  std::vector<Group> groups_;    // empty in models without a log
+  std::vector<Nanos> observed_;  // the time that each bucket covers
+  Nanos width_;
+  Nanos start_ = 0;
+  Nanos last_look_ = 0;
+  Nanos next_look_;
+  Nanos next_count_ = 0;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_RUN_CURVE_RECORDER_H_

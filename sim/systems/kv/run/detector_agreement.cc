@@ -1,0 +1,40 @@
+#include "sim/systems/kv/run/detector_agreement.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "sim/systems/kv/cluster/translate.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+
+namespace wringer::sim {
+
+DetectorAgreement::DetectorAgreement(const Scenario& scenario,
+                                     const std::vector<const SimNode*>& core) {
+  const DetectorOptions& spec = Kv(scenario).replication.detector;
+  // The SWIM failure detector (swim_detector.h) probes one node per interval.
+  // After it has probed all nodes, it needs more time to spread the result.
+  const auto round = static_cast<Nanos>(ReplicasOf(scenario).size() + 1);
+  patience_ =
+      std::max(scenario.run.settle, 2 * (round * spec.interval + spec.timeout));
+  for (const SimNode* of : core) {
+    for (const SimNode* about : core) {
+      if (of != about) open_.push_back({of, about});
+    }
+  }
+}
+
+bool DetectorAgreement::Reached() {
+  std::erase_if(open_, [](const Opinion& opinion) {
+    return !opinion.of->serving() || !opinion.about->serving() ||
+           !opinion.of->process().Suspects(opinion.about->id());
+  });
+  return open_.empty();
+}
+
+std::string DetectorAgreement::Accusation() const {
+  if (open_.empty()) return "";
+  return absl::StrCat(NodeName(open_[0].of->id()), " considers ",
+                      NodeName(open_[0].about->id()), " dead");
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,187 @@
+#include "sim/systems/kv/run/final_reads.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+
+namespace wringer::sim {
+
+void FinalReads::StartReads() {
+  OpSource& source = cluster_->source();
+  std::vector<PlannedOp> gets;
+  for (std::uint64_t key = 0; key < source.key_count(); ++key) {
+    gets.push_back(source.MakeGet(key, ScriptOpId(kFinalReadIds, key)));
+  }
+  if (auto audit =
+          source.MakeAudit(ScriptOpId(kFinalReadIds, source.key_count()))) {
+    gets.push_back(*std::move(audit));
+  }
+  constexpr std::size_t kAtATime = 16;
+  cluster_->NewScriptClient().StartScript(
+      std::move(gets), kAtATime,
+      [state = state_] { state->reads_done = true; });
+}
+
+std::vector<std::uint64_t> FinalReads::UnreadKeys() const {
+  const std::uint64_t first = ScriptOpId(kFinalReadIds, 0).value();
+  const std::uint64_t keys = cluster_->source().key_count();
+  std::vector<std::uint64_t> unread;
+  for (const reports::Operation& op : history_->ops()) {
+    if (op.op_id < first || op.op_id >= first + keys) continue;
+    if (op.outcome != reports::Outcome::kOk) unread.push_back(op.op_id - first);
+  }
+  return unread;
+}
+
+void FinalReads::StartDumps() {
+  const std::vector<const SimNode*> core = core_->Core();
+  state_->dumps.clear();
+  state_->groups_read.clear();
+  state_->txn_versions.clear();
+  for (const reports::Transaction& txn : history_->transactions()) {
+    for (const reports::TxnAccess& access : txn.accesses) {
+      state_->txn_keys.emplace(history_->key_name(access.key));
+    }
+  }
+  owners_ = FindOwners();
+  for (const auto& node : cluster_->nodes()) {
+    const std::size_t place = state_->dumps.size();
+    Dump dump;
+    dump.node = node->id();
+    state_->dumps.push_back(std::move(dump));
+    const bool asked = absl::c_linear_search(core, node.get());
+    if (!asked || !node->up() || node->id() == cluster_->Witness()) continue;
+    state_->dumps.back().applied = node->Inspect().applied.index.value();
+    for (const auto& replica : node->replicas()) {
+      if (!core_->IsMember(node->id(), replica->group())) continue;
+      if (!node->Serves(replica->group())) {
+        state_->dumps.back().unreadable = true;
+        continue;
+      }
+      ++state_->dumps.back().open;
+      StartDump(node.get(), replica->group(), place);
+    }
+  }
+}
+
+// A group may still store keys of a range that has moved to another group. The
+// dump omits them, because no client can read them. It also omits keys with a
+// '/' (IsTxnKey) that no transaction in the history uses, such as the counters
+// and sets of `merge` operations.
+void FinalReads::StartDump(SimNode* node, GroupId group, std::size_t place) {
+  ++state_->dumps_open;
+  // An engine that detects damage reports an error instead of returning the
+  // data. That is correct behaviour and not a finding, but the data is then
+  // unknown.
+  const bool damaged = node->node_disk().damaged();
+  node->Dump(
+      group, [state = state_, cluster = cluster_, group, place, damaged](
+                 std::vector<SimNode::StoredItem> items, absl::Status audit) {
+        Dump& taken = state->dumps[place];
+        taken.unreadable |= !audit.ok() && !absl::IsInternal(audit);
+        const shard::Table& table = cluster->table();
+        for (SimNode::StoredItem& item : items) {
+          if (table.Find(item.key).group != group) continue;
+          item.key = std::string(shard::UserKey(table.placement(), item.key));
+          if (TxnSource::IsTxnKey(item.key)) {
+            if (audit.ok()) state->txn_versions[item.key] = item.tag.value();
+            if (!state->txn_keys.contains(item.key)) continue;
+          }
+          taken.items.push_back(std::move(item));
+        }
+        if (audit.ok()) state->groups_read.insert(group);
+        const bool waived =
+            damaged && (absl::IsDataLoss(audit) || absl::IsUnavailable(audit));
+        if (!waived) taken.audit.Update(audit);
+        if (--taken.open == 0) taken.complete = !taken.unreadable;
+        if (taken.unreadable) taken.items.clear();
+        --state->dumps_open;
+      });
+}
+
+void FinalReads::Audit(RunOracles* oracles) const {
+  for (const Dump& dump : state_->dumps) {
+    if (!dump.audit.ok()) oracles->OnAudit(dump.node, dump.audit);
+  }
+}
+
+void FinalReads::Write(Nanos healed, std::optional<Nanos> converged_after,
+                       std::optional<Nanos> limit, NodeId speaker) {
+  reports::FinalState& final_state = history_->final_state();
+  final_state.recorded = true;
+  final_state.healed_ns = healed;
+  if (converged_after) final_state.converged_ns = healed + *converged_after;
+  final_state.limit_ns = limit.value_or(0);
+  final_state.owners = std::move(owners_);
+  for (const Dump& dump : state_->dumps) {
+    reports::FinalReplica replica;
+    replica.node = history_->InternName(NodeName(dump.node));
+    replica.applied = dump.applied;
+    replica.reachable = dump.complete;
+    replica.authoritative = dump.node == speaker;
+    for (const SimNode::StoredItem& item : dump.items) {
+      replica.entries.push_back({.key = history_->InternKey(item.key),
+                                 .tag = wire::TagBeforeExpiry(item.tag).value(),
+                                 .digest = item.digest,
+                                 .found = item.found});
+    }
+    final_state.replicas.push_back(std::move(replica));
+  }
+}
+
+std::map<reports::KeyId, reports::Tag> FinalReads::TxnVersions(
+    std::set<reports::KeyId>* expired) const {
+  std::map<reports::KeyId, reports::Tag> versions;
+  if (history_->transactions().empty()) return versions;
+  for (reports::KeyId key = 0; key < history_->key_count(); ++key) {
+    const Slice name = history_->key_name(key);
+    if (!TxnSource::IsTxnKey(name)) continue;
+    const GroupId group = cluster_->table().FindUserKey(name).group;
+    if (!state_->groups_read.contains(group)) continue;
+    const auto held = state_->txn_versions.find(std::string(name));
+    const OpId tag(held == state_->txn_versions.end() ? reports::kInitialTag
+                                                      : held->second);
+    versions[key] = wire::TagBeforeExpiry(tag).value();
+    if (versions[key] != tag.value()) expired->insert(key);
+  }
+  return versions;
+}
+
+std::set<std::pair<std::string, OpId>> FinalReads::Tombstones() const {
+  std::set<std::pair<std::string, OpId>> tombstones;
+  for (const Dump& dump : state_->dumps) {
+    for (const SimNode::StoredItem& item : dump.items) {
+      if (!item.found) tombstones.emplace(item.key, item.tag);
+    }
+  }
+  return tombstones;
+}
+
+std::vector<reports::KeyOwners> FinalReads::FindOwners() const {
+  std::vector<reports::KeyOwners> all;
+  StoreMirror* stores = cluster_->stores();
+  if (stores == nullptr && !cluster_->sharded()) return all;
+  std::vector<std::string> names(state_->txn_keys.begin(),
+                                 state_->txn_keys.end());
+  for (std::uint64_t key = 0; key < cluster_->source().key_count(); ++key) {
+    names.push_back(OpSource::KeyName(key));
+  }
+  for (const std::string& name : names) {
+    reports::KeyOwners owners{.key = history_->InternKey(name)};
+    const std::vector<NodeId> nodes =
+        stores != nullptr ? stores->Owners(name) : cluster_->Holders(name);
+    const GroupId group = cluster_->table().FindUserKey(name).group;
+    for (const NodeId node : nodes) {
+      // A new member may have no replica yet.
+      const bool dumped =
+          stores != nullptr || (core_->IsMember(node, group) &&
+                                cluster_->FindNode(node)->Serves(group));
+      if (!dumped) continue;
+      owners.nodes.push_back(history_->InternName(NodeName(node)));
+    }
+    all.push_back(std::move(owners));
+  }
+  return all;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,82 @@
+// Implements ClusterState for one group of a running cluster. Derived classes
+// add the methods that tell which nodes are lost, and how. Without shards there
+// is one group, on all nodes.
+#ifndef WR_SIM_SYSTEMS_KV_RUN_GROUP_STATE_H_
+#define WR_SIM_SYSTEMS_KV_RUN_GROUP_STATE_H_
+
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "engine/base/types.h"
+#include "sim/systems/kv/cluster/cluster.h"
+#include "sim/systems/kv/design/cluster_state.h"
+
+namespace wringer::sim {
+
+class GroupState : public ClusterState {
+ public:
+  // REQUIRES: `cluster` and `group` outlive this object.
+  GroupState(const Cluster* cluster, const client::GroupNodes* group)
+      : cluster_(cluster), group_(group) {}
+
+  GroupId group() const { return group_->group; }
+
+  const std::vector<NodeId>& Replicas() const final { return group_->nodes; }
+  bool KeepsReplica(NodeId node) const final {
+    return IsConfigNode(node) || cluster_->KeepsReplica(node, group());
+  }
+  std::vector<NodeId> ConfigGroup() const final {
+    if (cluster_->config_members().empty()) return {};
+    return cluster_->ConfigNodes();
+  }
+  bool ConfigMemberForgot(NodeId member) const final {
+    const SimNode* node = cluster_->FindProcess(member);
+    return node->serving() && !node->process().election().votes_from;
+  }
+  const replication::ClusterView* ConfigView() const final {
+    return cluster_->ConfigView();
+  }
+
+  const replication::Status* StatusOf(NodeId replica) const final {
+    const SimNode* node = cluster_->FindNode(replica);
+    const bool serves = node != nullptr && node->Serves(group());
+    return serves ? ReplicaOf(replica)->status() : nullptr;
+  }
+  std::optional<LogPosition> VotesFrom(NodeId replica) const final {
+    return ReplicaOf(replica)->election().votes_from;
+  }
+  LogPosition DurableLog(NodeId replica) const final {
+    return ReplicaOf(replica)->Inspect().durable.log;
+  }
+
+ protected:
+  const Cluster& cluster() const { return *cluster_; }
+
+ private:
+  const replica::Replica* ReplicaOf(NodeId node) const {
+    return cluster_->FindNode(node)->Find(group_->group);
+  }
+
+  const Cluster* const cluster_;
+  const client::GroupNodes* const group_;
+};
+
+// The state of a group as if the nodes in `lost` had failed permanently.
+class ClusterWithout final : public GroupState {
+ public:
+  ClusterWithout(const Cluster* cluster, const client::GroupNodes* group,
+                 const std::set<NodeId>* lost)
+      : GroupState(cluster, group), lost_(*lost) {}
+
+  bool IsLost(NodeId node) const override { return lost_.contains(node); }
+  bool Refuses(NodeId) const override { return false; }
+  const char* HowLost() const override { return " failed for good"; }
+
+ private:
+  const std::set<NodeId>& lost_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_RUN_GROUP_STATE_H_

@@ -1,0 +1,803 @@
+#include "sim/systems/kv/run/kv_deployment.h"
+
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/container/flat_hash_map.h"
+#include "engine/base/marks.h"
+#include "engine/base/status_macros.h"
+#include "sim/scenario/names.h"
+#include "sim/systems/kv/cluster/cluster.h"
+#include "sim/systems/kv/cluster/replica_text.h"
+#include "sim/systems/kv/cluster/translate.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/oracle/cluster_observer.h"
+#include "sim/systems/kv/run/background_work.h"
+#include "sim/systems/kv/run/curve_recorder.h"
+#include "sim/systems/kv/run/detector_agreement.h"
+#include "sim/systems/kv/run/final_reads.h"
+#include "sim/systems/kv/run/healthy_core.h"
+#include "sim/systems/kv/run/probe_client.h"
+#include "sim/systems/kv/run/recoverability.h"
+#include "sim/systems/kv/run/required_service.h"
+#include "sim/systems/kv/run/run_oracles.h"
+#include "sim/systems/kv/run/settling.h"
+#include "sim/systems/kv/scenario/synced_store.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr Nanos kBootLookEvery = 1 * kMillisecond;
+constexpr Nanos kBootLimit = 1 * kSecond;
+constexpr Nanos kPreloadLimit = 60 * kSecond;
+// How long disk calls may still fail after the faults ended.
+constexpr Nanos kLastFailures = 2 * kSecond;
+constexpr Nanos kLastLookLimit = 30 * kSecond;
+// Capacity reserved for the history; enough for a run of a minute. Unused
+// reserved memory costs nothing, but a growing vector copies its elements.
+constexpr std::size_t kRoomForOperations = 1 << 17;
+
+reports::GroupOf OwnersIn(std::vector<DatedShards> tables,
+                          const reports::History& history) {
+  return [tables = std::move(tables), &history](reports::KeyId key, Nanos at) {
+    auto table = absl::c_partition_point(
+        tables, [at](const DatedShards& one) { return one.since <= at; });
+    if (table != tables.begin()) --table;
+    return table->map->GroupOf(history.key_name(key));
+  };
+}
+
+// Measures how long the replicas need to agree after the load. They may agree
+// early and then differ again, because the write of a client that still waits
+// arrives late. The time between must not count. So the result is the longest
+// single period in which they differed.
+class AgreementTimer {
+ public:
+  explicit AgreementTimer(std::optional<Nanos> limit) : limit_(limit) {}
+
+  // `now` counts from the end of the load.
+  void Look(Nanos now, bool agree) {
+    if (agree && differed_) {
+      const Nanos length = now - agreed_at_;
+      // If the limit is exceeded, record the time since the end of the load:
+      // the report shows it as the moment at which the replicas agreed.
+      took_ = std::max(took_, limit_ && length > *limit_ ? now : length);
+    }
+    if (agree) agreed_at_ = now;
+    differed_ = !agree;
+  }
+  Nanos took() const { return took_; }
+
+ private:
+  const std::optional<Nanos> limit_;
+  Nanos agreed_at_ = 0;
+  Nanos took_ = 0;
+  bool differed_ = true;
+};
+
+class KvDeployment final : public Deployment,
+                           private Workload,
+                           private PatientClient {
+ public:
+  explicit KvDeployment(Testbed* testbed)
+      : testbed_(*testbed),
+        scenario_(testbed->scenario),
+        options_(testbed->options),
+        result_(testbed->result),
+        world_(testbed->world),
+        loop_(testbed->loop),
+        prober_(&scenario_, &world_, &loop_) {
+    result_.history.Reserve(kRoomForOperations);
+  }
+
+  absl::Status Create();
+
+ private:
+  // ---- Deployment ----
+  FaultTarget& nodes() override { return *cluster_; }
+  Workload& workload() override { return *this; }
+  absl::Status Boot() override;
+  void OnLoadBegins() override { curves_->Start(world_.now()); }
+  void Observe() override { curves_->Look(world_.now()); }
+  RecoveryPolicy recovery_policy() const override;
+  ServiceRequirement RequiredService(const FaultState& faults) override;
+  Nanos HealFaults() override;
+  bool RestartNodes() override;
+  void AwaitConvergence() override;
+  void RunFinalChecks() override;
+  void AdaptControlRun(Nanos time, Scenario* control,
+                       RunOptions* options) const override;
+  absl::Status Report() override;
+  void ShutDown() override;
+
+  // ---- Workload ----
+  void Start() override;
+  void Stop() override;
+  bool Finished() const override { return cluster_->ClientsFinished(); }
+  WorkloadCounts Counts() const override {
+    return cluster_->recorder().counts();
+  }
+  CallsView Calls() const override;
+  PatientClient* patient_client() override { return this; }
+  void ReadEverything() override;
+  void ProbeRequests() override;
+
+  // ---- PatientClient ----
+  void AwaitIdle() override;
+  std::optional<Unanswered> Ask(const Stream& stream) override {
+    return prober_.Ask(cluster_.get(), stream);
+  }
+
+  void AddObserver(RunObserver* run_observer);
+  void Preload();
+  void NoteWork();
+  void AwaitBackgroundWork();
+  bool AwaitAgreement();
+  void AwaitDetectors();
+  void FindWhyStuck();
+  bool LossBlocksMove();
+  bool TermWasReused() const {
+    return absl::c_any_of(oracles_, [](const auto& oracles) {
+      return oracles->states().term_reused() ||
+             oracles->configs().before_regrant().has_value();
+    });
+  }
+  void ReadReplicas(FinalReads* look);
+  void CountLost(const std::vector<const SimNode*>& core);
+  absl::flat_hash_map<OpId, bool> KeptByLogs(
+      const std::vector<const SimNode*>& core);
+  std::vector<NodeId> HealedNodes() const;
+  Nanos LastFailures() const;
+  Nanos LinksFreeAt() const;
+  NodeId ReferenceReplica(const std::vector<const SimNode*>& core) const;
+  void AskQuery();
+  void LastLook();
+  void CollectCopies();
+  void CollectOracles();
+  void CollectMetrics();
+
+  bool asks_query() const {
+    return options_.own.As<KvOptions>().query.has_value();
+  }
+  bool over() const { return loop_.over(); }
+  // Waits until the cluster is ready, because a client's request to a booting
+  // node would time out.
+  void AwaitReady(Nanos deadline) {
+    loop_.RunUntil(
+        deadline, [this] { return cluster_->Ready(); }, kBootLookEvery);
+  }
+  // Runs the world until `done` returns true, while a client reads or writes
+  // all keys. Gives up after a `period` in which only few operations succeeded.
+  template <typename Done>
+  bool RunScript(Nanos period, Done done) {
+    constexpr std::uint64_t kMany = 500;
+    for (;;) {
+      const std::uint64_t before = cluster_->recorder().counts().ok;
+      if (loop_.RunUntil(world_.now() + period, done)) return true;
+      if (over() || cluster_->recorder().counts().ok < before + kMany)
+        return false;
+    }
+  }
+  std::optional<replica::ReplicaView> Look(NodeId id) const {
+    const SimNode* node = cluster_->FindProcess(id);
+    if (node == nullptr || !node->up()) return std::nullopt;
+    return node->Inspect();
+  }
+
+  Testbed& testbed_;
+  const Scenario& scenario_;
+  const RunOptions& options_;
+  RunResult& result_;
+  World& world_;
+  RunLoop& loop_;
+  std::deque<LifeRelay> relays_;
+  ProbeClient prober_;
+  // One for each group; empty if oracles are off. Declared before the cluster,
+  // because the destructors of nodes still report to the oracles.
+  std::vector<std::unique_ptr<RunOracles>> oracles_;
+  GroupEvents events_;  // for the oracles
+  std::unique_ptr<Cluster> cluster_;
+  std::unique_ptr<Recoverability> core_;
+  std::optional<CurveRecorder> curves_;
+  std::optional<DesignRequirement> requirement_;
+  bool copies_collected_ = false;
+  Nanos last_failures_ = 0;  // until then, healed faults may halt a node
+  std::vector<std::uint64_t> unread_;  // keys whose final read failed
+};
+
+absl::Status KvDeployment::Create() {
+  WR_ASSIGN_OR_RETURN(
+      cluster_, Cluster::Create(scenario_,
+                                {.watch_files = testbed_.WantsDiskEvents(),
+                                 .links_duplicate = LinksMayDuplicate(
+                                     scenario_, testbed_.plan),
+                                 .shards = options_.own.As<KvOptions>().shards},
+                                &world_, &testbed_.trace, &result_.history));
+  if (options_.oracles) {
+    for (const client::GroupNodes& group : cluster_->all_groups()) {
+      oracles_.push_back(std::make_unique<RunOracles>(
+          scenario_, cluster_.get(), &world_, &events_, group));
+    }
+    world_.AddObserver(&events_);
+  }
+  for (RunObserver* run_observer : options_.run_observers)
+    AddObserver(run_observer);
+  core_ = std::make_unique<Recoverability>(&scenario_, cluster_.get());
+  curves_.emplace(cluster_.get(), scenario_.expect.lag.max);
+  return absl::OkStatus();
+}
+
+void KvDeployment::AddObserver(RunObserver* run_observer) {
+  run_observer->Attach(
+      &world_, {.describe = [this](NodeId id) { return ReplicaText(Look(id)); },
+                .disk =
+                    [this](NodeId id) {
+                      SimNode* const node = cluster_->FindProcess(id);
+                      return node == nullptr ? nullptr : &node->disk();
+                    }});
+  world_.AddObserver(run_observer);
+  cluster_->network().AddWatcher(run_observer);
+  cluster_->AddObserver(&relays_.emplace_back(run_observer));
+  auto* const inside = dynamic_cast<ClusterObserver*>(run_observer);
+  if (inside == nullptr) return;
+  inside->AttachReplicas([this](NodeId id) { return Look(id); });
+  cluster_->AddObserver(inside);
+  const shard::Table table = TableOf(scenario_);
+  for (const client::GroupNodes& group : GroupsOf(scenario_)) {
+    Oracle* const observer = inside->AttachGroup(
+        {group.group, group.nodes, KeysOf(table, group.group)});
+    if (observer != nullptr) cluster_->AddObserver(observer, group.group);
+  }
+}
+
+absl::Status KvDeployment::Boot() {
+  cluster_->set_driver(testbed_.driver);
+  requirement_.emplace(&scenario_, cluster_.get(), testbed_.driver,
+                       core_.get());
+  cluster_->BootAll();
+  if (scenario_.workload.preload) Preload();
+  return absl::OkStatus();
+}
+
+// Writes every key before the clock of the scenario starts, which happens at a
+// whole second. If the cluster is very slow, preloading stops early.
+void KvDeployment::Preload() {
+  AwaitReady(world_.now() + kBootLimit);
+  OpSource& source = cluster_->source();
+  std::vector<PlannedOp> puts;
+  for (std::uint64_t key = 0; key < source.key_count(); ++key) {
+    puts.push_back(source.MakePut(key, ScriptOpId(kPreloadIds, key)));
+  }
+  // Shared with the callback, which may still run after this function returns.
+  const auto done = std::make_shared<bool>(false);
+  SimClient& client = cluster_->NewScriptClient();
+  client.StartScript(std::move(puts), 16, [done] { *done = true; });
+  if (!RunScript(kPreloadLimit, [&done] { return *done; })) client.Stop();
+  if (over()) return;
+  const Nanos second = (world_.now() + kSecond - 1) / kSecond * kSecond;
+  loop_.RunTo(second);
+}
+
+// ---- the load and the liveness phase ----
+
+void KvDeployment::Start() {
+  AwaitReady(world_.now() + kBootLimit);
+  if (world_.scenario_now() < scenario_.run.length && !over()) {
+    cluster_->StartClients(world_.scenario_now());
+  }
+}
+
+void KvDeployment::Stop() {
+  cluster_->StopClients();
+  NoteWork();
+}
+
+CallsView KvDeployment::Calls() const {
+  // Without a log there are no sessions, so a client cannot resend a write.
+  const bool loses_writes = scenario_.network.quality.loss > 0 &&
+                            !DesignOf(scenario_).facts().has_log;
+  return {result_.history,
+          cluster_->sharded()
+              ? OwnersIn(ShardMapsOf(cluster_->Tables()), result_.history)
+              : nullptr,
+          scenario_.workload.clients, loses_writes};
+}
+
+// Throughput is not compared, because it depends on where the leaders are.
+RecoveryPolicy KvDeployment::recovery_policy() const {
+  constexpr Nanos kGrace = 2 * kSecond;
+  return {.recovery_time = RecoveryTimeOf(scenario_, /*silent=*/0),
+          .max_watch = scenario_.run.length,
+          .grace = kGrace,
+          .max_grace = kGrace};
+}
+
+ServiceRequirement KvDeployment::RequiredService(const FaultState& faults) {
+  NoteWork();
+  return requirement_->At(faults);
+}
+
+void KvDeployment::NoteWork() {
+  std::vector<Rule>& seen = result_.liveness.work_seen;
+  for (const BackgroundWork& work : PendingWork(scenario_, *cluster_, *core_)) {
+    if (!absl::c_linear_search(seen, work.rule)) seen.push_back(work.rule);
+  }
+}
+
+void KvDeployment::AwaitIdle() {
+  constexpr int kMaxDrainSeconds = 120;
+  for (int i = 0; i < kMaxDrainSeconds; ++i) {
+    const Backlog before = BacklogOf(*core_, *cluster_);
+    loop_.RunTo(world_.now() + kSecond);
+    if (!IsBusy(before, BacklogOf(*core_, *cluster_))) break;
+  }
+}
+
+Nanos KvDeployment::HealFaults() {
+  cluster_->StopSupervisor();
+  core_->NoteFaults(testbed_.driver->Audit());
+  std::set<NodeId> lost;
+  if (scenario_.run.core == CoreRule::kSmallest) {
+    lost = DrawLost(scenario_, *cluster_, core_->damaged(), options_.seed);
+  }
+  FailForGood(scenario_, *cluster_, lost, options_.seed, testbed_.driver);
+  result_.lost.assign(lost.begin(), lost.end());
+  core_->GiveUp(std::move(lost));
+  last_failures_ = std::max(LastFailures(), LinksFreeAt());
+  return last_failures_;
+}
+
+// All nodes except those that failed permanently.
+std::vector<NodeId> KvDeployment::HealedNodes() const {
+  std::vector<NodeId> all = cluster_->Replicas();
+  const std::vector<NodeId>& configs = cluster_->ConfigNodes();
+  all.insert(all.end(), configs.begin(), configs.end());
+  for (const NodeId node : result_.lost) std::erase(all, node);
+  return all;
+}
+
+// Disk calls that began before the faults ended may still fail and halt their
+// nodes. Returns the time until which that can happen; it is later for a slow
+// disk.
+Nanos KvDeployment::LastFailures() const {
+  Nanos until = world_.now() + kLastFailures;
+  for (const NodeId node : HealedNodes()) {
+    const SimNode* process = cluster_->FindProcess(node);
+    if (process == nullptr) continue;
+    until = std::max(until, process->disk().device().done_at() + kSecond);
+  }
+  return until;
+}
+
+// A delayed message blocks a fifo link until it arrives, even if its fault has
+// ended. Returns the time of the last such arrival.
+Nanos KvDeployment::LinksFreeAt() const {
+  Nanos at = 0;
+  for (const LedgerEntry& entry : testbed_.driver->Audit().entries()) {
+    if (entry.fault.kind != FaultKind::kLink) continue;
+    at = std::max(at, entry.ended_at + entry.effect.lasted_longer);
+  }
+  return result_.load_began + at;
+}
+
+// Starts all nodes except those that failed permanently. Nodes that halted
+// after a disk error are started too: the disk works again, and an operator
+// would restart them. A node whose data is damaged halts again.
+// Returns true if it started a node.
+bool KvDeployment::RestartNodes() {
+  bool started = false;
+  for (const NodeId node : HealedNodes()) {
+    if (cluster_->Paused(node)) cluster_->Resume(node);
+    const SimNode* process = cluster_->FindProcess(node);
+    if (process != nullptr && process->halted()) {
+      cluster_->Kill(node, Death::kProcess, {});
+    }
+    if (cluster_->Up(node)) continue;
+    cluster_->Restart(node);
+    started = true;
+  }
+  return started;
+}
+
+// Sets `converged_after`, or else the facts about a stuck cluster. A cluster
+// that makes progress is not stuck: a slow disk needs a long time to sync
+// thousands of log entries one by one.
+bool KvDeployment::AwaitAgreement() {
+  const Nanos began = world_.now();
+  AgreementTimer timer(scenario_.expect.converges);
+  const auto settled = [&] {
+    const bool agree = cluster_->ShardsRest() && !HasLocks(*cluster_, *core_) &&
+                       core_->CoreConverged();
+    timer.Look(world_.now() - began, agree);
+    return agree && cluster_->ClientsIdle();
+  };
+  loop_.RunUntil(last_failures_, settled);
+  if (!over()) RestartNodes();
+  Backlog backlog;
+  for (int i = 0; !over(); ++i) {
+    const Backlog now = BacklogOf(*core_, *cluster_);
+    if (i > 0 && !MayGoOn(i, backlog, now)) break;
+    backlog = now;
+    if (!loop_.RunFor(PatienceOf(scenario_), settled)) continue;
+    result_.converged_after = timer.took();
+    return true;
+  }
+  const Backlog now = BacklogOf(*core_, *cluster_);
+  result_.waited = world_.now() - began;
+  result_.stuck_on = WhatIsMissing(*core_, *cluster_);
+  result_.still_busy = IsBusy(backlog, now);
+  result_.only_work_left = core_->CoreConverged();
+  if (loop_.stop() == StopReason::kDeadlock) {
+    result_.stuck_on += ", and no event is left: a deadlock";
+  }
+  if (DisksWereBusy(backlog, now)) {
+    result_.stuck_on += "; the disks are busy all the time";
+  }
+  return false;
+}
+
+void KvDeployment::AwaitBackgroundWork() {
+  const auto done = [&] {
+    return absl::c_all_of(
+        PendingWork(scenario_, *cluster_, *core_),
+        [](const BackgroundWork& work) { return work.waiver.has_value(); });
+  };
+  NoteWork();
+  for (int periods = 1;; ++periods) {
+    const std::uint64_t work = WorkDone(*cluster_);
+    const Backlog before = BacklogOf(*core_, *cluster_);
+    if (loop_.RunFor(PatienceOf(scenario_), done)) return;
+    const bool worked = WorkDone(*cluster_) != work && periods < kMostSettles;
+    if (over() ||
+        !(worked || MayGoOn(periods, before, BacklogOf(*core_, *cluster_)))) {
+      return;
+    }
+  }
+}
+
+void KvDeployment::AwaitConvergence() {
+  if (AwaitAgreement()) {
+    // The checks that follow send messages, so wait until no delayed message
+    // blocks a link.
+    loop_.RunTo(LinksFreeAt());
+    AwaitBackgroundWork();
+    AwaitDetectors();
+  } else if (!over()) {
+    result_.end = RunEnd::kStuck;
+    FindWhyStuck();
+  }
+  if (over()) return;
+  NoteWork();
+  result_.liveness.unfinished = PendingWork(scenario_, *cluster_, *core_);
+  result_.liveness.locked_keys = LockedKeys(*cluster_, *core_);
+}
+
+// True if a group may have forgotten a move, and a step of the current move is
+// still being refused.
+bool KvDeployment::LossBlocksMove() {
+  if (oracles_.empty() || !oracles_.front()->OwnersMayDisagree()) return false;
+  const auto& refusals =
+      world_.mark_counts[std::size_t(Mark::kShardMoveBegunAnew)];
+  return loop_.RunFor(scenario_.run.settle, [&refusals, before = refusals] {
+    return refusals > before;
+  });
+}
+
+void KvDeployment::FindWhyStuck() {
+  std::optional<Waived>& waived = result_.stuck_waived;
+  waived = core_->WhyNoRecovery();
+  if (!waived && TermWasReused()) {
+    waived = {Waiver::kSilentLoss,
+              "a term began twice after a disk had lost data unnoticed, so "
+              "replicas cannot tell its old entries from the new ones"};
+  }
+  if (!waived && LossBlocksMove()) {
+    waived = {Waiver::kSilentLoss,
+              "disks lost data unnoticed, so a group and the directory "
+              "disagree about who owns a shard, and the group refuses to move "
+              "it"};
+  }
+}
+
+void KvDeployment::AwaitDetectors() {
+  DetectorAgreement agreement(scenario_, core_->Core());
+  result_.detectors_checked = RunsDetector(scenario_);
+  const auto agree = [&agreement] { return agreement.Reached(); };
+  if (loop_.RunFor(agreement.patience(), agree) || over()) return;
+  result_.false_suspicion = agreement.Accusation();
+}
+
+// The replica whose data counts as the data of the cluster: the leader, or a
+// replica of the core if the leader failed permanently.
+NodeId KvDeployment::ReferenceReplica(
+    const std::vector<const SimNode*>& core) const {
+  if (cluster_->sharded()) return kNoNode;  // it depends on the key
+  const NodeId leader = cluster_->Leader();
+  const std::vector<NodeId>& lost = result_.lost;
+  const bool is_lost = absl::c_linear_search(lost, leader);
+  return is_lost && !core.empty() ? core.front()->id() : leader;
+}
+
+// ---- final reads and probes ----
+
+void KvDeployment::ReadEverything() {
+  asks_query() ? AskQuery() : LastLook();
+  CollectCopies();
+}
+
+void KvDeployment::AskQuery() {
+  const Nanos began = world_.now();
+  SimClient& client = cluster_->NewScriptClient();
+  client.StartScript({}, 1, nullptr);
+  client.Ask(*options_.own.As<KvOptions>().query, ScriptOpId(kQueryIds, 0),
+             [this](absl::StatusOr<query::Answer> answer, wire::ReadLevel) {
+               Kv(result_).answer = std::move(answer);
+             });
+  const Nanos limit =
+      std::max(kLastLookLimit, options_.own.As<KvOptions>().query->within);
+  loop_.RunUntil(
+      began + limit, [this] { return Kv(result_).answer.has_value(); },
+      kBootLookEvery);
+  Kv(result_).answer_took = world_.now() - began;
+}
+
+void KvDeployment::LastLook() {
+  if (scenario_.workload.ttl > 0 && result_.converged_after) {
+    loop_.RunTo(world_.now() + ExpiryTimeOf(scenario_, world_.now()));
+    if (over()) return;
+  }
+  result_.refusing = core_->Refusing();
+  const std::vector<const SimNode*> core = core_->Core();
+  // The final reads are skipped only if the run is stuck and a node does not
+  // serve or has failed permanently.
+  const bool serving = result_.end != RunEnd::kStuck ||
+                       (result_.lost.empty() && cluster_->AllServing());
+  FinalReads look(cluster_.get(), core_.get(), &result_.history);
+  if (scenario_.workload.final_reads && serving) {
+    look.StartReads();
+    RunScript(kLastLookLimit, [&look] { return look.reads_done(); });
+    unread_ = look.UnreadKeys();
+  }
+  if (!over()) ReadReplicas(&look);
+  if (over()) return;
+  if (!oracles_.empty()) look.Audit(oracles_.front().get());
+  look.Write(result_.liveness.clients_stopped, result_.converged_after,
+             scenario_.expect.converges, ReferenceReplica(core));
+  const bool log = cluster_->capabilities().has_log;
+  // Leaderless stores may agree even in a stuck run, in which some nodes wait
+  // forever for the rebuild of their data.
+  const bool agree = result_.converged_after ||
+                     (!log && result_.stuck_waived && cluster_->Converged());
+  if (agree && !oracles_.empty()) CountLost(core);
+  if (result_.converged_after) {
+    result_.txn_versions = look.TxnVersions(&Kv(result_).txn_expired);
+  }
+  // In a stuck run, replicas with different data do not prove a loss. With a
+  // log, StateOracle has already compared them entry by entry.
+  if ((log || result_.stuck_waived) && result_.end == RunEnd::kStuck) {
+    result_.history.final_state().at_rest = false;
+  }
+}
+
+void KvDeployment::ProbeRequests() {
+  if (asks_query()) return;
+  // A cluster that is still busy with the load cannot show that it is alive.
+  if (result_.still_busy && !result_.stuck_waived) return;
+  const bool owners_differ =
+      !oracles_.empty() && oracles_.front()->OwnersMayDisagree();
+  prober_.ProbeAll({.cluster = cluster_.get(),
+                    .core = core_.get(),
+                    .calls = Calls(),
+                    .unread = unread_,
+                    .silent_loss = TermWasReused() || owners_differ},
+                   &result_.liveness);
+}
+
+// Lets the replicas purge the tombstones of expired values.
+void KvDeployment::RunFinalChecks() {
+  if (asks_query() || scenario_.workload.ttl == 0 || !result_.converged_after ||
+      result_.end != RunEnd::kCompleted || !cluster_->capabilities().has_log) {
+    return;
+  }
+  FinalReads look(cluster_.get(), core_.get(), &result_.history);
+  const auto dump_after = [&](Nanos pause) {
+    loop_.RunTo(world_.now() + pause);
+    if (!over()) ReadReplicas(&look);
+    return !over();
+  };
+  Kv(result_).purge =
+      AwaitPurge(scenario_, *cluster_, *core_, look, dump_after);
+  if (!oracles_.empty()) look.Audit(oracles_.front().get());
+}
+
+// Reads all data of each replica (a "dump"). An unanswered write may be
+// executed meanwhile, so that the dumps differ. So they are repeated until
+// nothing was executed during them. Without a log, the write may have reached
+// only one replica, and repair must first copy it to the others.
+void KvDeployment::ReadReplicas(FinalReads* look) {
+  const Nanos deadline =
+      world_.now() + std::max(kLastLookLimit, RepairTimeOf(scenario_));
+  const bool at_rest = result_.end != RunEnd::kStuck;
+  const bool has_log = cluster_->capabilities().has_log;
+  std::uint64_t before = 0;
+  const auto moved = [&] {
+    return has_log ? core_->Progress() != before : !core_->CoreAgrees();
+  };
+  do {
+    if (at_rest)
+      loop_.RunUntil(deadline, [this] { return core_->CoreAgrees(); });
+    before = core_->Progress();
+    look->StartDumps();
+    const bool read = loop_.RunUntil(world_.now() + kLastLookLimit,
+                                     [look] { return look->dumps_done(); });
+    if (!read) return;
+  } while (at_rest && moved() && !over() && world_.now() < deadline);
+}
+
+void KvDeployment::CountLost(const std::vector<const SimNode*>& core) {
+  absl::flat_hash_map<OpId, bool> kept;
+  if (cluster_->capabilities().has_log) {
+    kept = KeptByLogs(core);
+  } else {
+    std::set<NodeId> nodes;
+    for (const SimNode* node : core) nodes.insert(node->id());
+    for (const OpId op : cluster_->stores()->LostWrites(nodes)) {
+      kept[op] = false;
+    }
+    absl::flat_hash_map<OpId, const reports::Operation*> writes;
+    for (const reports::Operation& op : result_.history.ops()) {
+      if (op.WriteAcknowledged()) writes[OpId(op.op_id)] = &op;
+    }
+    for (const auto& [loser, winner] : cluster_->stores()->superseded()) {
+      if (writes.contains(loser) && writes.contains(winner) &&
+          writes[winner]->return_seq < writes[loser]->call_seq) {
+        kept[loser] = false;
+      }
+    }
+  }
+  std::vector<reports::OpIndex>& lost = Kv(result_).lost_by_logs.emplace();
+  const reports::History& history = result_.history;
+  for (reports::OpIndex i = 0; i < history.size(); ++i) {
+    const reports::Operation& op = history.op(i);
+    if (!op.WriteAcknowledged()) continue;
+    const auto entry = kept.find(OpId(op.op_id));
+    if (entry != kept.end() && !entry->second) lost.push_back(i);
+  }
+}
+
+// For each answered write whose log entry is known: whether a replica has it. A
+// write that was sent to several groups is kept if one of them has it.
+absl::flat_hash_map<OpId, bool> KvDeployment::KeptByLogs(
+    const std::vector<const SimNode*>& core) {
+  absl::flat_hash_map<OpId, bool> kept;
+  for (const auto& oracles : oracles_) {
+    LineageOracle::Survivors survivors;
+    for (const SimNode* node : core) {
+      const replica::Replica* replica = node->Find(oracles->group());
+      if (replica == nullptr || !node->Serves(oracles->group())) continue;
+      if (!core_->IsMember(node->id(), oracles->group())) continue;
+      if (node->id() == cluster_->Witness()) continue;
+      survivors.emplace_back(node->id(), replica->Inspect().applied.index);
+    }
+    if (!cluster_->sharded()) Kv(result_).forks = oracles->ForksFrom(survivors);
+    for (const auto& [op, has] : oracles->lineage().Kept(survivors)) {
+      kept[op] |= has;
+    }
+  }
+  return kept;
+}
+
+void KvDeployment::CollectMetrics() {
+  RunMetrics& metrics = result_.metrics;
+  // The run is over, so operations without an answer have an unknown outcome.
+  metrics.operations.unknown += cluster_->recorder().open();
+  for (const auto& oracles : oracles_) {
+    Kv(result_).promises_checked += oracles->promises().checked();
+    Kv(result_).shadows_checked += oracles->promises().shadows_checked();
+    Kv(result_).entries_checked += oracles->states().checked();
+  }
+  for (const auto& node : cluster_->nodes()) {
+    if (node->up()) {
+      for (const auto& replica : node->replicas()) {
+        // A replica that does not serve may have no open storage engine.
+        if (replica->Inspect().state == replica::ReplicaState::kServing) {
+          Kv(result_).stalled[node->id()] += replica->engine_stats().stalled;
+        }
+      }
+    }
+  }
+}
+
+// Comes before the patient client's writes, which the history lacks.
+void KvDeployment::CollectCopies() {
+  if (oracles_.empty() || std::exchange(copies_collected_, true)) return;
+  oracles_.front()->CheckShards();
+  Kv(result_).copies = oracles_.front()->CheckCopies(result_.history);
+  Kv(result_).conflicts = oracles_.front()->CountConflicts(result_.history);
+  if (const auto& conflicts = Kv(result_).conflicts) {
+    result_.metrics.lost_to_conflicts = conflicts->all_lost();
+  }
+}
+
+void KvDeployment::CollectOracles() {
+  Kv(result_).term_reused = TermWasReused();
+  if (Kv(result_).term_reused && !result_.stuck_waived) {
+    for (BackgroundWork& work : result_.liveness.unfinished) {
+      if (!work.waiver) work.waiver = Waiver::kSilentLoss;
+    }
+  }
+  for (const auto& oracles : oracles_) {
+    std::vector<Finding> found = oracles->findings().findings();
+    // No oracle can judge what follows an epoch that was granted twice.
+    const auto regrant = oracles->configs().before_regrant();
+    found.resize(regrant.value_or(found.size()));
+    for (Finding& finding : found) finding.group = oracles->group();
+    result_.findings.insert(result_.findings.end(), found.begin(), found.end());
+    const std::vector<NodeId> losers = oracles->SilentLosers();
+    Kv(result_).silent_losers.insert(Kv(result_).silent_losers.end(),
+                                     losers.begin(), losers.end());
+    for (std::size_t i = 0; i < kRuleCount; ++i) {
+      const OracleUse& use = oracles->findings().uses()[i];
+      OracleUse& all = result_.oracle_uses[i];
+      all.checked |= use.checked;
+      if (!all.off) all.off = use.off;
+      if (regrant && use.checked) all.off = Waiver::kSilentLoss;
+    }
+  }
+}
+
+absl::Status KvDeployment::Report() {
+  CollectCopies();
+  CollectMetrics();
+  CollectOracles();
+  Kv(result_).schedule = cluster_->source().schedule();
+  result_.curves = curves_->Curves();
+  result_.halts = cluster_->halts();
+  result_.shards = ShardMapsOf(cluster_->Tables());
+  if (cluster_->sharded()) result_.members = cluster_->MembersOverTime();
+  cluster_->set_driver(nullptr);
+  return absl::OkStatus();
+}
+
+void KvDeployment::ShutDown() {
+  // Destructors of nodes may still make forbidden calls, which count as
+  // defects. So all nodes are destroyed before the defects are collected.
+  for (const auto& node : cluster_->nodes()) {
+    if (node->up()) node->Kill(Death::kProcess, {});
+  }
+  for (const auto& node : cluster_->config_members()) {
+    if (node->up()) node->Kill(Death::kProcess, {});
+  }
+  result_.defects = cluster_->Defects();
+}
+
+void KvDeployment::AdaptControlRun(Nanos time, Scenario* control,
+                                   RunOptions* options) const {
+  // Without restarts no node would be upgraded, and the old program refuses a
+  // part of the load.
+  Kv(control->cluster).upgrade = false;
+  // A move is no fault that ends: it may leave one group with too much load.
+  std::vector<shard::Row> rows;
+  for (const DatedTable& one : cluster_->Tables()) {
+    if (rows.empty() || one.since <= time) rows = one.table.rows();
+  }
+  if (rows.empty()) return;
+  for (shard::Row& row : rows) row.since = {};
+  options->own.As<KvOptions>().shards =
+      *shard::Table::FromRows(std::move(rows), cluster_->table().placement());
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Deployment>> DeployCluster(Testbed* testbed) {
+  auto deployment = std::make_unique<KvDeployment>(testbed);
+  WR_RETURN_IF_ERROR(deployment->Create());
+  return deployment;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,181 @@
+#include "sim/systems/kv/run/probe_client.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "sim/systems/kv/run/background_work.h"
+#include "sim/systems/kv/run/final_reads.h"
+#include "sim/systems/kv/run/settling.h"
+
+namespace wringer::sim {
+namespace {
+
+// After a refusal.
+constexpr Nanos kPause = 250 * kMillisecond;
+
+// A key in the range that the workload never uses. It sorts directly after one
+// of the workload, if the range has any.
+std::optional<std::string> OwnKeyIn(const shard::KeyRange& keys,
+                                    shard::Placement placement,
+                                    std::uint64_t workload_keys) {
+  for (std::uint64_t i = 0; i < workload_keys; ++i) {
+    std::string key = OpSource::KeyName(i) + "/probe";
+    if (keys.Contains(shard::RoutingKey(placement, key))) return key;
+  }
+  return std::nullopt;
+}
+
+PlannedOp Plan(Request request, std::string key) {
+  PlannedOp op;
+  op.key = std::move(key);
+  switch (request) {
+    case Request::kPut:
+    case Request::kCas:
+      op.kind =
+          request == Request::kPut ? wire::OpKind::kPut : wire::OpKind::kCas;
+      op.value = "probe";
+      break;
+    case Request::kDelete:
+      op.kind = wire::OpKind::kDelete;
+      break;
+    case Request::kGet:
+      break;
+    case Request::kScan:
+      op.kind = wire::OpKind::kQuery;
+      op.rows = 1;
+      op.examine = 16;
+      break;
+    case Request::kTransaction:
+      op.kind = wire::OpKind::kTxn;
+      op.txn = {.kind = ScriptKind::kMulti, .keys = {op.key}, .writes = 1};
+      break;
+  }
+  return op;
+}
+
+std::optional<Waived> WhyNoAnswer(const ProbeClient::Situation& situation,
+                                  const Stream& stream) {
+  const bool reads = stream.request >= Request::kGet;
+  std::optional<Waived> other;
+  for (const client::GroupNodes& group : situation.cluster->all_groups()) {
+    auto why = situation.core->WhyNoAnswer(group.group, reads);
+    if (!why) continue;
+    if (stream.group == 0 || stream.group == group.group.value()) return why;
+    other = Waived{Waiver::kNeedsOtherGroup, std::move(why->detail)};
+    if (group.group == kClusterGroup) return other;
+  }
+  // Only a move or a transaction that cannot end ties two groups together.
+  if (other && (!situation.cluster->ShardsRest() ||
+                HasLocks(*situation.cluster, *situation.core))) {
+    return other;
+  }
+  if (situation.silent_loss) return Waived{Waiver::kSilentLoss};
+  return std::nullopt;
+}
+
+}  // namespace
+
+void ProbeClient::ProbeAll(const Situation& situation, LivenessFacts* facts) {
+  Cluster* const cluster = situation.cluster;
+  const CallsView& calls = situation.calls;
+  const std::vector<std::uint64_t>& unread = situation.unread;
+  const std::set<Stream> shown = calls.SucceededSince(facts->served_since);
+  std::set<Request> requests = calls.RequestsMade();
+  requests.insert(Request::kPut);
+  // An outage may have begun after the answers in `shown`.
+  const bool doubt = facts->gave_up || !unread.empty() ||
+                     situation.core->WhyNoRecovery().has_value();
+  const auto note = [&](std::optional<Unanswered> unanswered) {
+    if (!unanswered) return false;
+    unanswered->waived = WhyNoAnswer(situation, unanswered->stream);
+    facts->unanswered.push_back(*std::move(unanswered));
+    return true;
+  };
+  bool all_answer = true;
+  for (const client::GroupNodes& group : cluster->groups()) {
+    const std::uint32_t number = cluster->sharded() ? group.group.value() : 0;
+    bool dead = absl::c_any_of(requests, [&](Request request) {
+      const Stream stream{number, request};
+      return request != Request::kScan && (doubt || !shown.contains(stream)) &&
+             note(Ask(cluster, stream));
+    });
+    const auto key = absl::c_find_if(unread, [&](std::uint64_t one) {
+      return cluster->table().FindUserKey(OpSource::KeyName(one)).group ==
+             group.group;
+    });
+    if (!dead && key != unread.end()) {
+      dead = note(ReadAgain(cluster, number, *key));
+    }
+    all_answer &= !dead;
+  }
+  const Stream scans{0, Request::kScan};
+  if (all_answer && requests.contains(Request::kScan) &&
+      (doubt || !shown.contains(scans))) {
+    note(Ask(cluster, scans));
+  }
+  facts->probed = !loop_->over();
+}
+
+std::optional<Unanswered> ProbeClient::Ask(Cluster* cluster,
+                                           const Stream& stream) {
+  const shard::Table table = cluster->table();  // a copy; it may change
+  for (const shard::Row& row : table.rows()) {
+    if (stream.group != 0 && stream.group != row.group.value()) continue;
+    const std::optional<std::string> key =
+        OwnKeyIn(row.keys, table.placement(), cluster->source().key_count());
+    if (!key) continue;
+    auto unanswered =
+        Insist(cluster, stream, Plan(stream.request, *key), /*strong=*/false);
+    if (unanswered) return unanswered;
+  }
+  return std::nullopt;
+}
+
+std::optional<Unanswered> ProbeClient::ReadAgain(Cluster* cluster,
+                                                 std::uint32_t group,
+                                                 std::uint64_t key) {
+  return Insist(cluster, {group, Request::kGet},
+                cluster->source().MakeGet(key, OpId()), /*strong=*/true);
+}
+
+// Uses a new client for each attempt, because a client gives up after its
+// retries, and a leaderless one tries only one node.
+std::optional<Unanswered> ProbeClient::Insist(Cluster* cluster,
+                                              const Stream& stream,
+                                              PlannedOp op, bool strong) {
+  const auto rounds = 2 * static_cast<Nanos>(cluster->nodes().size() + 1);
+  // A leader outside the core may be unable to execute entries. This is
+  // detected only when a write arrives, so the first write may have to wait for
+  // a new leader.
+  const Nanos limit = std::max(scenario_.run.settle, rounds * kProbeAttempt) +
+                      RepairTimeOf(scenario_);
+  const Nanos deadline = world_->now() + limit;
+  for (Nanos next = 0; next < deadline; next += kPause) {
+    loop_->RunTo(next);
+    if (loop_->over()) return std::nullopt;
+    op.id = ScriptOpId(kProbeIds, attempts_);
+    const std::uint64_t before = recorder_.counts().ok;
+    // Shared with the callback, which may run after this function has returned.
+    const auto returned = std::make_shared<bool>(false);
+    cluster->NewProbeClient(attempts_++, strong, &recorder_)
+        .StartScript({op}, 1, [returned] { *returned = true; });
+    loop_->RunUntil(deadline, [&returned] { return *returned; });
+    if (loop_->over() || recorder_.counts().ok > before) return std::nullopt;
+    next = std::max(next, world_->now());
+  }
+  return Unanswered{.stream = stream, .waited = limit, .error = LastError()};
+}
+
+std::string ProbeClient::LastError() const {
+  for (std::size_t i = history_.size(); i-- > 0;) {
+    const reports::Operation& op = history_.ops()[i];
+    if (op.outcome == reports::Outcome::kOk) break;
+    if (op.error != 0) return std::string(history_.name(op.error));
+  }
+  return "";
+}
+
+}  // namespace wringer::sim

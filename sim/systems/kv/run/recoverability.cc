@@ -1,0 +1,194 @@
+#include "sim/systems/kv/run/recoverability.h"
+
+#include "absl/algorithm/container.h"
+#include "sim/systems/kv/design/common.h"
+#include "sim/systems/kv/run/healthy_core.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/synced_store.h"
+
+namespace wringer::sim {
+
+Recoverability::Recoverability(const Scenario* scenario, const Cluster* cluster)
+    : scenario_(scenario), cluster_(cluster) {
+  for (const client::GroupNodes& group : cluster->all_groups()) {
+    groups_.push_back(std::make_unique<Group>(this, &group));
+  }
+}
+
+void Recoverability::NoteFaults(const Ledger& ledger) {
+  damaged_.clear();
+  for (const LedgerEntry& entry : ledger.entries()) {
+    const bool will =
+        InfoOf(entry.fault.kind).at_end && entry.fired && entry.ended_at < 0;
+    if (!will && entry.verdict() != FaultVerdict::kEffective) continue;
+    for (const NodeId node : entry.nodes) {
+      if (Damages(entry.fault, node)) damaged_.insert(node);
+    }
+  }
+}
+
+bool Recoverability::Damages(const FaultSpec& fault, NodeId node) const {
+  if (DamagesDisk(fault.kind)) return true;
+  // A power loss destroys acknowledged data only on a node that does not sync.
+  // Config nodes always sync.
+  return InfoOf(fault.kind).breaks == FaultClass::kPowerLoss &&
+         !IsConfigNode(node) &&
+         (!SyncsBeforeAck(Kv(*scenario_).wal) ||
+          !SyncsItsStore(Kv(*scenario_).storage));
+}
+
+bool Recoverability::Refuses(NodeId id, GroupId group) const {
+  if (!damaged_.contains(id)) return false;
+  const SimNode& node = *cluster_->FindProcess(id);
+  return IsConfigNode(id) ? node.halted() : node.Halted(group);
+}
+
+bool Recoverability::Group::IsLost(NodeId id) const {
+  const SimNode* node = cluster().FindProcess(id);
+  return node == nullptr || owner_.lost_.contains(id) || Refuses(id) ||
+         !DesignOf(*owner_.scenario_).IsMember(id, *this);
+}
+
+const char* Recoverability::Group::HowLost() const {
+  return owner_.lost_.empty() ? " lost stored data"
+                              : " failed for good or lost stored data";
+}
+
+bool Recoverability::IsWaived(const SimNode& node) const {
+  return absl::c_all_of(groups_, [&](const auto& group) {
+    const std::vector<NodeId>& nodes = group->Replicas();
+    return !absl::c_linear_search(nodes, node.id()) || group->IsLost(node.id());
+  });
+}
+
+std::vector<NodeId> Recoverability::Refusing() const {
+  std::vector<NodeId> nodes;
+  for (const NodeId node : cluster_->Replicas()) {
+    if (lost_.contains(node)) continue;
+    const bool refuses = absl::c_any_of(groups_, [&](const auto& group) {
+      const std::vector<NodeId>& members = group->Replicas();
+      return absl::c_linear_search(members, node) &&
+             Refuses(node, group->group());
+    });
+    if (refuses) nodes.push_back(node);
+  }
+  return nodes;
+}
+
+bool Recoverability::IsMember(NodeId node, GroupId id) const {
+  const auto group = absl::c_find_if(
+      groups_, [id](const auto& one) { return one->group() == id; });
+  return !(*group)->IsLost(node);
+}
+
+std::vector<const SimNode*> Recoverability::Core() const {
+  std::vector<const SimNode*> core;
+  for (const auto& node : cluster_->nodes()) {
+    if (!IsWaived(*node)) core.push_back(node.get());
+  }
+  return core;
+}
+
+bool Recoverability::HasLeader() const {
+  if (!DesignOf(*scenario_).facts().has_leader) return true;
+  return absl::c_all_of(groups_, [](const auto& group) {
+    const std::vector<NodeId>& replicas = group->Replicas();
+    return absl::c_any_of(replicas, [&](NodeId node) {
+      const replication::Status* status = group->StatusOf(node);
+      return status != nullptr && status->role == replication::Role::kLeader;
+    });
+  });
+}
+
+bool Recoverability::CoreAgrees() const {
+  if (cluster_->stores() != nullptr) {
+    const Group& group = *groups_.front();
+    return (cluster_->Converged() || StoresAgree(Core())) &&
+           !DesignOf(*scenario_).WhyNoService(*scenario_, group);
+  }
+  if (cluster_->Converged()) return true;
+  return absl::c_all_of(
+      groups_, [this](const auto& group) { return GroupAgrees(*group); });
+}
+
+bool Recoverability::GroupAgrees(const Group& group) const {
+  std::vector<const SimNode*> members;
+  for (const NodeId node : Remaining(group.Replicas(), group)) {
+    members.push_back(cluster_->FindNode(node));
+  }
+  return !members.empty() && cluster_->Agree(members, group.group()) &&
+         !DesignOf(*scenario_).WhyNoService(*scenario_, group);
+}
+
+// For models without a log: true if, for each key, its owners in the core
+// agree. Returns false if no node has failed permanently, because a stricter
+// test then applies: Cluster::Converged() needs all owners to agree.
+bool Recoverability::StoresAgree(
+    const std::vector<const SimNode*>& core) const {
+  if (lost_.empty() || core.empty()) return false;
+  std::set<NodeId> members;
+  for (const SimNode* node : core) {
+    if (!node->serving()) return false;
+    members.insert(node->id());
+  }
+  return cluster_->stores()->AgreeAmong(members);
+}
+
+std::uint64_t Recoverability::Progress() const {
+  std::uint64_t executed = 0;
+  for (const SimNode* node : Core()) {
+    if (!node->up()) continue;
+    for (const auto& replica : node->replicas()) {
+      if (!node->Serves(replica->group())) continue;
+      executed += replica->Inspect().applied.index.value();
+    }
+  }
+  return executed;
+}
+
+std::uint64_t Recoverability::LogProgress() const {
+  std::uint64_t entries = 0;
+  for (const SimNode* node : Core()) {
+    if (!node->serving()) continue;
+    for (const auto& replica : node->replicas()) {
+      entries += replica->Inspect().log_last.index.value();
+    }
+  }
+  return entries;
+}
+
+std::uint64_t Recoverability::SnapshotProgress() const {
+  std::uint64_t bytes = 0;
+  for (const SimNode* node : Core()) {
+    if (!node->serving()) continue;
+    for (const auto& replica : node->replicas()) {
+      bytes += replica->Inspect().snapshot_progress;
+    }
+  }
+  return bytes;
+}
+
+std::optional<Waived> Recoverability::WhyNoRecovery() const {
+  for (const auto& group : groups_) {
+    auto why = DesignOf(*scenario_).WhyNoRecovery(*scenario_, *group);
+    if (why) return why;
+  }
+  return std::nullopt;
+}
+
+std::optional<Waived> Recoverability::WhyNoAnswer(GroupId id,
+                                                  bool reads) const {
+  const Group& group = **absl::c_find_if(
+      groups_, [id](const auto& one) { return one->group() == id; });
+  const Design& design = DesignOf(*scenario_);
+  const bool refusing = WhoRefuses(group).has_value();
+  if (refusing && !CanServeWithoutLost(*scenario_, *cluster_, group)) {
+    return design.WhyNoRecovery(*scenario_, group).value_or(*WhoRefuses(group));
+  }
+  if (auto why = WhyGroupCannotAnswer(*scenario_, group, reads)) return why;
+  if (!OnlyCopyIsDamaged()) return std::nullopt;
+  return Waive(Waiver::kDamagedDisk,
+               "a fault has damaged the disk with the only copy");
+}
+
+}  // namespace wringer::sim

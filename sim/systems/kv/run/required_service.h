@@ -1,0 +1,69 @@
+// Says, while clients are active, when the design must serve them. It must
+// serve if the nodes that it needs are up and connected. Otherwise a waiver
+// says why it need not.
+#ifndef WR_SIM_SYSTEMS_KV_RUN_REQUIRED_SERVICE_H_
+#define WR_SIM_SYSTEMS_KV_RUN_REQUIRED_SERVICE_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "sim/harness/deployment.h"
+#include "sim/harness/trouble.h"
+#include "sim/scenario/load_curve.h"
+#include "sim/systems/kv/cluster/cluster.h"
+#include "sim/systems/kv/run/catch_up.h"
+#include "sim/systems/kv/run/recoverability.h"
+#include "sim/world/fault/fault_driver.h"
+
+namespace wringer::sim {
+
+class DesignRequirement {
+ public:
+  // All arguments must outlive this object.
+  DesignRequirement(const Scenario* scenario, Cluster* cluster,
+                    FaultDriver* driver, Recoverability* core)
+      : scenario_(*scenario),
+        cluster_(cluster),
+        driver_(driver),
+        core_(core),
+        load_(&scenario->workload),
+        catch_up_(cluster) {}
+
+  // See Deployment::RequiredService.
+  ServiceRequirement At(const FaultState& faults);
+
+ private:
+  struct GroupWaivers {
+    std::optional<Waiver> writes;
+    std::optional<Waiver> reads;
+  };
+
+  void ReadLedger();
+  // True if a move that a fault has ordered has ended since the last call.
+  bool NoteMove();
+  ServiceRequirement Requirement(const FaultState& faults) const;
+  // Applies to all groups.
+  std::optional<Waiver> CommonWaiver(const FaultState& faults) const;
+  Trouble TroubleOf(const client::GroupNodes& group) const;
+  GroupWaivers WaiversOf(const client::GroupNodes& group,
+                         const Trouble& trouble) const;
+  // True if the workload needs a format that some group cannot have yet.
+  bool WaitsForUpgrade() const;
+
+  const Scenario& scenario_;
+  Cluster* const cluster_;
+  FaultDriver* const driver_;
+  Recoverability* const core_;
+  const LoadCurve load_;
+  CatchUp catch_up_;
+  ShardEpoch epoch_;  // of the shard table at the last look
+  std::size_t moves_ordered_ = 0;
+  std::size_t moves_ended_ = 0;
+  bool silent_loss_ = false;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_RUN_REQUIRED_SERVICE_H_

@@ -1,0 +1,368 @@
+#include "sim/systems/kv/run/run_oracles.h"
+
+#include <initializer_list>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "sim/systems/kv/cluster/translate.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/run/shadow_recovery.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/synced_store.h"
+#include "sim/systems/kv/workload/recorder.h"
+
+namespace wringer::sim {
+namespace {
+
+// The config group always syncs, even if the replicas do not.
+constexpr OracleGuarantees kGroupPromises = {.synced = true,
+                                             .applied_is_final = true};
+
+// How long tombstones are kept; 0: forever. If versions are counters instead of
+// clock times, the age of a tombstone is unknown, so it is kept forever.
+Nanos KeepsTombstones(const Scenario& s) {
+  const bool by_clock = DesignOf(s).GuaranteesOfCopies(s).clock_versions;
+  return by_clock ? Kv(s).replication.quorum.gc_grace : 0;
+}
+
+bool SurvivesPowerLosses(const Scenario& scenario) {
+  return SyncsBeforeAck(Kv(scenario).wal) &&
+         SyncsItsStore(Kv(scenario).storage);
+}
+
+// `members`: how many nodes the group has at first, including a witness.
+ClaimOracle::Levels ClaimedLevels(const Scenario& s, std::size_t members) {
+  const Design& design = DesignOf(s);
+  return {.all = members - (design.WitnessOf(s) == kNoNode ? 0 : 1),
+          .as_asked = SyncsBeforeAck(Kv(s).wal) && !design.LowersCopies(s) &&
+                      AsksForSyncs(s.workload.levels.write)};
+}
+
+}  // namespace
+
+RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
+                       GroupEvents* events, const client::GroupNodes& group)
+    : scenario_(scenario),
+      cluster_(cluster),
+      world_(world),
+      group_(group),
+      findings_(world),
+      unsynced_([this](NodeId node) {
+        if (!absl::c_linear_search(group_.nodes, node)) return;
+        cluster_->TellUnsyncedLoss(group_.group);
+      }),
+      promises_(OracleGuaranteesOf(scenario), this, &findings_),
+      states_(OracleGuaranteesOf(scenario), &findings_),
+      lineage_(OracleGuaranteesOf(scenario).witness),
+      onces_(&lineage_, &findings_),
+      locks_(OracleGuaranteesOf(scenario), &findings_),
+      logs_(OracleGuaranteesOf(scenario), &findings_),
+      leaders_(OracleGuaranteesOf(scenario), &findings_),
+      fences_(OracleGuaranteesOf(scenario), &findings_),
+      damages_(
+          group.nodes, SurvivesPowerLosses(scenario),
+          [cluster](NodeId id) {
+            return cluster->FindProcess(id)->node_disk().HidesLosses();
+          },
+          &findings_),
+      leases_(OracleGuaranteesOf(scenario), this, &findings_),
+      configs_(&findings_),
+      votes_(this, &findings_),
+      group_states_(kGroupPromises, &findings_),
+      group_logs_(kGroupPromises, &findings_),
+      group_leaders_(kGroupPromises, &findings_) {
+  WatchReplicas();
+  if (group.group == kFirstDataGroup) WatchConfigGroup();
+  WatchLeases();
+  WatchElections();
+  if (group.group == kFirstDataGroup && cluster->sharded()) WatchShards();
+  std::vector<NodeId> nodes = group_.nodes;
+  const std::vector<NodeId>& configs = cluster_->ConfigNodes();
+  nodes.insert(nodes.end(), configs.begin(), configs.end());
+  events->Add(nodes, this);
+}
+
+void RunOracles::AfterEvent(const EventRecord& event) {
+  if (claims_ != nullptr) claims_->AfterEvent(event);
+  promises_.AfterEvent(event);
+  if (watches_leases_) leases_.AfterEvent(event);
+  const NodeId node = event.node;
+  if (IsReplica(node)) {
+    if (elections_ != nullptr) ShowToElections(node, elections_.get());
+    if (versions_ != nullptr) versions_->AfterEvent(node, StatusOf(node));
+  } else if (IsConfigNode(node) && group_elections_ != nullptr) {
+    ShowToElections(node, group_elections_.get());
+  }
+}
+
+void RunOracles::ShowToElections(NodeId node, Elections* elections) {
+  const replica::Replica* const replica = ReplicaOn(node);
+  const std::pair now(replica, replica != nullptr ? replica->changes() : 0);
+  const bool changed = std::exchange(shown_[node], now) != now;
+  if (!changed && !elections->amnesias.waits()) return;
+  const replication::Status* const status =
+      replica != nullptr ? replica->status() : nullptr;
+  if (changed && status != nullptr) {
+    const log_store::LogStore& log = replica->log();
+    elections->losses.OnLog(node, log.durable().log, log.proven());
+  }
+  votes_.AfterEvent(node, status);
+  if (IsReplica(node)) configs_.AfterEvent(node, status);
+  elections->commits.AfterEvent(node, status);
+  elections->majorities.AfterEvent(node, status);
+  elections->amnesias.AfterEvent(node, status);
+  elections->memberships.AfterEvent(node, status);
+}
+
+void RunOracles::WatchReplicas() {
+  if (!OracleGuaranteesOf(scenario_).synced) Observe(&unsynced_);
+  for (Oracle* oracle :
+       std::initializer_list<Oracle*>{&promises_, &states_, &logs_, &leaders_,
+                                      &fences_, &configs_, &damages_}) {
+    Observe(oracle);
+  }
+  if (cluster_->stores() != nullptr) {
+    WatchStores();
+  } else {
+    Observe(&lineage_);
+    Observe(&leader_logs_);
+    Observe(&onces_);
+    if (cluster_->sharded()) Observe(&locks_);
+    const std::size_t members = cluster_->FirstMembers(group_.group).size();
+    claims_ = std::make_unique<ClaimOracle>(
+        group_.nodes, ClaimedLevels(scenario_, members), this, &findings_);
+    Observe(claims_.get());
+    cluster_->AddViewObserver(claims_.get());
+    WatchAdmissions();
+  }
+}
+
+void RunOracles::WatchAdmissions() {
+  if (!OracleGuaranteesOf(scenario_).in_sync_holds_all) return;
+  admissions_ =
+      std::make_unique<AdmissionOracle>(group_.nodes, this, &findings_);
+  Observe(admissions_.get());
+  cluster_->AddViewObserver(admissions_.get());
+}
+
+void RunOracles::WatchStores() {
+  const CopyGuarantees copies =
+      DesignOf(scenario_).GuaranteesOfCopies(scenario_);
+  hints_ = std::make_unique<HintOracle>(copies, cluster_->stores(), world_,
+                                        &findings_);
+  Observe(hints_.get());
+  overlaps_ =
+      std::make_unique<OverlapOracle>(copies, KeepsTombstones(scenario_),
+                                      cluster_->stores(), world_, &findings_);
+  Observe(overlaps_.get());
+  rebuilds_ = std::make_unique<RebuildOracle>(copies.w, copies.synced,
+                                              cluster_->stores(), &findings_);
+  Observe(rebuilds_.get());
+  if (copies.leaders_by_region) {
+    conflicts_ = std::make_unique<ConflictOracle>(world_);
+    Observe(conflicts_.get());
+  }
+  if (!copies.clock_versions) return;
+  versions_ = std::make_unique<VersionOracle>(OracleGuaranteesOf(scenario_),
+                                              &findings_);
+  Observe(versions_.get());
+}
+
+void RunOracles::WatchConfigGroup() {
+  for (Oracle* oracle :
+       std::initializer_list<Oracle*>{&promises_, &group_states_, &group_logs_,
+                                      &group_leaders_, &configs_}) {
+    cluster_->AddConfigObserver(oracle);
+  }
+  // The fence oracle watches the epochs that the config group grants, not the
+  // elections within that group.
+  cluster_->AddViewObserver(&fences_);
+}
+
+void RunOracles::WatchLeases() {
+  if (!OracleGuaranteesOf(scenario_).leases) return;
+  watches_leases_ = true;
+  Observe(&leases_);
+  cluster_->AddViewObserver(&leases_);
+}
+
+void RunOracles::WatchElections() {
+  if (!cluster_->config_members().empty()) {
+    const std::vector<NodeId>& nodes = cluster_->ConfigNodes();
+    group_elections_ = std::make_unique<Elections>(this, nodes, nodes);
+    cluster_->AddConfigObserver(&votes_);
+    for (Oracle* oracle : group_elections_->all()) {
+      cluster_->AddConfigObserver(oracle);
+    }
+  }
+  if (!DesignOf(scenario_).facts().votes) return;
+  elections_ = std::make_unique<Elections>(
+      this, group_.nodes, cluster_->FirstMembers(group_.group));
+  Observe(&votes_);
+  for (Oracle* oracle : elections_->all()) Observe(oracle);
+}
+
+void RunOracles::WatchShards() {
+  owners_ = std::make_unique<OwnerOracle>(cluster_->table(), &findings_);
+  decisions_ = std::make_unique<DecisionOracle>(&findings_);
+  for (const client::GroupNodes& group : cluster_->groups()) {
+    cluster_->AddObserver(owners_.get(), group.group);
+    cluster_->AddObserver(decisions_.get(), group.group);
+  }
+  cluster_->AddObserver(owners_.get(), kClusterGroup);
+  cluster_->set_on_directory([this](const shard::Directory& directory) {
+    owners_->OnTable(directory.table());
+  });
+}
+
+void RunOracles::CheckShards() {
+  if (owners_ != nullptr && cluster_->ShardsRest()) owners_->OnRest();
+}
+
+NodeId RunOracles::NodeOf(Slice name) const {
+  for (const NodeId node : group_.nodes) {
+    if (Slice(NodeName(node)) == name) return node;
+  }
+  return kNoNode;
+}
+
+std::optional<CopyCoverage> RunOracles::CheckCopies(
+    const reports::History& history) {
+  if (overlaps_ == nullptr) return std::nullopt;
+  CopyCoverage coverage;
+  for (const reports::Operation& op : history.ops()) {
+    if (op.outcome != reports::Outcome::kOk) continue;
+    const OverlapOracle::Answer answer{
+        .op = OpId(op.op_id),
+        .key = history.key_name(op.key),
+        .called = Recorder::EventOf(op.call_seq),
+        .answered = Recorder::EventOf(op.return_seq),
+        .at = op.return_ns,
+        .by = NodeOf(history.name(op.node)),
+        .seen = OpId(op.observed_tag)};
+    ++coverage.answers;
+    const bool judged = op.kind == reports::OpKind::kGet
+                            ? overlaps_->JudgeRead(answer)
+                            : overlaps_->JudgeWrite(answer);
+    if (judged) ++coverage.judged;
+  }
+  return coverage;
+}
+
+std::optional<WriteConflicts> RunOracles::CountConflicts(
+    const reports::History& history) const {
+  if (conflicts_ == nullptr) return std::nullopt;
+  ConflictOracle::CalledAt called;
+  for (const reports::Operation& op : history.ops()) {
+    if (!op.WriteAcknowledged()) continue;
+    called.emplace(OpId(op.op_id), Recorder::EventOf(op.call_seq));
+  }
+  WriteConflicts conflicts = conflicts_->Count(called);
+  const MergeLosses merges = CompareMerges(history, conflicts_->Merged());
+  conflicts.changes = merges.answered;
+  conflicts.changes_missing = merges.missing;
+  conflicts.changes_doubled = merges.doubled;
+  return conflicts;
+}
+
+std::optional<LogForks> RunOracles::ForksFrom(
+    const LineageOracle::Survivors& survivors) const {
+  std::optional<LineageOracle::Forks> forks = lineage_.ForksFrom(survivors);
+  if (!forks) return std::nullopt;
+  LogForks result{.dropped = {}, .kept = std::move(forks->kept)};
+  for (const LineageOracle::Dropped& dropped : forks->dropped) {
+    result.dropped.push_back(
+        {.op = dropped.op,
+         .by_failover = !leader_logs_.LeaderHad(dropped.instead, dropped.entry),
+         .repeated = dropped.repeated,
+         .takes_effect = dropped.takes_effect});
+  }
+  return result;
+}
+
+RunOracles::Elections::Elections(RunOracles* run,
+                                 const std::vector<NodeId>& nodes,
+                                 const std::vector<NodeId>& first_voters)
+    : losses(run,
+             [cluster = run->cluster_](NodeId id) {
+               cluster->TellSilentLoss(id, /*only_log=*/true);
+             }),
+      commits(nodes, run, &losses, &run->findings_),
+      majorities(OracleGuaranteesOf(run->scenario_), nodes, run,
+                 &run->findings_,
+                 nodes == run->group_.nodes ? run->world_ : nullptr),
+      amnesias(run, &run->findings_),
+      memberships(first_voters, run, &run->findings_) {}
+
+const replica::Replica* RunOracles::ReplicaOn(NodeId id) const {
+  const SimNode* node = cluster_->FindProcess(id);
+  if (node == nullptr) return nullptr;
+  return node->Find(IsConfigNode(id) ? kClusterGroup : group_.group);
+}
+
+std::optional<replica::ReplicaView> RunOracles::Look(NodeId id) const {
+  const replica::Replica* const replica = ReplicaOn(id);
+  if (replica == nullptr) return std::nullopt;
+  return replica->InspectLog();
+}
+
+const replication::Status* RunOracles::StatusOf(NodeId id) const {
+  const replica::Replica* const replica = ReplicaOn(id);
+  return replica != nullptr ? replica->status() : nullptr;
+}
+
+replication::ElectionView RunOracles::ElectionOf(NodeId id) const {
+  const replica::Replica* const replica = ReplicaOn(id);
+  if (replica == nullptr || replica->status() == nullptr) return {};
+  return replica->election();
+}
+
+MetaVersion RunOracles::DurableMetaOf(NodeId id) const {
+  return ReplicaOn(id)->durable_meta();
+}
+
+Nanos RunOracles::LeaseLeft(NodeId id) const {
+  const replication::Status* const status = StatusOf(id);
+  if (status == nullptr) return 0;
+  return status->lease_until - cluster_->FindNode(id)->runtime().Monotonic();
+}
+
+std::string RunOracles::MissingAfterPowerLoss(
+    NodeId id, LogPosition log, MetaVersion meta,
+    const std::vector<LogIndex>& known) const {
+  SimNode* node = cluster_->FindProcess(id);
+  // Skip the check if a fault has destroyed data and the node cannot detect
+  // that yet. Missing data is then not a bug of the node.
+  if (node->node_disk().HidesLosses()) return "";
+  log_store::LogStoreOptions options = ReplicaOn(id)->options().log;
+  options.bootstrap = false;
+  const absl::StatusOr<log_store::Recovery> found =
+      RecoverShadow(id, node->disk(), options, world_->stacks());
+  if (!found.ok()) return std::string(found.status().message());
+  const replication::RecoveredLog& held = found->log;
+  if (log.index > held.base.index) {
+    const std::uint64_t place = log.index - held.base.index - 1;
+    if (place >= held.entries.size()) {
+      return absl::StrCat("log entry ", log.index.value(), " of ",
+                          held.base.index.value() + held.entries.size());
+    }
+    for (const LogIndex damaged : held.damaged) {
+      if (damaged > log.index) break;
+      if (absl::c_binary_search(known, damaged)) continue;
+      return absl::StrCat("log entry ", damaged.value(), " undamaged");
+    }
+    if (held.entries[place].term < log.term) {
+      return absl::StrCat("log entry ", log.index.value(), " of term ",
+                          log.term.value());
+    }
+  }
+  if (found->meta.version < meta) {
+    return absl::StrCat("hard state ", meta.value(), ", only ",
+                        found->meta.version.value());
+  }
+  return "";
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,199 @@
+#include "sim/systems/kv/run/settling.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
+#include "sim/systems/kv/design/common.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/run/background_work.h"
+
+namespace wringer::sim {
+namespace {
+
+// A queue of this many messages is a backlog; healthy nodes have a few.
+constexpr std::uint64_t kLongQueue = 100;
+// Elections alone add fewer log entries than this in one period of settling.
+constexpr std::uint64_t kManyEntries = 100;
+
+Nanos ClientPatience(const WorkloadSpec& workload) {
+  const auto attempts = static_cast<Nanos>(workload.retries) + 1;
+  return attempts * (workload.timeout + workload.backoff.high);
+}
+
+// The last log entry of each replica; empty if all are equal.
+std::string LogEndsText(const Recoverability& core) {
+  std::string text;
+  bool differ = false;
+  std::optional<LogPosition> first;
+  for (const SimNode* node : core.Core()) {
+    const LogPosition last = node->Inspect().log_last;
+    differ |= first.has_value() && *first != last;
+    if (!first) first = last;
+    absl::StrAppend(&text, text.empty() ? "" : ", ", NodeName(node->id()),
+                    " at ", last.index.value(), " of term ", last.term.value());
+  }
+  return differ ? "their logs end " + text : "";
+}
+
+// Describes how the replicas differ: one does not serve, or they executed
+// different numbers of log entries, or their logs end differently. Empty if
+// they do not differ.
+std::string AppliedText(const Recoverability& core) {
+  const SimNode* most = nullptr;
+  const SimNode* least = nullptr;
+  const auto applied = [](const SimNode* node) {
+    return node->Inspect().applied.index.value();
+  };
+  for (const SimNode* node : core.Core()) {
+    if (!node->serving()) {
+      return absl::StrCat(NodeName(node->id()), " does not serve");
+    }
+    if (most == nullptr || applied(node) > applied(most)) most = node;
+    if (least == nullptr || applied(node) < applied(least)) least = node;
+  }
+  if (most == nullptr) return "";
+  if (applied(most) == applied(least)) return LogEndsText(core);
+  return absl::StrCat(NodeName(most->id()), " executed ", applied(most),
+                      " log entries, ", NodeName(least->id()), " ",
+                      applied(least));
+}
+
+// "n1 executed 690 of its 880 log entries"; empty if the log of every replica
+// is executed.
+std::string UnexecutedText(const Recoverability& core) {
+  for (const SimNode* node : core.Core()) {
+    const replica::ReplicaView view = node->Inspect();
+    if (view.applied.index >= view.log_last.index) continue;
+    return absl::StrCat(NodeName(node->id()), " executed ",
+                        view.applied.index.value(), " of its ",
+                        view.log_last.index.value(), " log entries");
+  }
+  return "";
+}
+
+// "the disks of n1, n2 are full: raise disk.capacity"; empty if none is.
+std::string FullDisksText(const Recoverability& core) {
+  std::vector<NodeId> nodes;
+  for (const SimNode* node : core.Core()) {
+    const SimDisk& disk = node->disk();
+    const bool full = disk.stats().no_space_errors > 0 &&
+                      disk.free_bytes() < disk.options().capacity_bytes / 100;
+    if (full) nodes.push_back(node->id());
+  }
+  if (nodes.empty()) return "";
+  const bool one = nodes.size() == 1;
+  return absl::StrCat(one ? "the disk of " : "the disks of ", NodeNames(nodes),
+                      one ? " is" : " are", " full: raise disk.capacity");
+}
+
+}  // namespace
+
+Nanos RepairTimeOf(const Scenario& scenario) {
+  return std::max(ClientPatience(scenario.workload),
+                  DesignOf(scenario).RepairTime(scenario));
+}
+
+Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent,
+                     bool stalls) {
+  constexpr Nanos kLeast = 2 * kSecond;  // to reconnect and open sessions
+  const WorkloadSpec& workload = scenario.workload;
+  return std::max(kLeast, DesignOf(scenario).FailoverTime(scenario, stalls)) +
+         static_cast<Nanos>(silent + 1) *
+             (workload.timeout + workload.backoff.high);
+}
+
+Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed) {
+  // The leader may need one second to notice that a value has expired, and
+  // another one to retry the deletion.
+  const Nanos wait =
+      scenario.workload.ttl + 2 * kSecond + RepairTimeOf(scenario);
+  return wait + WallClockSpread(scenario, elapsed + wait);
+}
+
+Backlog BacklogOf(const Recoverability& core, const Cluster& cluster) {
+  const WorkloadCounts& counts = cluster.recorder().counts();
+  Backlog backlog{.executed = core.Progress(),
+                  .logged = core.LogProgress(),
+                  .received = core.SnapshotProgress(),
+                  .repaired = cluster.stores() == nullptr
+                                  ? 0
+                                  : cluster.stores()->newer_versions(),
+                  .returned = counts.ok + counts.failed + counts.unknown,
+                  .open = cluster.recorder().open(),
+                  .at = cluster.now()};
+  backlog.finishing = backlog.open == 0 && !cluster.ClientsIdle();
+  for (const SimNode* node : core.Core()) {
+    backlog.cpu_time += node->runtime().busy_until() - backlog.at;
+    backlog.disk_time += node->disk().device().queue_time().Until(backlog.at);
+  }
+  for (const NodeId node : cluster.Replicas()) {
+    backlog.waiting += cluster.network().WaitingFor(node);
+  }
+  return backlog;
+}
+
+bool DisksWereBusy(const Backlog& before, const Backlog& now) {
+  return now.at > before.at &&
+         now.disk_time - before.disk_time >= now.at - before.at;
+}
+
+bool MadeProgress(const Backlog& before, const Backlog& now) {
+  // Uses !=, because `executed` shrinks when a node deletes a replica.
+  return now.executed != before.executed || now.repaired > before.repaired ||
+         now.finishing || DisksWereBusy(before, now) || IsBusy(before, now);
+}
+
+bool MayGoOn(int periods, const Backlog& before, const Backlog& now) {
+  const int most =
+      DisksWereBusy(before, now) ? kMostSettlesOfBusyDisks : kMostSettles;
+  return periods < most && MadeProgress(before, now);
+}
+
+bool IsBusy(const Backlog& before, const Backlog& now) {
+  const bool stored =
+      now.executed > before.executed || now.repaired > before.repaired;
+  return (stored && DisksWereBusy(before, now)) ||
+         now.executed > before.executed + kManyEntries ||
+         now.logged > before.logged + kManyEntries ||
+         now.received > before.received || now.returned > before.returned ||
+         now.cpu_time + kSecond < before.cpu_time ||
+         (before.waiting > kLongQueue && now.waiting < before.waiting);
+}
+
+std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster) {
+  const Backlog backlog = BacklogOf(core, cluster);
+  std::string text;
+  const auto add = [&text](const std::string& part) {
+    absl::StrAppend(&text, text.empty() ? "" : "; ", part);
+  };
+  if (HasLocks(cluster, core)) add("a transaction holds locks");
+  if (!cluster.ShardsRest()) {
+    add("a shard still moves");
+    return text;
+  }
+  const std::string full = FullDisksText(core);
+  if (!full.empty()) add(full);
+  if (!core.HasLeader()) add("no node leads");
+  if (!core.CoreAgrees()) {
+    const bool has_log = cluster.stores() == nullptr;
+    const std::string where = has_log ? AppliedText(core) : "";
+    const std::string behind = has_log ? UnexecutedText(core) : "";
+    add(!where.empty()    ? "replicas differ: " + where
+        : !behind.empty() ? behind
+                          : "replicas differ");
+  }
+  if (backlog.open > 0) {
+    add(absl::StrCat(Counted(backlog.open, "operation"), " without an answer"));
+  }
+  if (backlog.finishing) {
+    add("a client still ends a transaction or creates an index");
+  }
+  if (backlog.waiting > kLongQueue) {
+    add(absl::StrCat(backlog.waiting, " messages wait for busy nodes"));
+  }
+  return text;
+}
+
+}  // namespace wringer::sim

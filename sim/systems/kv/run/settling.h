@@ -1,0 +1,83 @@
+// Decides whether a cluster after the load is stuck or only slow: how long its
+// own repair may take, and whether it still makes progress.
+#ifndef WR_SIM_SYSTEMS_KV_RUN_SETTLING_H_
+#define WR_SIM_SYSTEMS_KV_RUN_SETTLING_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "engine/base/types.h"
+#include "sim/scenario/scenario.h"
+#include "sim/systems/kv/cluster/cluster.h"
+#include "sim/systems/kv/run/recoverability.h"
+#include "sim/world/machine/world_setup.h"
+
+namespace wringer::sim {
+
+// How long a healed cluster of this design may show no progress while it waits
+// for its own timers: elections, failovers, hints, anti-entropy, and the last
+// attempt of a client.
+Nanos RepairTimeOf(const Scenario& scenario);
+
+// The runner waits for a healed cluster in periods of this length. While the
+// cluster makes progress, it waits for at most kMostSettles of them.
+inline Nanos PatienceOf(const Scenario& scenario) {
+  return std::max(scenario.run.settle, RepairTimeOf(scenario));
+}
+inline constexpr int kMostSettles = 10;
+// It waits for this many while the disks are busy all the time. A repair may
+// have to read all data several times, which no timer of the design bounds.
+inline constexpr int kMostSettlesOfBusyDisks = 30;
+
+// How long operations may fail although the design has the nodes that it needs:
+// its failover time, and the client's timeout for one attempt at each of the
+// `silent` nodes and one more. `stalls`: a fault may keep a leader alive
+// without letting it work, which takes longer to notice.
+Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent,
+                     bool stalls = false);
+
+// How long a healed cluster may need until all values with a time to live are
+// deleted. `elapsed`: as above.
+Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed);
+
+// Counts of finished and pending work at one moment.
+struct Backlog {
+  std::uint64_t executed = 0;  // log entries, by all replicas together
+  std::uint64_t logged = 0;    // last log indexes of all replicas, added up
+  std::uint64_t received = 0;  // bytes of replica snapshots
+  std::uint64_t repaired = 0;  // newer versions that owners of keys received
+  std::uint64_t returned = 0;  // operations that ended, even by a timeout
+  std::uint64_t waiting = 0;   // messages that wait for a busy node
+  Nanos cpu_time = 0;          // work that the CPUs of all nodes have yet to do
+  std::uint64_t open = 0;      // operations without an answer
+  // All operations have ended, but a client is still finishing a transaction or
+  // creating an index. The client may pause for seconds between its attempts.
+  bool finishing = false;
+  Nanos at = 0;
+  Nanos disk_time = 0;  // time that requests spent in all disk queues
+};
+Backlog BacklogOf(const Recoverability& core, const Cluster& cluster);
+
+// True if, between the two moments, all disks of the core together had on
+// average at least one unfinished request.
+bool DisksWereBusy(const Backlog& before, const Backlog& now);
+// True if the cluster made progress between the two moments. Any executed log
+// entry counts; heartbeats do not. Disks that were busy all the time count too,
+// because a node may have to read all its data before it can repair others.
+bool MadeProgress(const Backlog& before, const Backlog& now);
+// True if the runner waits for another period, after `periods` of them. The two
+// moments are the begin and the end of the last one.
+bool MayGoOn(int periods, const Backlog& before, const Backlog& now);
+// True if the cluster made so much progress that it is busy and not stuck. If
+// the disks were busy all the time, a little progress is enough.
+bool IsBusy(const Backlog& before, const Backlog& now);
+
+// Describes why the cluster has not settled, for example "replicas differ: n1
+// executed 154 entries, n3 120; 2 operations without an answer".
+std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_RUN_SETTLING_H_

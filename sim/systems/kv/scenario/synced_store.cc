@@ -1,0 +1,24 @@
+#include "sim/systems/kv/scenario/synced_store.h"
+
+#include "engine/storage/names.h"
+
+namespace wringer::sim {
+
+bool SyncsItsStore(const StorageSpec& storage) {
+  return storage::SyncsItsFiles(storage.engine, storage.sqlite);
+}
+
+bool KeepsDurableWrites(const StorageSpec& storage, bool beside_log) {
+  return storage::KeepsDurableWrites(storage.engine, storage.sqlite,
+                                     beside_log);
+}
+
+bool SyncsAtIntervals(const StorageSpec& storage, bool beside_log) {
+  return beside_log || storage::SyncsAtIntervals(storage.engine);
+}
+
+bool NoticesLostWrites(const StorageSpec& storage) {
+  return storage::NoticesLostWrites(storage.engine);
+}
+
+}  // namespace wringer::sim

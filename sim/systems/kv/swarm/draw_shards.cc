@@ -1,0 +1,201 @@
+// Draws clusters with several groups, commands that split, move and merge their
+// shards, and failures in the middle of a move.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/swarm/draws.h"
+
+namespace wringer::sim::swarm {
+namespace {
+
+// Random streams of this file, numbered after those of draw_faults.cc.
+constexpr std::uint64_t kCommands = 300;
+constexpr std::uint64_t kFailures = 400;
+constexpr std::uint64_t kVoters = 500;
+constexpr std::uint64_t kAbsences = 600;
+
+std::string KeyOf(Draw* draw, const Scenario& s) {
+  return absl::StrCat(
+      "k", draw->Between(0, std::int64_t(s.workload.keys.count) - 1));
+}
+
+FaultSpec CommandOf(Draw* draw, std::uint32_t round, const Scenario& s) {
+  constexpr FaultKind kKinds[] = {
+      FaultKind::kSplitShard, FaultKind::kSplitShard, FaultKind::kMoveShard,
+      FaultKind::kMoveShard,  FaultKind::kMoveShard,  FaultKind::kMoveShard,
+      FaultKind::kMergeShard};
+  FaultSpec command;
+  command.id = absl::StrCat("swarm-shard-", round);
+  command.kind = draw->Of(kKinds);
+  command.trigger.at = draw->Moment(s.run.length - 1);
+  command.key = KeyOf(draw, s);
+  const std::uint32_t group = draw->Count(2, Kv(s.cluster).groups + 1);
+  if (command.kind == FaultKind::kMoveShard) command.group = group;
+  return command;
+}
+
+// Changes the voters of one group to all nodes except a few. Leaves out at most
+// `copies` - 2 nodes, so that two of the group's `copies` nodes still vote.
+FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
+  FaultSpec change;
+  change.id = absl::StrCat("swarm-group-voters-", round);
+  change.kind = FaultKind::kMembership;
+  change.membership = MembershipAction::kSetVoters;
+  change.trigger.at = draw->Moment(s.run.length - 1);
+  change.group = draw->Count(1, Kv(s.cluster).groups + 1);
+  const std::uint32_t most = std::max(Kv(s.cluster).copies, 3U) - 2;
+  const std::uint32_t without = draw->Count(0, most);
+  const std::uint32_t first = draw->Count(0, s.cluster.nodes - 1);
+  for (std::uint32_t i = 0; i < s.cluster.nodes; ++i) {
+    const std::uint32_t place = (i + s.cluster.nodes - first) % s.cluster.nodes;
+    if (place < without) continue;
+    change.nodes.push_back(Target::Node(NodeId(i + 1)));
+  }
+  // If the balancer replaces members, nodes outside the group can become voters
+  // too. Limit their number to the size of the group.
+  if (shard::Replaces(Kv(s.cluster).balancer)) {
+    change.nodes.resize(
+        std::min<std::size_t>(change.nodes.size(), Kv(s.cluster).copies));
+  }
+  return change;
+}
+
+// A node fails when a replica stops serving a range, or starts to own one.
+FaultSpec FailureInMove(Draw* draw, std::uint32_t round, const Scenario& s) {
+  constexpr FaultKind kKinds[] = {FaultKind::kCrash, FaultKind::kPowerLoss,
+                                  FaultKind::kPause};
+  FaultSpec fault;
+  fault.id = absl::StrCat(kMomentPrefix, "move-", round);
+  fault.kind = draw->Of(kKinds);
+  fault.trigger.kind = FaultTrigger::Kind::kEvent;
+  fault.trigger.event =
+      draw->Percent(60) ? FaultEvent::kShardFrozen : FaultEvent::kShardGranted;
+  fault.trigger.count = draw->Count(1, 9);
+  fault.trigger.after = draw->Between(0, 10) * kMillisecond;
+  const NodeId node(draw->Count(1, s.cluster.nodes));
+  fault.nodes = {draw->Percent(50) ? Target::Of(Role::kLeader)
+                                   : Target::Node(node)};
+  const Nanos down = draw->Between(10, 1000) * kMillisecond;
+  fault.duration = NanosRange{down, down};
+  return fault;
+}
+
+// A node is down until the balancer has replaced its replicas, then returns.
+FaultSpec Absence(Draw* draw, std::uint32_t round, const Scenario& s) {
+  constexpr FaultKind kKinds[] = {FaultKind::kCrash, FaultKind::kCrash,
+                                  FaultKind::kPowerLoss, FaultKind::kPause};
+  FaultSpec fault;
+  fault.id = absl::StrCat(kMomentPrefix, "absent-", round);
+  fault.kind = draw->Of(kKinds);
+  fault.trigger.at = draw->Moment(s.run.length / 2);
+  fault.nodes = {Target::Node(NodeId(draw->Count(1, s.cluster.nodes)))};
+  const Nanos away = Kv(s.cluster).balancer.replace_after +
+                     draw->Between(2, 15) * 100 * kMillisecond;
+  fault.duration = NanosRange{away, away};
+  return fault;
+}
+
+// Draws long node failures, if the balancer replaces dead members.
+void DrawAbsences(std::uint64_t seed, Scenario* s) {
+  if (!shard::Replaces(Kv(s->cluster).balancer)) return;
+  Draw draw(seed, SwarmGroup::kMoments, kAbsences);
+  const bool on = draw.Percent(90);
+  const std::uint32_t rounds = draw.Count(1, 3);
+  for (std::uint32_t i = 1; on && i <= rounds; ++i) {
+    Draw round(seed, SwarmGroup::kMoments, kAbsences + i);
+    s->faults.timeline.push_back(Absence(&round, i, *s));
+  }
+}
+
+}  // namespace
+
+void DrawGroups(std::uint64_t seed, std::uint32_t percent,
+                ClusterSpec* cluster) {
+  Draw draw(seed, SwarmGroup::kCluster, 2);
+  const bool on = draw.Percent(percent);
+  const std::uint32_t groups = draw.Count(2, 4);
+  constexpr std::uint32_t kCopies[] = {3, 3, 3, 4, 5};
+  const std::uint32_t copies = draw.Of(kCopies);
+  const std::uint32_t some = draw.Count(1, 6);
+  const std::uint32_t shards = draw.Percent(60) ? 0 : some;
+  shard::BalancerOptions balancer{.on = draw.Percent(30)};
+  balancer.every = draw.Between(1, 10) * 100 * kMillisecond;
+  balancer.rest = draw.Between(0, 20) * 100 * kMillisecond;
+  balancer.split_above = draw.Doubling(1 * kKiB, 64 * kKiB);
+  balancer.hot = draw.Count(10, 300);
+  const Nanos silence = draw.Between(2, 12) * 100 * kMillisecond;
+  // The balancer replaces a node that is silent for replace_after. Many faults
+  // last longer than this, so some nodes return after they were replaced.
+  balancer.replace_after = draw.Percent(60) ? silence : 0;
+  Kv(*cluster).balancer = balancer;
+  const bool hashed = draw.Percent(35);
+  if (!on) return;
+  Kv(*cluster).groups = groups;
+  Kv(*cluster).copies = copies;
+  Kv(*cluster).shards = shards;
+  if (hashed) Kv(*cluster).placement = shard::Placement::kHash;
+}
+
+void LeaveRoom(ClusterSpec* cluster) {
+  if (Kv(*cluster).groups == 1 || !shard::Replaces(Kv(*cluster).balancer))
+    return;
+  cluster->nodes = std::max(cluster->nodes, Kv(*cluster).copies + 1);
+}
+
+void FitGroups(Scenario* s) {
+  ClusterSpec& cluster = s->cluster;
+  // Without syncs, a group may lose data that it has confirmed to another
+  // group.
+  const bool possible = DesignOf(*s).facts().many_groups &&
+                        SyncsBeforeAck(Kv(*s).wal) && cluster.nodes >= 3;
+  if (Kv(cluster).groups == 1 || !possible) {
+    const ClusterSpec one;
+    Kv(cluster).groups = Kv(one).groups;
+    Kv(cluster).copies = Kv(one).copies;
+    Kv(cluster).shards = Kv(one).shards;
+    Kv(cluster).placement = Kv(one).placement;
+    Kv(cluster).balancer = Kv(one).balancer;
+    return;
+  }
+  Kv(cluster).copies = std::min(Kv(cluster).copies, cluster.nodes);
+  const std::uint32_t least =
+      (cluster.nodes + Kv(cluster).copies - 1) / Kv(cluster).copies;
+  Kv(cluster).groups = std::max(Kv(cluster).groups, least);
+  std::uint64_t& keys = s->workload.keys.count;
+  keys = std::max<std::uint64_t>(
+      keys, std::max(Kv(cluster).groups, Kv(cluster).shards));
+}
+
+void DrawShards(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins) {
+  if (Kv(scenario->cluster).groups == 1) return;
+  // Draw transactions more often, because only runs with several groups test
+  // cross-group transactions.
+  DrawTransactions(seed, /*percent=*/60, &scenario->workload);
+  std::vector<FaultSpec>& timeline = scenario->faults.timeline;
+  Draw draw(seed, SwarmGroup::kMembership, kCommands);
+  const bool on = draw.Percent(85);
+  const std::uint32_t commands = draw.Count(1, 8);
+  for (std::uint32_t i = 1; on && i <= commands; ++i) {
+    Draw round(seed, SwarmGroup::kMembership, kCommands + i);
+    timeline.push_back(CommandOf(&round, i, *scenario));
+  }
+  const std::uint32_t failures = draw.Count(0, 3);
+  for (std::uint32_t i = 1; on && i <= failures; ++i) {
+    Draw round(seed, SwarmGroup::kMoments, kFailures + i);
+    timeline.push_back(FailureInMove(&round, i, *scenario));
+  }
+  // Drawn last, so that this draw does not change the other faults of a seed.
+  const std::uint32_t changes = draw.Count(0, 3);
+  for (std::uint32_t i = 1; on && i <= changes; ++i) {
+    Draw round(seed, SwarmGroup::kMembership, kVoters + i);
+    timeline.push_back(VotersOfGroup(&round, i, *scenario));
+  }
+  origins->Track(Origin::kAbsence, *scenario,
+                 [&] { DrawAbsences(seed, scenario); });
+}
+
+}  // namespace wringer::sim::swarm

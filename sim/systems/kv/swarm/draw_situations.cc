@@ -1,0 +1,517 @@
+// Draws situations of a swarm run that need several faults, each at the right
+// moment. Independently drawn faults almost never produce them.
+//
+//   late      Replies to a leader arrive seconds late, after it was replaced
+//             and became leader again.
+//   client    A client pauses for seconds while its requests are in flight.
+//   quiet     All clients pause, so nothing is written for a while.
+//   bridge    Only one node connects two halves of the cluster, and that node
+//             restarts.
+//   rolling   Nodes fail in turn, each when the previous one has restarted.
+//   slow      A slow disk and a large state make a checkpoint or a snapshot
+//             take long, and the node crashes in the middle of it.
+//   return    An isolated leader reconnects just as its successor fails.
+//   outrun    An isolated follower reconnects just as the leader fails.
+//   amnesia   A leader loses power and soon leads again, while replies about
+//             the entries that it lost are still in flight.
+//   deaf      Clients get no replies while a range moves or a leader changes,
+//             so their retries go to another node.
+//   deaf-move Clients get no replies, and then a range moves.
+//   copies    Duplicates of requests arrive after their clients have finished
+//             these requests.
+//   parts     Parts of transactions reach a node so late that the other groups
+//             have already ended these transactions.
+//   orders    Messages that a node sends during a range move arrive seconds
+//             late.
+//   frozen    A disk is slow while a range is closed for writes.
+//   tables    Writes of a storage engine fail, and soon the node restarts.
+//   upgrade   All nodes start with an old version and restart with the new one.
+//   tight     Leases and clock drift are at their allowed maximum, while only
+//             clients can reach the leader.
+//   long      A lease lasts longer than an election of the config service.
+//   segments  Much data goes into many small WAL segments; each write is
+//             synced.
+//   rollback  SQLite uses a rollback journal, with any replication model.
+//   hot       A node's CPU is so slow that its replies come too late, but the
+//             node never stops.
+//   suspect   A node pauses until a failure detector suspects it. It resumes,
+//             shows that it is alive, and then restarts.
+//   left-out  The replicas form a chain: each forwards entries to the next. One
+//             of them is cut off from all but the clients, until the other
+//             replicas continue without it.
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/swarm/draws.h"
+
+namespace wringer::sim::swarm {
+
+namespace {
+
+void AddLateAnswers(Draw draw, Scenario* s) {
+  FaultSpec late =
+      Fault("late", FaultKind::kLink, draw.Between(20, 300) * kMillisecond);
+  late.trigger.at = draw.Moment(s->run.length / 2);
+  late.link.from = {Target::Of(Role::kOthers)};
+  late.link.to = {Target::Of(Role::kLeader)};
+  const Nanos delay = draw.Between(800, 2500) * kMillisecond;
+  late.link.delay = {delay, delay + 500 * kMillisecond, 0};
+  // Pause the leader for so long that its followers time out and replace it.
+  FaultSpec deposed = Fault("late-deposed", FaultKind::kPause,
+                            draw.Between(500, 1200) * kMillisecond);
+  deposed.nodes = {Target::Of(Role::kLeader)};
+  Follows(late, FaultTrigger::Kind::kEnd, 0, &deposed);
+  const bool raft = DesignOf(*s).facts().votes;
+  FaultSpec back =
+      Instant("late-back", raft ? FaultKind::kMembership : FaultKind::kConfig);
+  if (raft) back.membership = MembershipAction::kTransferLeader;
+  back.nodes = {Target::Of(Role::kOldLeader)};
+  Follows(deposed, FaultTrigger::Kind::kEnd,
+          draw.Between(20, 200) * kMillisecond, &back);
+  for (FaultSpec* fault : {&late, &deposed, &back}) {
+    s->faults.timeline.push_back(std::move(*fault));
+  }
+}
+
+void DrawLateAnswers(Draw draw, Scenario* s) {
+  if (!draw.Percent(25) || !DesignOf(*s).facts().leader_changes) return;
+  AddLateAnswers(draw, s);
+}
+
+void DrawClientPauses(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(30);
+  const std::uint32_t count = draw.Count(1, 3);
+  for (std::uint32_t i = 1; on && i <= count; ++i) {
+    FaultSpec pause = Fault(absl::StrCat("client-", i), FaultKind::kPause,
+                            draw.Between(1000, 4000) * kMillisecond);
+    const std::uint32_t client = draw.Count(1, s->workload.clients);
+    pause.nodes = {Target::Node(NodeId(kClientNodeBase + client))};
+    pause.trigger.at = draw.Moment(s->run.length - 1);
+    s->faults.timeline.push_back(std::move(pause));
+  }
+}
+
+void DrawQuietPhase(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(15);
+  FaultSpec quiet =
+      Fault("quiet", FaultKind::kPause, draw.Between(500, 2500) * kMillisecond);
+  quiet.nodes = {Target::Of(Role::kClients)};
+  quiet.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  if (on) s->faults.timeline.push_back(std::move(quiet));
+}
+
+void DrawBridgeRestart(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(15);
+  const auto bridge = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+  FaultSpec cut = Fault("bridge", FaultKind::kPartition,
+                        draw.Between(600, 2000) * kMillisecond);
+  cut.partition.shape = PartitionShape::kBridge;
+  cut.partition.bridge = bridge;
+  cut.trigger.at = draw.Moment(s->run.length * 3 / 4);
+  const Nanos down = draw.Between(5, 300) * kMillisecond;
+  FaultSpec restart =
+      Fault("bridge-restart",
+            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
+  restart.nodes = {bridge};
+  Follows(cut, FaultTrigger::Kind::kFault, draw.Between(20, 400) * kMillisecond,
+          &restart);
+  if (!on || s->cluster.nodes < 3) return;
+  s->faults.timeline.push_back(std::move(cut));
+  s->faults.timeline.push_back(std::move(restart));
+}
+
+void DrawUpgrade(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(15);
+  if (!on || !DesignOf(*s).facts().has_log) return;
+  Kv(s->cluster).upgrade = true;
+  s->workload.newest = true;
+}
+
+void DrawRollingFailures(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(15) || Kv(s->cluster).upgrade;
+  const std::uint32_t count = draw.Count(2, 2 * s->cluster.nodes);
+  const std::uint32_t first = draw.Count(0, s->cluster.nodes - 1);
+  FaultSpec last;
+  for (std::uint32_t i = 0; on && i < count; ++i) {
+    const Nanos down = draw.Between(20, 500) * kMillisecond;
+    FaultSpec falls = Fault(
+        absl::StrCat("rolling-", i + 1),
+        draw.Percent(60) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
+    falls.nodes = {Target::Node(NodeId(1 + (first + i) % s->cluster.nodes))};
+    const Nanos after = draw.Between(0, 60) * kMillisecond;
+    if (i == 0) {
+      falls.trigger.at = draw.Moment(s->run.length / 2);
+    } else {
+      Follows(last, FaultTrigger::Kind::kEnd, after, &falls);
+    }
+    last = falls;
+    s->faults.timeline.push_back(std::move(falls));
+  }
+}
+
+void DrawSlowWork(Draw draw, Scenario* s) {
+  const std::uint32_t count = draw.Count(1, 3);
+  for (std::uint32_t i = 1; HasLargeState(s->workload) && i <= count; ++i) {
+    const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+    FaultSpec slow = Fault(absl::StrCat("slow-", i), FaultKind::kSlowDisk,
+                           draw.Between(500, 2000) * kMillisecond);
+    slow.nodes = {node};
+    slow.factor = draw.Count(50, 400);
+    slow.trigger.at = draw.Moment(s->run.length * 3 / 4);
+    FaultSpec dies = Fault(absl::StrCat("slow-dies-", i), FaultKind::kCrash,
+                           draw.Between(5, 300) * kMillisecond);
+    dies.nodes = {node};
+    Follows(slow, FaultTrigger::Kind::kFault,
+            draw.Between(50, 500) * kMillisecond, &dies);
+    s->faults.timeline.push_back(std::move(slow));
+    s->faults.timeline.push_back(std::move(dies));
+  }
+}
+
+void DrawSlowCpu(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(10);
+  FaultSpec hot =
+      Fault("hot", FaultKind::kSlowCpu, draw.Between(200, 2000) * kMillisecond);
+  const NodeId node(draw.Count(1, s->cluster.nodes));
+  const bool leader = draw.Percent(50) && DesignOf(*s).facts().has_leader;
+  hot.nodes = {leader ? Target::Of(Role::kLeader) : Target::Node(node)};
+  hot.factor = draw.Count(20, 1000);
+  hot.trigger.at = draw.Moment(s->run.length * 3 / 4);
+  if (on) s->faults.timeline.push_back(std::move(hot));
+}
+
+void DrawSuspect(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(50);
+  const DetectorOptions& detector = Kv(*s).replication.detector;
+  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+  FaultSpec still = Fault("suspect", FaultKind::kPause,
+                          detector.timeout * draw.Between(2, 6) / 4);
+  still.nodes = {node};
+  still.trigger.kind = FaultTrigger::Kind::kEvent;
+  still.trigger.event = FaultEvent::kWriteAcked;
+  still.trigger.count = draw.Count(1, 20);
+  FaultSpec restart = Fault("suspect-restart", FaultKind::kCrash,
+                            detector.timeout * draw.Between(2, 6) / 4);
+  restart.nodes = {node};
+  Follows(still, FaultTrigger::Kind::kEnd, draw.Between(50, 500) * kMillisecond,
+          &restart);
+  const bool detects =
+      detector.kind != DetectorKind::kNone && !DesignOf(*s).facts().votes;
+  if (!on || !detects || s->cluster.nodes < 2) return;
+  s->faults.timeline.push_back(std::move(still));
+  s->faults.timeline.push_back(std::move(restart));
+}
+
+void DrawReturn(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(20);
+  if (!on || !DesignOf(*s).facts().leader_changes) return;
+  FaultSpec cut = Fault("return", FaultKind::kPartition,
+                        draw.Between(300, 2000) * kMillisecond);
+  cut.partition.shape = PartitionShape::kIsolate;
+  cut.partition.isolate = {Target::Of(Role::kLeader)};
+  cut.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  const Nanos down = draw.Between(200, 1500) * kMillisecond;
+  FaultSpec fails =
+      Fault("return-fails",
+            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPause, down);
+  fails.nodes = {Target::Of(Role::kLeader)};
+  Follows(cut, FaultTrigger::Kind::kEnd, draw.Between(0, 10) * kMillisecond,
+          &fails);
+  s->faults.timeline.push_back(std::move(cut));
+  s->faults.timeline.push_back(std::move(fails));
+}
+
+void DrawOutrun(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(15);
+  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+  FaultSpec cut =
+      Fault("outrun", FaultKind::kLink, draw.Between(200, 2000) * kMillisecond);
+  cut.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  cut.link.from = {Target::Of(Role::kOthers)};
+  cut.link.to = {node};
+  cut.link.loss = 1'000'000;
+  FaultSpec fails = Fault("outrun-fails", FaultKind::kPause,
+                          draw.Between(200, 1200) * kMillisecond);
+  fails.nodes = {Target::Of(Role::kLeader)};
+  Follows(cut, FaultTrigger::Kind::kEnd, draw.Between(0, 5) * kMillisecond,
+          &fails);
+  const bool possible =
+      DesignOf(*s).facts().leader_changes && s->cluster.nodes >= 3;
+  if (!on || !possible) return;
+  s->faults.timeline.push_back(std::move(cut));
+  s->faults.timeline.push_back(std::move(fails));
+}
+
+void DrawAmnesia(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(15);
+  FaultSpec late = Fault("amnesia", FaultKind::kLink,
+                         draw.Between(200, 1500) * kMillisecond);
+  late.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  late.link.from = {Target::Of(Role::kOthers)};
+  late.link.to = {Target::Of(Role::kLeader)};
+  const Nanos delay = draw.Between(20, 400) * kMillisecond;
+  late.link.delay = {delay, 2 * delay, 0};
+  FaultSpec dark = Fault("amnesia-dark", FaultKind::kPowerLoss,
+                         draw.Between(1, 30) * kMillisecond);
+  dark.nodes = {Target::Of(Role::kLeader)};
+  dark.keep = draw.Percent(70) ? 0 : 500'000;
+  Follows(late, FaultTrigger::Kind::kFault, draw.Between(5, 150) * kMillisecond,
+          &dark);
+  if (!on || !DesignOf(*s).facts().leader_changes) return;
+  s->faults.timeline.push_back(std::move(late));
+  s->faults.timeline.push_back(std::move(dark));
+}
+
+// Triggers the fault when a replica stops serving a range or, with only one
+// group, when a leader was elected.
+void StrikesInChange(Draw* draw, const Scenario& s, FaultSpec* fault) {
+  fault->trigger.kind = FaultTrigger::Kind::kEvent;
+  fault->trigger.event = Kv(s.cluster).groups > 1 ? FaultEvent::kShardFrozen
+                                                  : FaultEvent::kLeaderChanged;
+  fault->trigger.count = draw->Count(1, 6);
+  fault->trigger.after = draw->Between(0, 5) * kMillisecond;
+}
+
+void DrawChanges(Draw draw, Scenario* s) {
+  const std::uint32_t which = draw.Count(0, 99);
+  const NodeId node(draw.Count(1, s->cluster.nodes));
+  FaultSpec deaf =
+      Fault("deaf", FaultKind::kLink, draw.Between(50, 600) * kMillisecond);
+  StrikesInChange(&draw, *s, &deaf);
+  deaf.link.from = {Target::Of(Role::kAll)};
+  deaf.link.to = {Target::Of(Role::kClients)};
+  deaf.link.loss = 1'000'000;
+  FaultSpec orders =
+      Fault("orders", FaultKind::kLink, draw.Between(300, 2500) * kMillisecond);
+  StrikesInChange(&draw, *s, &orders);
+  orders.link.from = {Target::Node(node)};
+  orders.link.to = {Target::Of(Role::kOthers)};
+  orders.link.hold = true;
+  FaultSpec frozen = Fault("frozen", FaultKind::kSlowDisk,
+                           draw.Between(100, 800) * kMillisecond);
+  StrikesInChange(&draw, *s, &frozen);
+  frozen.nodes = {Target::Node(node)};
+  frozen.factor = draw.Count(50, 400);
+  const bool changes =
+      DesignOf(*s).facts().leader_changes && s->cluster.nodes >= 3;
+  const std::uint32_t often = Kv(s->cluster).groups > 1 ? 60 : 20;
+  if (!changes || which >= often) return;
+  FaultSpec* const faults[] = {&deaf, &orders, &frozen};
+  s->faults.timeline.push_back(std::move(*faults[which % 3]));
+}
+
+// Replies are lost while a shard moves. So clients send retries to the new
+// owner, although the old owner has already executed these requests.
+void DrawDeafMoves(Draw draw, Scenario* s) {
+  const bool on = Kv(s->cluster).groups > 1 && draw.Percent(60);
+  const std::uint32_t rounds = draw.Count(1, 4);
+  for (std::uint32_t i = 1; on && i <= rounds; ++i) {
+    FaultSpec deaf = Fault(absl::StrCat("deaf-", i), FaultKind::kLink,
+                           draw.Between(50, 600) * kMillisecond);
+    deaf.trigger.at = draw.Moment(s->run.length - 1);
+    deaf.link.from = {Target::Of(Role::kAll)};
+    deaf.link.to = {Target::Of(Role::kClients)};
+    deaf.link.loss = 1'000'000;
+    FaultSpec move =
+        Instant(absl::StrCat("deaf-move-", i), FaultKind::kMoveShard);
+    move.key = absl::StrCat(
+        "k", draw.Between(0, std::int64_t(s->workload.keys.count) - 1));
+    move.group = draw.Count(2, Kv(s->cluster).groups + 1);
+    Follows(deaf, FaultTrigger::Kind::kFault,
+            draw.Between(5, 200) * kMillisecond, &move);
+    s->faults.timeline.push_back(std::move(deaf));
+    s->faults.timeline.push_back(std::move(move));
+  }
+}
+
+void DrawLateCopies(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(12);
+  FaultSpec copies =
+      Fault("copies", FaultKind::kLink, draw.Between(200, 2000) * kMillisecond);
+  copies.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  copies.link.from = {Target::Of(Role::kClients)};
+  copies.link.to = {Target::Of(Role::kAll)};
+  copies.link.duplicate = draw.Count(20, 100) * 10'000;
+  copies.link.delay = {0, draw.Between(20, 500) * kMillisecond, 0};
+  if (!on) return;
+  s->network.order = MessageOrder::kAny;
+  s->faults.timeline.push_back(std::move(copies));
+}
+
+void AddLateParts(Draw draw, Scenario* s) {
+  // Groups end an unfinished transaction after about a second, so delay longer.
+  const Nanos delay = draw.Between(1200, 2500) * kMillisecond;
+  // A transaction reads before it sends its parts. The reads are delayed too,
+  // so the fault must last longer than `delay`.
+  FaultSpec parts = Fault("parts", FaultKind::kLink,
+                          delay + draw.Between(400, 2000) * kMillisecond);
+  parts.trigger.at = draw.Moment(s->run.length / 3);
+  parts.link.from = {Target::Of(Role::kClients)};
+  parts.link.to = {Target::Of(Role::kLeader)};
+  parts.link.delay = {delay, delay + 200 * kMillisecond, 0};
+  if (Kv(s->cluster).groups < 2 || s->workload.mix.transfer == 0) return;
+  s->workload.timeout = 4 * kSecond;
+  s->faults.timeline.push_back(std::move(parts));
+}
+
+void DrawLateParts(Draw draw, Scenario* s) {
+  if (draw.Percent(25)) AddLateParts(draw, s);
+}
+
+void DrawTableErrors(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(15);
+  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+  FaultSpec error = Fault("tables", FaultKind::kIoError,
+                          draw.Between(20, 500) * kMillisecond);
+  error.trigger.at = draw.Moment(s->run.length * 3 / 4);
+  error.nodes = {node};
+  error.files = FileClass::kStorage;
+  error.on.write = draw.Percent(50);
+  error.on.names = draw.Percent(30);
+  error.on.sync = !error.on.write || draw.Percent(50);
+  error.errors = draw.Count(1, 3);
+  FaultSpec restart = Fault("tables-restart", FaultKind::kCrash,
+                            draw.Between(5, 200) * kMillisecond);
+  restart.nodes = {node};
+  Follows(error, FaultTrigger::Kind::kEnd, draw.Between(0, 200) * kMillisecond,
+          &restart);
+  if (!on) return;
+  s->faults.timeline.push_back(std::move(error));
+  s->faults.timeline.push_back(std::move(restart));
+}
+
+void DrawLeftOut(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(30);
+  FaultSpec cut = Fault("left-out", FaultKind::kPartition,
+                        draw.Between(1000, 3000) * kMillisecond);
+  cut.partition.shape = PartitionShape::kIsolate;
+  // Isolate the last node, which is the tail of the chain unless it is the
+  // primary.
+  cut.partition.isolate = {Target::Node(NodeId(s->cluster.nodes))};
+  cut.partition.except = {Target::Of(Role::kClients)};
+  cut.trigger.at = draw.Moment(s->run.length / 2);
+  const DesignFacts& facts = DesignOf(*s).facts();
+  const bool chain =
+      facts.leader_changes && !facts.votes &&
+      replication::IsChain(Kv(*s).replication.primary_backup.ship);
+  if (!on || !chain) return;
+  // Use lease reads, because the tail of a chain may answer them itself.
+  s->workload.levels.read = {.kind = ReadLevelSpec::Kind::kLease};
+  s->faults.timeline.push_back(std::move(cut));
+}
+
+void DrawTightLeases(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(12);
+  constexpr Ppm kBounds[] = {1'000, 20'000, 100'000};
+  const Ppm bound = draw.Of(kBounds);
+  FaultSpec slow = Fault("tight-slow", FaultKind::kClockDrift, s->run.length);
+  slow.nodes = {Target::Of(Role::kLeader)};
+  slow.rate = -static_cast<std::int64_t>(bound);
+  slow.trigger.at = draw.Moment(s->run.length / 3);
+  FaultSpec fast = Fault("tight-fast", FaultKind::kClockDrift, s->run.length);
+  fast.nodes = {Target::Of(Role::kOthers)};
+  fast.rate = bound;
+  Follows(slow, FaultTrigger::Kind::kFault, 0, &fast);
+  FaultSpec cut = Fault("tight", FaultKind::kPartition,
+                        draw.Between(400, 2000) * kMillisecond);
+  cut.partition.shape = PartitionShape::kIsolate;
+  cut.partition.isolate = {Target::Of(Role::kLeader)};
+  cut.partition.except = {Target::Of(Role::kClients)};
+  Follows(fast, FaultTrigger::Kind::kFault,
+          draw.Between(100, 1000) * kMillisecond, &cut);
+  const bool possible =
+      DesignOf(*s).facts().leader_changes && s->cluster.nodes >= 3;
+  if (!on || !possible) return;
+  s->workload.levels.read = {.kind = ReadLevelSpec::Kind::kLease};
+  s->workload.route = ClientRoute::kRandom;
+  ReplicationSpec& replication = Kv(*s).replication;
+  replication.raft.lease = replication.raft.election.low;
+  replication.primary_backup.lease =
+      replication.primary_backup.failover_timeout;
+  for (const ReplicationModel model : AllModels()) {
+    DesignOf(model).AllowForDrift(bound, &replication);
+  }
+  for (FaultSpec* fault : {&slow, &fast, &cut}) {
+    s->faults.timeline.push_back(std::move(*fault));
+  }
+}
+
+// The usual leases end before the config service has elected a new leader. With
+// this lease, the new leader must respect a lease of its predecessor.
+void DrawLongLease(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(50);
+  const Nanos lease = draw.Between(6, 12) * 100 * kMillisecond;
+  if (!on || s->cluster.config_service != ConfigServiceKind::kRaft ||
+      s->workload.levels.read.kind != ReadLevelSpec::Kind::kLease) {
+    return;
+  }
+  Kv(*s).replication.primary_backup.lease = lease;
+}
+
+void DrawSmallSegments(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(10);
+  const std::uint64_t largest = draw.Doubling(1 * kKiB, 4 * kKiB);
+  if (!on) return;
+  Kv(*s).wal.sync = SyncPolicy::kEvery;
+  Kv(*s).wal.segment = 16 * kKiB;
+  if (!HasLargeState(s->workload)) s->workload.values = {512, largest};
+  s->workload.mix.put = 80;
+}
+
+void DrawRollbackJournal(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(4);
+  constexpr JournalMode kModes[] = {
+      JournalMode::kDelete, JournalMode::kTruncate, JournalMode::kPersist};
+  const JournalMode mode = draw.Of(kModes);
+  if (!on) return;
+  Kv(*s).storage.engine = "sqlite";
+  Kv(*s).storage.sqlite.journal_mode = mode;
+}
+
+struct Situation {
+  void (*draw)(Draw, Scenario*);
+  // The number of its random stream. The nemesis uses the lower numbers.
+  std::uint64_t stream;
+  Origin origin = Origin::kOther;
+};
+
+// The order matters, because a situation sees what earlier ones have changed.
+constexpr Situation kSituations[] = {
+    {DrawLateAnswers, 2000},     {DrawClientPauses, 2001},
+    {DrawQuietPhase, 2002},      {DrawBridgeRestart, 2003},
+    {DrawUpgrade, 2011},         {DrawRollingFailures, 2004, Origin::kRolling},
+    {DrawSlowWork, 2005},        {DrawSlowCpu, 2019},
+    {DrawSuspect, 2020},         {DrawReturn, 2006, Origin::kReturn},
+    {DrawOutrun, 2007},          {DrawAmnesia, 2008},
+    {DrawChanges, 2009},         {DrawDeafMoves, 2016},
+    {DrawLateCopies, 2017},      {DrawLateParts, 2018},
+    {DrawTableErrors, 2010},     {DrawLeftOut, 2012, Origin::kLeftOut},
+    {DrawTightLeases, 2013},     {DrawSmallSegments, 2014},
+    {DrawRollbackJournal, 2015}, {DrawLongLease, 2021}};
+
+}  // namespace
+
+void StageLateAnswers(std::uint64_t seed, Scenario* scenario) {
+  SilenceNemesis(scenario);
+  AddLateAnswers(StageDraw(seed), scenario);
+}
+
+void StageLateParts(std::uint64_t seed, Scenario* scenario) {
+  SilenceNemesis(scenario);
+  AddLateParts(StageDraw(seed), scenario);
+}
+
+void DrawSituations(std::uint64_t seed, Scenario* scenario,
+                    FaultOrigins* origins) {
+  for (const Situation& situation : kSituations) {
+    origins->Track(situation.origin, *scenario, [&] {
+      situation.draw(Draw(seed, SwarmGroup::kMoments, situation.stream),
+                     scenario);
+    });
+  }
+}
+
+}  // namespace wringer::sim::swarm

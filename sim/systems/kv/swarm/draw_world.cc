@@ -1,0 +1,214 @@
+// Draws load, consistency levels, network, disks and clocks of a swarm run.
+#include <algorithm>
+
+#include "sim/systems/kv/swarm/draws.h"
+
+namespace wringer::sim::swarm {
+namespace {
+
+void DrawMix(Draw* draw, MixSpec* mix) {
+  mix->get = draw->Count(20, 60);
+  mix->put = draw->Count(20, 60);
+  const std::uint32_t del = draw->Count(1, 20);
+  mix->del = draw->Percent(60) ? del : 0;
+  const std::uint32_t cas = draw->Count(1, 40);
+  mix->cas = draw->Percent(50) ? cas : 0;
+}
+
+void DrawPace(Draw* draw, PaceSpec* pace) {
+  const bool open = draw->Percent(20);
+  pace->kind = open ? PaceSpec::Kind::kOpen : PaceSpec::Kind::kClosed;
+  const Nanos low = draw->Between(0, 5) * kMillisecond;
+  const Nanos high = low + draw->Between(1, 15) * kMillisecond;
+  const std::uint64_t rate = draw->Count(2, 8) * 50u;
+  pace->think = open ? NanosRange{0, 0} : NanosRange{low, high};
+  if (open) pace->per_second = rate;
+}
+
+}  // namespace
+
+void DrawIndex(std::uint64_t seed, std::uint32_t percent,
+               WorkloadSpec* workload) {
+  Draw draw(seed, SwarmGroup::kWorkload, 3);
+  const bool on = draw.Percent(percent);
+  const Nanos at = draw.Between(1, 20) * 100 * kMillisecond;
+  const std::uint32_t scan = draw.Count(5, 20);
+  // With many keys, building the index takes several steps
+  // (query::kIndexedAtOnce).
+  const bool many = draw.Percent(40);
+  const std::uint32_t keys = draw.Count(600, 1500);
+  if (!on || !workload->records) return;
+  workload->index_at = at;
+  workload->mix.scan = std::max(workload->mix.scan, scan);
+  if (!many) return;
+  workload->keys.count = keys;
+  workload->values = {16, 256};
+  workload->preload = true;
+}
+
+void DrawTransactions(std::uint64_t seed, std::uint32_t percent,
+                      WorkloadSpec* workload) {
+  Draw draw(seed, SwarmGroup::kWorkload, 2);
+  const bool on = draw.Percent(percent);
+  const std::uint32_t transfer = draw.Count(5, 40);
+  const std::uint32_t multi = draw.Count(5, 40);
+  const std::uint32_t pair = draw.Count(5, 40);
+  const std::uint32_t accounts = draw.Count(2, 16);
+  const bool weaker = draw.Percent(20);
+  constexpr txn::Isolation kWeaker[] = {txn::Isolation::kSnapshot,
+                                        txn::Isolation::kReadCommitted};
+  const txn::Isolation isolation = draw.Of(kWeaker);
+  const std::uint32_t lock = draw.Count(5, 40);
+  const bool expires = draw.Percent(50);
+  const Nanos ttl = Nanos(draw.Doubling(4, 1024)) * kMillisecond;
+  if (!on) return;
+  if (expires) workload->ttl = ttl;
+  workload->mix.transfer = transfer;
+  workload->mix.multi = multi;
+  workload->mix.pair = pair;
+  workload->mix.lock = lock;
+  workload->accounts = accounts;
+  if (weaker) workload->levels.isolation = isolation;
+}
+
+void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload) {
+  Draw draw(seed, SwarmGroup::kWorkload);
+  workload->clients = draw.Count(2, 8);
+  // Few keys, so that operations often conflict.
+  constexpr std::uint64_t kKeys[] = {2, 3, 4, 4, 6, 8, 16, 64};
+  workload->keys.count = draw.Of(kKeys);
+  const bool zipf = draw.Percent(30);
+  workload->keys.pick.kind =
+      zipf ? KeyPick::Kind::kZipf : KeyPick::Kind::kUniform;
+  workload->keys.pick.theta_millionths = zipf ? 900'000 : 0;
+  workload->values.low = 16;
+  workload->values.high = draw.Doubling(16, 4 * kKiB);
+  DrawMix(&draw, &workload->mix);
+  DrawPace(&draw, &workload->pace);
+  constexpr ClientRoute kRoutes[] = {ClientRoute::kLeader, ClientRoute::kLeader,
+                                     ClientRoute::kSticky,
+                                     ClientRoute::kRandom};
+  workload->route = draw.Of(kRoutes);
+  // Allow two round trips and some disk calls on the slowest network, because
+  // the run tests nothing if every write times out.
+  constexpr Nanos kWriteNeeds = 250 * kMillisecond;
+  workload->timeout =
+      std::max(kWriteNeeds, draw.Between(3, 20) * 50 * kMillisecond);
+  workload->retries = draw.Count(0, 6);
+  workload->preload = draw.Percent(30);
+  const std::uint32_t scan = draw.Count(2, 20);
+  workload->mix.scan = draw.Percent(35) ? scan : 0;
+  workload->records = draw.Percent(20);
+  const bool resp = draw.Percent(15);
+  workload->through = resp ? ClientPath::kResp : ClientPath::kLibrary;
+  DrawTransactions(seed, /*percent=*/25, workload);
+  DrawIndex(seed, /*percent=*/50, workload);
+}
+
+void DrawLargeState(std::uint64_t seed, WorkloadSpec* workload) {
+  Draw draw(seed, SwarmGroup::kWorkload, 1);
+  const bool on = draw.Percent(10);
+  // More data makes a run slower, so large sizes are rare.
+  constexpr std::uint64_t kKeys[] = {200, 200, 200, 200, 400, 600};
+  constexpr std::uint64_t kLargestKiB[] = {2, 2, 2, 2, 4, 8};
+  const std::uint64_t keys = draw.Of(kKeys);
+  const std::uint64_t largest = draw.Of(kLargestKiB) * kKiB;
+  if (!on) return;
+  workload->keys.count = keys;
+  workload->values = {1 * kKiB, largest};
+  workload->preload = true;
+}
+
+void DrawLevels(std::uint64_t seed, LevelsSpec* levels) {
+  Draw draw(seed, SwarmGroup::kLevels);
+  using Read = ReadLevelSpec::Kind;
+  constexpr Read kReads[] = {Read::kStrong,  Read::kStrong,  Read::kStrong,
+                             Read::kStrong,  Read::kStrong,  Read::kStrong,
+                             Read::kLease,   Read::kLease,   Read::kLease,
+                             Read::kSession, Read::kBounded, Read::kLocal,
+                             Read::kLeader,  Read::kQuorum};
+  levels->read.kind = draw.Of(kReads);
+  const Nanos staleness = draw.Between(1, 20) * 50 * kMillisecond;
+  if (levels->read.kind == Read::kBounded) levels->read.staleness = staleness;
+  using Write = WriteLevelSpec::Kind;
+  constexpr Write kWrites[] = {
+      Write::kDefault, Write::kDefault, Write::kDefault, Write::kDefault,
+      Write::kLocal,   Write::kCount,   Write::kQuorum,  Write::kAll};
+  levels->write.kind = draw.Of(kWrites);
+  const std::uint32_t copies = draw.Count(1, 3);
+  if (levels->write.kind == Write::kCount) levels->write.copies = copies;
+  // These levels guarantee little, so few checks apply and few runs use them.
+  constexpr Write kWeak[] = {Write::kMem, Write::kOs, Write::kAny};
+  const Write weak = draw.Of(kWeak);
+  if (draw.Percent(6)) levels->write = {.kind = weak};
+}
+
+void DrawNetwork(std::uint64_t seed, NetworkSpec* network) {
+  Draw draw(seed, SwarmGroup::kNetwork);
+  constexpr NetworkProfile kProfiles[] = {
+      NetworkProfile::kLan,       NetworkProfile::kLan,
+      NetworkProfile::kLan,       NetworkProfile::kWan,
+      NetworkProfile::kFlakyWifi, NetworkProfile::kPerfect};
+  network->profile = draw.Of(kProfiles);
+  network->quality = QualityOf(network->profile);
+  network->order = draw.Percent(50) ? MessageOrder::kFifo : MessageOrder::kAny;
+  const Ppm loss = draw.Count(0, 20) * 1'000;
+  if (draw.Percent(40)) network->quality.loss = loss;
+  const Ppm duplicate = draw.Count(1, 30) * 1'000;
+  if (draw.Percent(50)) network->quality.duplicate = duplicate;
+  const Ppm reorder = draw.Count(1, 50) * 1'000;
+  const Nanos by = draw.Between(1, 50) * kMillisecond;
+  if (draw.Percent(60)) {
+    network->quality.reorder = reorder;
+    network->quality.reorder_by = by;
+  }
+  if (network->order == MessageOrder::kFifo) network->quality.reorder = 0;
+}
+
+void DrawDisk(std::uint64_t seed, DiskSpec* disk) {
+  Draw draw(seed, SwarmGroup::kDisk);
+  constexpr DiskDevice kDevices[] = {
+      DiskDevice::kNvmeDatacenter, DiskDevice::kNvmeDatacenter,
+      DiskDevice::kNvmeConsumer,   DiskDevice::kSataSsd,
+      DiskDevice::kHdd7200,        DiskDevice::kCloudVolume,
+      DiskDevice::kPerfect};
+  disk->device = draw.Of(kDevices);
+  disk->file_system = draw.Percent(50) ? FileSystemProfile::kExt4Ordered
+                                       : FileSystemProfile::kPosixStrict;
+  constexpr AfterFsyncError kAfter[] = {
+      AfterFsyncError::kCleanButLost, AfterFsyncError::kCleanButLost,
+      AfterFsyncError::kStaysDirty, AfterFsyncError::kSticky};
+  disk->after_fsync_error = draw.Of(kAfter);
+  disk->sector = draw.Percent(80) ? 512 : 4096;
+  constexpr std::uint64_t kTorn[] = {512, 512, 4096, 0};
+  disk->torn_writes = draw.Of(kTorn);
+  disk->page_cache = draw.Doubling(1 * kMiB, 64 * kMiB);
+  const Ppm garbage = draw.Count(1, 10) * 100'000;
+  const bool tears = disk->torn_writes != 0;
+  if (draw.Percent(20) && tears) disk->torn_garbage = garbage;
+  disk->neighbour_damage = draw.Percent(10) && tears;
+  // These take their share from ext4, because posix-strict loses the most.
+  constexpr FileSystemProfile kOthers[] = {
+      FileSystemProfile::kExt4Writeback, FileSystemProfile::kXfsLike,
+      FileSystemProfile::kCowLike, FileSystemProfile::kRaw};
+  const FileSystemProfile other = draw.Of(kOthers);
+  if (draw.Percent(40) &&
+      disk->file_system == FileSystemProfile::kExt4Ordered) {
+    disk->file_system = other;
+  }
+  if (disk->file_system == FileSystemProfile::kCowLike) {
+    disk->after_fsync_error = AfterFsyncError::kReverts;
+  }
+}
+
+void DrawClocks(std::uint64_t seed, ClockSpec* clocks) {
+  Draw draw(seed, SwarmGroup::kClocks);
+  constexpr Nanos kOffsets[] = {0, 1 * kMillisecond, 20 * kMillisecond,
+                                500 * kMillisecond};
+  const Nanos offset = draw.Of(kOffsets);
+  clocks->offset = {-offset, offset};
+  const std::int64_t drift = draw.Between(0, 200);
+  clocks->drift = {-drift, drift};
+}
+
+}  // namespace wringer::sim::swarm

@@ -1,0 +1,158 @@
+// The random draws of the swarm, one function per SwarmGroup, and the functions
+// that make their results fit together.
+//
+// Each function fills in its part of the scenario from its own random stream.
+// So a change to one function does not change the random values of the others.
+#ifndef WR_SIM_SYSTEMS_KV_SWARM_DRAWS_H_
+#define WR_SIM_SYSTEMS_KV_SWARM_DRAWS_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "engine/base/random.h"
+#include "sim/harness/nemesis/faults.h"
+#include "sim/scenario/scenario.h"
+#include "sim/systems/kv/swarm/features.h"
+#include "sim/systems/kv/swarm/swarm.h"
+
+namespace wringer::sim::swarm {
+
+// The draws whose faults Reconcile must tell apart from others.
+enum class Origin : std::uint8_t {
+  kOther,       // any other draw, or the base scenario
+  kDamage,      // a lost or damaged disk, and the restarts that reveal it
+  kLostWrites,  // lost writes, and the power loss that reveals them
+  kAbsence,     // a node is down until it is replaced
+  kRolling,     // this and the following: see draw_situations.cc
+  kReturn,
+  kLeftOut,
+};
+
+// Remembers which draw has added each fault to the timeline.
+class FaultOrigins {
+ public:
+  // Calls `draw`, which appends faults to the timeline of `s`.
+  template <typename Function>
+  void Track(Origin origin, const Scenario& s, Function draw) {
+    const std::size_t before = s.faults.timeline.size();
+    draw();
+    for (std::size_t i = before; i < s.faults.timeline.size(); ++i) {
+      origins_[s.faults.timeline[i].id] = origin;
+    }
+  }
+  Origin Of(const FaultSpec& fault) const {
+    const auto found = origins_.find(fault.id);
+    return found == origins_.end() ? Origin::kOther : found->second;
+  }
+  // Removes the faults of `origin` from the timeline.
+  void Drop(Origin origin, std::vector<FaultSpec>* timeline) const {
+    std::erase_if(*timeline,
+                  [&](const FaultSpec& fault) { return Of(fault) == origin; });
+  }
+
+ private:
+  std::map<std::string, Origin> origins_;  // by id
+};
+
+// Whether there is so much data that a checkpoint or a snapshot takes long.
+inline bool HasLargeState(const WorkloadSpec& workload) {
+  return workload.preload && workload.keys.count >= 200;
+}
+
+void DrawRun(std::uint64_t seed, RunSpec* run);
+CoreRule DrawCore(std::uint64_t seed);
+void DrawCluster(std::uint64_t seed, ClusterSpec* cluster);
+// Gives the cluster several groups in `percent` of the runs.
+void DrawGroups(std::uint64_t seed, std::uint32_t percent,
+                ClusterSpec* cluster);
+// If the balancer replaces dead members, makes sure that a spare node exists.
+void LeaveRoom(ClusterSpec* cluster);
+// Draws one of the models that have the feature.
+ReplicationModel DrawModel(std::uint64_t seed, const Feature& feature);
+void DrawReplication(std::uint64_t seed, ReplicationSpec* replication);
+void DrawStorage(std::uint64_t seed, StorageSpec* storage);
+void DrawWal(std::uint64_t seed, WalOptions* wal);
+void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload);
+// Enables transactions in `percent` of the runs. If a seed gets transactions,
+// it also gets them with any higher `percent`.
+void DrawTransactions(std::uint64_t seed, std::uint32_t percent,
+                      WorkloadSpec* workload);
+// If the workload writes records, creates an index in `percent` of the runs.
+void DrawIndex(std::uint64_t seed, std::uint32_t percent,
+               WorkloadSpec* workload);
+// In some runs, sets many keys with large values.
+void DrawLargeState(std::uint64_t seed, WorkloadSpec* workload);
+void DrawLevels(std::uint64_t seed, LevelsSpec* levels);
+void DrawNetwork(std::uint64_t seed, NetworkSpec* network);
+// If the state is large, picks a network and a disk that are fast enough, and
+// raises thresholds so that the state is not rewritten every few entries.
+// Changes nothing if the state is small.
+void FitLargeState(Scenario* scenario);
+// Lets an engine on a hard disk use the page cache. The drawn caches of the
+// engines are tiny, so with direct I/O nearly every read needs a seek. The disk
+// is then too slow for the drawn load, and a correct design fails to serve.
+void FitHardDisk(Scenario* scenario);
+void DrawDisk(std::uint64_t seed, DiskSpec* disk);
+void DrawClocks(std::uint64_t seed, ClockSpec* clocks);
+// REQUIRES: nodes, model and run are final, because they limit targets and
+// times.
+FaultOrigins DrawFaults(std::uint64_t seed, const SwarmOptions& options,
+                        const Feature& feature, Scenario* scenario);
+// The part of DrawFaults that concerns shards. REQUIRES: FitGroups was called.
+void DrawShards(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins);
+// What the shared nemesis must know of the drawn design.
+NemesisFacts FactsOf(const Scenario& scenario);
+// The part of DrawFaults that draws combinations of faults, such as nodes that
+// fail one after another.
+void DrawSituations(std::uint64_t seed, Scenario* scenario,
+                    FaultOrigins* origins);
+// The situations of Feature::stage_faults. tests/sim/cli/features_test.py names
+// the planted bugs that each of them exposes.
+inline Draw StageDraw(std::uint64_t seed) {
+  return Draw(seed, SwarmGroup::kFeature, 2);
+}
+// Bits flip in old data, so that only a scrub finds the damage.
+void StageRotUnderScrub(std::uint64_t seed, Scenario* scenario);
+// A primary loses entries that its backups have acknowledged, gets a new epoch,
+// and receives these acknowledgements only then.
+void StageOldEpoch(std::uint64_t seed, Scenario* scenario);
+// The situations "late" and "parts" of draw_situations.cc, undisturbed.
+void StageLateAnswers(std::uint64_t seed, Scenario* scenario);
+void StageLateParts(std::uint64_t seed, Scenario* scenario);
+// A lease rests on one follower, which restarts while others ask for its vote.
+void StageRestartUnderLease(std::uint64_t seed, Scenario* scenario);
+// Clients vanish while they commit, and often the groups lose contact too.
+void StageAbandonedTransactions(std::uint64_t seed, Scenario* scenario);
+// The client that creates an index gets no reply, and gives up.
+void StageAbandonedIndex(std::uint64_t seed, Scenario* scenario);
+// A node or a minority fails for much longer than the recovery time.
+void StageLongFault(std::uint64_t seed, Scenario* scenario);
+// The same happens to a node to which the leader hands its leadership.
+void StageLostSuccessor(std::uint64_t seed, Scenario* scenario);
+// All nodes but one are upgraded. The last follows much later, or never.
+void StageSlowUpgrade(std::uint64_t seed, Scenario* scenario);
+
+// Sets the length of the run, and slows down clients and scrub, so that the run
+// costs about as much as before.
+void Lengthen(Nanos length, Scenario* scenario);
+// Lowers an open pace and raises the clients' timeout, until the cluster can
+// carry the load if there is no fault.
+void FitLoad(Scenario* scenario);
+
+// Uses one group if the design has no shards, the WAL does not sync, or there
+// are fewer than three nodes. If several groups remain, adds groups until every
+// node can hold a replica.
+void FitGroups(Scenario* scenario);
+// Makes the parts fit together, so that the scenario is valid and, unless
+// `options.beyond` is set, has only faults that the design must survive.
+void Reconcile(const SwarmOptions& options, const FaultOrigins& origins,
+               Scenario* scenario);
+// The part of Reconcile that deals with faults.
+void ReconcileFaults(const SwarmOptions& options, const FaultOrigins& origins,
+                     Scenario* scenario);
+}  // namespace wringer::sim::swarm
+
+#endif  // WR_SIM_SYSTEMS_KV_SWARM_DRAWS_H_

@@ -1,0 +1,243 @@
+#include "sim/systems/kv/swarm/features.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/swarm/draws.h"
+
+namespace wringer::sim {
+namespace swarm {
+namespace {
+
+bool AnyModel(const DesignFacts&) { return true; }
+bool HasLog(const DesignFacts& facts) { return facts.has_log; }
+bool HasGroups(const DesignFacts& facts) { return facts.many_groups; }
+bool ChangesLeader(const DesignFacts& facts) { return facts.leader_changes; }
+bool Elects(const DesignFacts& facts) { return facts.votes; }
+bool Appoints(const DesignFacts& facts) {
+  return facts.leader_changes && !facts.votes;
+}
+bool IsLeaderless(const DesignFacts& facts) { return !facts.has_leader; }
+bool SparesANode(const DesignFacts& facts) {
+  return ChangesLeader(facts) || IsLeaderless(facts);
+}
+
+Draw OptionsDraw(std::uint64_t seed) {
+  return Draw(seed, SwarmGroup::kFeature, 1);
+}
+
+void SyncWal(Scenario* s) {
+  if (!SyncsBeforeAck(Kv(*s).wal)) Kv(*s).wal.sync = SyncPolicy::kGroup;
+}
+
+void UseOneGroup(Scenario* s) { Kv(s->cluster).groups = 1; }
+
+void UseAnything(std::uint64_t, Scenario*) {}
+
+void UseShards(std::uint64_t seed, Scenario* s) {
+  DrawGroups(seed, /*percent=*/100, &s->cluster);
+  SyncWal(s);
+}
+
+void UseBalancer(std::uint64_t seed, Scenario* s) {
+  UseShards(seed, s);
+  Kv(s->cluster).balancer.on = true;
+}
+
+void UseTransactions(std::uint64_t seed, Scenario* s) {
+  DrawTransactions(seed, /*percent=*/100, &s->workload);
+  s->workload.through = ClientPath::kLibrary;
+}
+
+void UseCrossGroup(std::uint64_t seed, Scenario* s) {
+  UseShards(seed, s);
+  UseTransactions(seed, s);
+}
+
+void UseSnapshotIsolation(std::uint64_t seed, Scenario* s) {
+  UseTransactions(seed, s);
+  SyncWal(s);
+  s->workload.levels = {
+      .read = {}, .write = {}, .isolation = txn::Isolation::kSnapshot};
+}
+
+void UseExpiry(std::uint64_t seed, Scenario* s) {
+  UseTransactions(seed, s);
+  s->workload.ttl = Nanos(OptionsDraw(seed).Doubling(4, 1024)) * kMillisecond;
+}
+
+void UseIndex(std::uint64_t seed, Scenario* s) {
+  s->workload.records = true;
+  s->workload.through = ClientPath::kLibrary;
+  DrawIndex(seed, /*percent=*/100, &s->workload);
+}
+
+void UseSets(std::uint64_t, Scenario* s) {
+  Kv(*s).replication.quorum.scope = QuorumScope::kRegion;
+  Kv(*s).replication.quorum.versions = VersionScheme::kMerge;
+  s->workload.through = ClientPath::kLibrary;
+  s->workload.mix.put = 80;  // the design adds half as many merges
+}
+
+void UseSiblings(std::uint64_t, Scenario* s) {
+  Kv(*s).replication.quorum.versions = VersionScheme::kKeep;
+}
+
+void UseWitness(std::uint64_t, Scenario* s) {
+  UseOneGroup(s);
+  Kv(*s).replication.raft.witness = true;
+}
+
+void UseFencing(Scenario* s) {
+  Kv(*s).replication.primary_backup.failover = FailoverRule::kFenced;
+}
+
+void UseChain(std::uint64_t seed, Scenario* s) {
+  UseFencing(s);
+  Kv(*s).replication.primary_backup.ship =
+      OptionsDraw(seed).Percent(50) ? ShipRule::kChain : ShipRule::kCraq;
+}
+
+void UseConfigGroup(std::uint64_t, Scenario* s) {
+  UseFencing(s);
+  s->cluster.config_service = ConfigServiceKind::kRaft;
+}
+
+void UseLeases(std::uint64_t, Scenario* s) {
+  UseFencing(s);
+  SyncWal(s);
+  s->workload.levels.read = {.kind = ReadLevelSpec::Kind::kLease};
+}
+
+// Much old data that requests rarely read.
+void UseScrub(std::uint64_t seed, Scenario* s) {
+  Draw draw = OptionsDraw(seed);
+  SyncWal(s);
+  Kv(*s).storage.engine = "lsm";
+  Kv(*s).storage.scrub = draw.Doubling(4 * kMiB, 32 * kMiB);
+  s->workload.preload = true;
+  s->workload.keys.count = draw.Count(64, 199);
+  s->workload.mix = {.get = 50, .put = 1};
+  s->workload.index_at = 0;
+  s->workload.pace = {.think = {50 * kMillisecond, 300 * kMillisecond}};
+}
+
+// A design that goes on when one node fails.
+void UseSpareNode(std::uint64_t seed, Scenario* s) {
+  UseFencing(s);
+  if (OptionsDraw(seed).Percent(80)) {
+    Kv(*s).replication.primary_backup.degrade = DegradeRule::kShrink;
+  }
+  WriteLevelSpec& write = s->workload.levels.write;
+  if (write.kind == WriteLevelSpec::Kind::kAll) write = {};
+  Kv(*s).replication.quorum.scope = QuorumScope::kAll;
+}
+
+void UseUpgrade(std::uint64_t seed, Scenario* s) {
+  UseSpareNode(seed, s);
+  Kv(s->cluster).upgrade = true;
+}
+
+// Two groups without a common node, and clients that commit all the time.
+void UseSeparateGroups(std::uint64_t seed, Scenario* s) {
+  UseCrossGroup(seed, s);
+  Kv(s->cluster).groups = 2;
+  Kv(s->cluster).copies = 3;
+  s->cluster.nodes = 6;
+  Kv(s->cluster).shards = 0;
+  Kv(s->cluster).balancer = {};
+  s->workload.clients = 8;
+  s->workload.accounts = 16;
+  s->workload.mix.transfer = 100;
+  s->workload.timeout = 250 * kMillisecond;  // nodes use it too
+}
+
+// An index that takes several steps to build.
+void UseLargeIndex(std::uint64_t seed, Scenario* s) {
+  UseIndex(seed, s);
+  UseOneGroup(s);
+  s->workload.keys.count = OptionsDraw(seed).Count(600, 1100);
+  s->workload.values = {16, 64};
+  s->workload.preload = true;
+  s->workload.retries = std::min(s->workload.retries, 2u);
+}
+
+// A primary that waits for all backups, and whose syncs take some time.
+void UseStrictPrimary(std::uint64_t, Scenario* s) {
+  UseFencing(s);
+  SyncWal(s);
+  PrimaryBackupOptions& pb = Kv(*s).replication.primary_backup;
+  pb.ack = AckRule::kSync;
+  pb.degrade = DegradeRule::kBlock;
+  pb.ship = ShipRule::kStar;
+  s->disk.device = DiskDevice::kSataSsd;
+  s->workload.clients = 8;
+  s->workload.mix.put = 80;
+  s->workload.levels.write = {};
+}
+
+// The longest lease, in a cluster whose halves need the same node.
+void UseLongestLease(std::uint64_t seed, Scenario* s) {
+  UseLeases(seed, s);
+  UseOneGroup(s);
+  s->cluster.nodes = OptionsDraw(seed).Percent(70) ? 3 : 5;
+  RaftOptions& raft = Kv(*s).replication.raft;
+  raft.lease = raft.election.low;  // Reconcile leaves room for clock drift
+  raft.election.high = raft.election.low * 3 / 2;
+  raft.witness = false;
+}
+
+// clang-format off
+constexpr Feature kFeatures[] = {
+    {"mixed",                  40, AnyModel,      UseAnything},
+    {"shards",                  2, HasGroups,     UseShards},
+    {"balancer",                2, HasGroups,     UseBalancer},
+    {"cross-group",             3, HasGroups,     UseCrossGroup},
+    {"snapshot-isolation",      3, HasLog,        UseSnapshotIsolation},
+    {"expiry",                  2, HasLog,        UseExpiry},
+    {"indexes",                 2, Elects,        UseIndex},
+    {"sets",                    3, IsLeaderless,  UseSets},
+    {"siblings",                2, IsLeaderless,  UseSiblings},
+    {"witness",                 2, Elects,        UseWitness},
+    {"chains",                  2, Appoints,      UseChain},
+    {"config-group",            2, Appoints,      UseConfigGroup},
+    {"leases",                  3, ChangesLeader, UseLeases},
+    {"scrub",                   4, SparesANode,   UseScrub,          StageRotUnderScrub},
+    {"old-epoch",               2, Appoints,      UseStrictPrimary,  StageOldEpoch},
+    {"restart-under-lease",     2, Elects,        UseLongestLease,   StageRestartUnderLease},
+    {"late-answers",            2, Elects,        UseAnything,       StageLateAnswers},
+    {"late-parts",              2, HasGroups,     UseSeparateGroups, StageLateParts},
+    {"abandoned-transactions",  2, HasGroups,     UseSeparateGroups, StageAbandonedTransactions},
+    {"abandoned-index",         2, Elects,        UseLargeIndex,     StageAbandonedIndex},
+    {"long-fault",             11, SparesANode,   UseSpareNode,      StageLongFault},
+    {"lost-successor",          2, Elects,        UseSpareNode,      StageLostSuccessor},
+    {"slow-upgrade",            3, ChangesLeader, UseUpgrade,        StageSlowUpgrade},
+};
+// clang-format on
+
+}  // namespace
+}  // namespace swarm
+
+absl::Span<const Feature> AllFeatures() { return swarm::kFeatures; }
+
+const Feature* FindFeature(Slice name) {
+  for (const Feature& feature : AllFeatures()) {
+    if (feature.name == name) return &feature;
+  }
+  return nullptr;
+}
+
+const Feature& DrawFeature(std::uint64_t seed,
+                           std::optional<ReplicationModel> model) {
+  std::vector<const Feature*> lots;
+  for (const Feature& feature : AllFeatures()) {
+    if (model && !feature.is_in(DesignOf(*model).facts())) continue;
+    lots.insert(lots.end(), feature.weight, &feature);
+  }
+  swarm::Draw draw(seed, SwarmGroup::kFeature);
+  return *lots[draw.Count(0, std::uint32_t(lots.size() - 1))];
+}
+
+}  // namespace wringer::sim

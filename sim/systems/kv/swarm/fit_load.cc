@@ -1,0 +1,119 @@
+// Fits the load of a swarm run to what its cluster can carry without faults.
+//
+// A cluster that is overloaded from the start answers few requests, so its run
+// tests little, and says nothing about recovery. The capacity is estimated from
+// the three usual bottlenecks: syncs, the replication window, and connections
+// that execute one command after another. The estimates are low on purpose.
+#include <algorithm>
+
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/swarm/draws.h"
+
+namespace wringer::sim::swarm {
+namespace {
+
+constexpr std::uint64_t kLeastRate = 20;  // operations a second
+
+// The typical duration of a sync (sim/world/disk/README.md).
+Nanos SyncTime(const DiskSpec& disk) {
+  if (disk.flush) return disk.flush->high;
+  switch (disk.device) {
+    case DiskDevice::kHdd7200:
+      return 12 * kMillisecond;
+    case DiskDevice::kSataSsd:
+    case DiskDevice::kNvmeConsumer:
+      return 3 * kMillisecond;
+    case DiskDevice::kCloudVolume:
+      return 2 * kMillisecond;
+    case DiskDevice::kNvmeDatacenter:
+    case DiskDevice::kPerfect:
+      break;
+  }
+  return 50 * kMicrosecond;
+}
+
+// A transaction over several groups writes several entries in each of them.
+Nanos EntriesPerWrite(const Scenario& s) {
+  return Kv(s.cluster).groups > 1 && s.workload.mix.has_transactions() ? 3 : 1;
+}
+
+// For how long one operation keeps a disk busy, background work included.
+Nanos DiskTime(const Scenario& s) {
+  const Nanos sync = SyncTime(s.disk);
+  return EntriesPerWrite(s) *
+         (Kv(s).wal.sync == SyncPolicy::kEvery ? 2 * sync : sync * 3 / 4);
+}
+
+// From a leader's message until its acknowledgement.
+Nanos RoundTrip(const Scenario& s) {
+  const DesignFacts& facts = DesignOf(s).facts();
+  const bool forwards =
+      facts.leader_changes && !facts.votes &&
+      Kv(s).replication.primary_backup.ship != ShipRule::kStar;
+  const Nanos hop = s.network.quality.latency.high + SyncTime(s.disk);
+  return hop * (forwards ? s.cluster.nodes : 2);
+}
+
+// The latency of a write in an idle cluster.
+Nanos Latency(const Scenario& s) {
+  const Nanos rounds = DesignOf(s).facts().has_leader ? 1 : 2;
+  return 2 * s.network.quality.latency.high + rounds * RoundTrip(s) +
+         Kv(s).wal.delay;
+}
+
+// For how long one operation occupies the window of unacknowledged messages.
+Nanos WindowTime(const Scenario& s) {
+  const DesignFacts& facts = DesignOf(s).facts();
+  if (!facts.leader_changes) return 0;
+  constexpr std::uint64_t kHeaderBytes = 100;
+  const SizeRange& values = s.workload.values;
+  const std::uint64_t entry = (values.low + values.high) / 2 + kHeaderBytes;
+  const auto entries = [entry](const auto& options) {
+    return Nanos(options.max_inflight *
+                 std::max<std::uint64_t>(1, options.max_batch / entry));
+  };
+  const Nanos window = facts.votes ? entries(Kv(s).replication.raft)
+                                   : entries(Kv(s).replication.primary_backup);
+  return EntriesPerWrite(s) * RoundTrip(s) / window;
+}
+
+// A Redis connection waits for each reply, and for a whole timeout if one of
+// about four messages is lost.
+Nanos ConnectionTime(const Scenario& s) {
+  if (s.workload.through != ClientPath::kResp) return 0;
+  const Nanos stalls =
+      4 * s.workload.timeout * Nanos{s.network.quality.loss} / 1'000'000;
+  return 2 * (Latency(s) + stalls) / s.workload.clients;
+}
+
+}  // namespace
+
+void FitLoad(Scenario* s) {
+  WorkloadSpec& workload = s->workload;
+  const Nanos service = std::max(DiskTime(*s), WindowTime(*s));
+  const Nanos slowest = Latency(*s) + workload.clients * service;
+  workload.timeout =
+      std::max(workload.timeout, 2 * slowest / kMillisecond * kMillisecond);
+  if (workload.pace.kind != PaceSpec::Kind::kOpen) return;
+  const auto capacity = std::uint64_t(
+      kSecond / std::max({service, ConnectionTime(*s), kMicrosecond}));
+  workload.pace.per_second =
+      std::min(workload.pace.per_second, std::max<std::uint64_t>(capacity, 1));
+}
+
+void Lengthen(Nanos length, Scenario* s) {
+  const Nanos factor = (length + s->run.length - 1) / s->run.length;
+  s->run.length = length;
+  PaceSpec& pace = s->workload.pace;
+  if (pace.kind == PaceSpec::Kind::kOpen) {
+    pace.per_second =
+        std::max(kLeastRate, pace.per_second / std::uint64_t(factor));
+  } else {
+    pace.think.low *= factor;
+    pace.think.high = (pace.think.high + 5 * kMillisecond) * factor;
+  }
+  Kv(*s).storage.scrub /= std::uint64_t(factor);
+}
+
+}  // namespace wringer::sim::swarm

@@ -1,0 +1,390 @@
+// Removes faults that cannot happen in the drawn design. Also removes faults
+// that the design need not survive, unless the user gave --beyond.
+#include <algorithm>
+#include <limits>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "sim/scenario/random_kinds.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/design/expectation.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/synced_store.h"
+#include "sim/systems/kv/swarm/draws.h"
+
+namespace wringer::sim::swarm {
+namespace {
+
+bool IsLostWrite(const FaultOrigins& origins, const FaultSpec& fault) {
+  return fault.kind == FaultKind::kLostWrite ||
+         origins.Of(fault) == Origin::kLostWrites;
+}
+
+void DropLostWrites(const FaultOrigins& origins,
+                    std::vector<FaultSpec>* timeline) {
+  std::erase_if(*timeline,
+                [&](const FaultSpec& f) { return IsLostWrite(origins, f); });
+}
+
+// True if the fault makes the node lose all or the latest data of its disk.
+bool LosesDisk(const FaultSpec& fault) {
+  return fault.kind == FaultKind::kWipe || fault.kind == FaultKind::kOldDisk;
+}
+
+bool IsDamage(const FaultOrigins& origins, const FaultSpec& fault) {
+  return LosesDisk(fault) || fault.kind == FaultKind::kBitRot ||
+         fault.kind == FaultKind::kBadSector ||
+         origins.Of(fault) == Origin::kDamage || IsLostWrite(origins, fault);
+}
+
+// True for an operator's command, and for a fault that hits the leader of the
+// config service.
+bool IsChange(const FaultSpec& fault) {
+  return fault.kind == FaultKind::kMembership ||
+         fault.kind == FaultKind::kConfig || IsShardFault(fault.kind) ||
+         (!fault.nodes.empty() &&
+          fault.nodes.front() == Target::Of(Role::kConfigLeader));
+}
+
+// A single node has no links, so crashes are the main fault left.
+void FitOneNode(RandomFaultsSpec* random) {
+  random->partition.weight = 0;
+  random->link.weight = 0;
+  random->at_most.down = {false, 1};
+}
+
+void FitOneNode(std::vector<FaultSpec>* timeline) {
+  std::erase_if(*timeline, [](const FaultSpec& fault) {
+    return fault.kind == FaultKind::kPartition ||
+           fault.kind == FaultKind::kLink;
+  });
+  DropDependents(timeline);
+}
+
+// True if the fault `change` is possible in the scenario. A change of shards
+// needs several groups. A change of config or membership must be supported by
+// the design. Any other fault hits the config service, which must use Raft.
+bool CanChange(const FaultSpec& change, const Scenario& s) {
+  if (IsShardFault(change.kind)) {
+    return Kv(s.cluster).groups > 1 && change.group <= Kv(s.cluster).groups + 1;
+  }
+  const bool command = change.kind == FaultKind::kConfig ||
+                       change.kind == FaultKind::kMembership;
+  return command ? DesignOf(s).AllowsCommand(s, change)
+                 : s.cluster.config_service == ConfigServiceKind::kRaft;
+}
+
+// True if the move of a shard triggers the fault.
+bool WaitsForShard(const FaultSpec& fault) {
+  return fault.trigger.kind == FaultTrigger::Kind::kEvent &&
+         (fault.trigger.event == FaultEvent::kShardFrozen ||
+          fault.trigger.event == FaultEvent::kShardGranted);
+}
+
+// The node itself if it exists, and otherwise the last one of its kind. kNoNode
+// for a member of a config service that has no named members.
+NodeId Fitted(NodeId node, const Scenario& s) {
+  const std::uint32_t id = node.value();
+  if (IsClient(node)) {
+    return NodeId(std::min(id, kClientNodeBase + s.workload.clients));
+  }
+  if (id < kConfigNodeBase) return NodeId(std::min(id, s.cluster.nodes));
+  const bool named = s.cluster.config_service == ConfigServiceKind::kRaft &&
+                     DesignOf(s).TakesEpochsOf(s);
+  return named ? NodeId(std::min(id, kConfigNodeBase + s.cluster.config_nodes))
+               : kNoNode;
+}
+
+bool IsMissing(const Target& target, const Scenario& s) {
+  if (target.kind != Target::Kind::kZone) {
+    return Fitted(target.node, s) != target.node;
+  }
+  return absl::c_none_of(s.cluster.zones, [&](const Zone& zone) {
+    return zone.name == target.zone;
+  });
+}
+
+// The targets for which another node of the same kind is as good.
+std::vector<Target*> ReplaceableTargets(FaultSpec* fault) {
+  std::vector<Target*> targets;
+  for (auto* list : {&fault->nodes, &fault->partition.isolate,
+                     &fault->link.from, &fault->link.to}) {
+    for (Target& target : *list) targets.push_back(&target);
+  }
+  for (auto* one : {&fault->partition.bridge, &fault->trigger.node}) {
+    if (*one) targets.push_back(&**one);
+  }
+  return targets;
+}
+
+// True if the fault names a missing node, and no other node can replace it.
+bool NamesMissingNode(FaultSpec fault, const Scenario& s) {
+  std::vector<std::vector<Target>> exact = fault.partition.sides;
+  exact.insert(exact.end(), {fault.partition.from, fault.partition.to,
+                             fault.partition.except, fault.link.between});
+  for (const std::vector<Target>& list : exact) {
+    for (const Target& target : list) {
+      if (IsMissing(target, s)) return true;
+    }
+  }
+  return absl::c_any_of(ReplaceableTargets(&fault), [&](const Target* target) {
+    return IsMissing(*target, s) && Fitted(target->node, s) == kNoNode;
+  });
+}
+
+// True if the link leads from a node to the same node.
+template <typename Link>
+bool IsLoop(const Link& link) {
+  return link.from.size() == 1 && link.from == link.to &&
+         link.from[0].kind == Target::Kind::kNode;
+}
+
+// Removes missing nodes from zones and links, and what is then left empty.
+void FitLinks(Scenario* s) {
+  std::erase_if(s->cluster.zones, [s](Zone& zone) {
+    std::erase_if(zone.nodes, [s](NodeId id) { return Fitted(id, *s) != id; });
+    return zone.nodes.empty();
+  });
+  const auto missing = [s](const Target& one) { return IsMissing(one, *s); };
+  for (LinkSpec& link : s->network.links) {
+    for (auto* end : {&link.between, &link.from, &link.to}) {
+      std::erase_if(*end, missing);
+    }
+  }
+  std::erase_if(s->network.links, [](const LinkSpec& link) {
+    return link.between.size() < 2 &&
+           (link.from.empty() || link.to.empty() || IsLoop(link));
+  });
+}
+
+// Removes changes that the model does not support. A fault for a missing node
+// gets the last node instead, or is removed if that would change its meaning.
+void FitTimeline(bool beyond, Scenario* s) {
+  std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
+    return (IsChange(fault) && !CanChange(fault, *s)) ||
+           NamesMissingNode(fault, *s) ||
+           (Kv(s->cluster).groups == 1 && WaitsForShard(fault));
+  });
+  DropDependents(&s->faults.timeline);
+  DesignOf(*s).FitCommands(beyond, s);
+  for (FaultSpec& fault : s->faults.timeline) {
+    for (Target* target : ReplaceableTargets(&fault)) {
+      target->node = Fitted(target->node, *s);
+    }
+    const auto same = std::unique(fault.nodes.begin(), fault.nodes.end());
+    fault.nodes.erase(same, fault.nodes.end());
+  }
+  std::erase_if(s->faults.timeline,
+                [](const FaultSpec& fault) { return IsLoop(fault.link); });
+  DropDependents(&s->faults.timeline);
+}
+
+// Leases assume a maximum clock drift. Raises this maximum to the drift that
+// the run can have. Two clocks may drift in opposite directions, so the bound
+// is doubled.
+void WidenDriftBound(Scenario* s) {
+  const RandomFaultsSpec& random = *s->faults.random;
+  const std::int64_t faulty =
+      random.clock_drift.weight > 0 ? random.clock_drift.rate.high : 0;
+  const std::int64_t off = s->clocks.drift.high + faulty;
+  const auto bound = static_cast<Ppm>(2 * off + 20);
+  for (const ReplicationModel model : AllModels()) {
+    DesignOf(model).AllowForDrift(bound, &Kv(*s).replication);
+  }
+}
+
+// The faults "rolling" (draw_situations.cc) stop one node after another. If a
+// node loses its disk, removes them, because only one node may be down at once.
+void OneNodeDown(const FaultOrigins& origins,
+                 std::vector<FaultSpec>* timeline) {
+  if (absl::c_none_of(*timeline, LosesDisk)) return;
+  origins.Drop(Origin::kRolling, timeline);
+}
+
+// Partitions at fixed times may overlap, but the limits allow only one at a
+// time. If there are several, removes the faults "return" and "left-out"
+// (draw_situations.cc).
+void OnePartition(const FaultOrigins& origins,
+                  std::vector<FaultSpec>* timeline) {
+  const auto cuts = absl::c_count_if(*timeline, [](const FaultSpec& fault) {
+    return fault.kind == FaultKind::kPartition &&
+           fault.trigger.kind == FaultTrigger::Kind::kAt;
+  });
+  if (cuts < 2) return;
+  origins.Drop(Origin::kReturn, timeline);
+  origins.Drop(Origin::kLeftOut, timeline);
+}
+
+// Removes disk damage if an acknowledged write may exist on only one disk.
+// Damage to this disk would lose the write.
+void OneDamageOnly(const FaultOrigins& origins, Scenario* s) {
+  const RandomFaultsSpec& random = *s->faults.random;
+  const auto damage = [&](const FaultSpec& f) { return IsDamage(origins, f); };
+  const bool others_fail =
+      random.crash.weight > 0 || random.power_loss.weight > 0 ||
+      random.os_crash.weight > 0 || random.pause.weight > 0 ||
+      random.partition.weight > 0 || random.link.weight > 0 ||
+      random.io_error.weight > 0 || random.io_hang.weight > 0 ||
+      random.disk_full.weight > 0 ||
+      !absl::c_all_of(s->faults.timeline, damage);
+  if (DesignOf(*s).MayRestOnOneDisk(*s, others_fail)) {
+    std::erase_if(s->faults.timeline, damage);
+  }
+}
+
+// Removes lost writes if the storage engine cannot detect them. The checks
+// would otherwise report a failure that the engine cannot prevent.
+void LoseNoUnnoticedPages(const FaultOrigins& origins, Scenario* s) {
+  if (NoticesLostWrites(Kv(*s).storage)) return;
+  if (s->faults.random) {
+    s->faults.random->lost_write.weight = 0;
+    s->faults.random->ignored_sync.weight = 0;
+  }
+  const auto& timeline = s->faults.timeline;
+  const bool loses = absl::c_any_of(timeline, [](const FaultSpec& f) {
+    return f.kind == FaultKind::kLostWrite &&
+           (f.files == FileClass::kStorage || f.files == FileClass::kAny);
+  });
+  if (loses) DropLostWrites(origins, &s->faults.timeline);
+}
+
+// Removes lost writes if there is other damage, so that only one disk is hit.
+void OneDamagedDisk(const FaultOrigins& origins,
+                    std::vector<FaultSpec>* timeline) {
+  const bool damaged = absl::c_any_of(*timeline, [&](const FaultSpec& f) {
+    return IsDamage(origins, f) && !IsLostWrite(origins, f);
+  });
+  if (damaged) DropLostWrites(origins, timeline);
+}
+
+// If a node loses writes, it later loses power at a fixed time. Only one node
+// at a time may be down. So this removes the faults that stop a node for long,
+// and those that stop one node after another.
+void FailAlone(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
+  const auto loses = [&](const FaultSpec& f) {
+    return IsLostWrite(origins, f);
+  };
+  if (absl::c_none_of(*timeline, loses)) return;
+  origins.Drop(Origin::kAbsence, timeline);
+  origins.Drop(Origin::kRolling, timeline);
+}
+
+// If a log gets damaged, removes frozen clocks and failing disks. Recovery
+// detects damage to the last entries of a log only if a marker follows them.
+// The WAL writes this marker on a timer. With a frozen clock or a failing disk
+// it cannot, and the node may silently lose its copy of a write.
+void LetMarkersBeWritten(Scenario* s) {
+  std::vector<FaultSpec>& timeline = s->faults.timeline;
+  // Without a replicated log, the log is the journal of the storage engine.
+  const bool journal = !DesignOf(*s).facts().has_leader;
+  const bool rots = absl::c_any_of(timeline, [&](const FaultSpec& f) {
+    return (f.kind == FaultKind::kBitRot || f.kind == FaultKind::kBadSector ||
+            f.kind == FaultKind::kLostWrite) &&
+           (f.files == FileClass::kWal || f.files == FileClass::kAny ||
+            (f.files == FileClass::kStorage && journal));
+  });
+  if (!rots) return;
+  RandomFaultsSpec& random = *s->faults.random;
+  random.clock_freeze.weight = random.io_error.weight = 0;
+  random.io_hang.weight = random.disk_full.weight = 0;
+  std::erase_if(timeline, [](const FaultSpec& fault) {
+    return fault.kind == FaultKind::kClockFreeze ||
+           fault.kind == FaultKind::kIoError ||
+           fault.kind == FaultKind::kIoHang ||
+           fault.kind == FaultKind::kDiskFull;
+  });
+  DropDependents(&timeline);
+}
+
+// Leaves out faults after which a correct design can end in a state that the
+// checks report as a bug. Only --beyond draws these faults.
+void LeaveOutRefusals(const FaultOrigins& origins, Scenario* s) {
+  // Without syncs, recovery cannot distinguish damage from a torn write.
+  if (!SyncsBeforeAck(Kv(*s).wal)) {
+    std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
+      return IsDamage(origins, fault) && !LosesDisk(fault);
+    });
+  }
+  // With kSticky, all later syncs of a file fail, even after a restart of the
+  // process, so the node would stay down.
+  if (s->disk.after_fsync_error == AfterFsyncError::kSticky) {
+    s->disk.after_fsync_error = AfterFsyncError::kCleanButLost;
+  }
+}
+
+void KeepWithinContract(const FaultOrigins& origins, Scenario* s) {
+  // A design survives a kind of fault if it guarantees that the replicas
+  // converge after the fault.
+  const auto survives = [s](FaultKind kind) {
+    return (MayViolate(*s, {kind}) & kConv) == 0;
+  };
+  for (const auto& [kind, fault] : RandomKindsOf(&*s->faults.random)) {
+    if (!survives(kind)) fault->weight = 0;
+  }
+  // With a single copy, a lost disk means lost data.
+  std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
+    const bool lost = LosesDisk(fault) && s->cluster.nodes == 1;
+    return lost || !survives(fault.kind);
+  });
+  DropDependents(&s->faults.timeline);
+  OneDamagedDisk(origins, &s->faults.timeline);
+  OneNodeDown(origins, &s->faults.timeline);
+  OneDamageOnly(origins, s);
+  LeaveOutRefusals(origins, s);
+  FailAlone(origins, &s->faults.timeline);
+  LetMarkersBeWritten(s);
+  WidenDriftBound(s);
+}
+
+// Removes a long node failure if another node fails at a fixed time during it,
+// because the fault limits allow only one node down in a small cluster.
+void OneAbsence(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
+  const auto fails = [&](const FaultSpec& fault) {
+    return fault.trigger.kind == FaultTrigger::Kind::kAt &&
+           !IsLostWrite(origins, fault) && StopsNodes(fault.kind);
+  };
+  const auto end_of = [](const FaultSpec& fault) {
+    return fault.duration ? fault.trigger.at + fault.duration->high
+                          : std::numeric_limits<Nanos>::max();
+  };
+  for (std::size_t i = timeline->size(); i-- > 0;) {
+    const FaultSpec& absence = (*timeline)[i];
+    if (origins.Of(absence) != Origin::kAbsence) continue;
+    const bool overlaps =
+        absl::c_any_of(*timeline, [&](const FaultSpec& other) {
+          return &other != &absence && fails(other) &&
+                 other.trigger.at <= end_of(absence) &&
+                 absence.trigger.at <= end_of(other);
+        });
+    if (overlaps) timeline->erase(timeline->begin() + std::ptrdiff_t(i));
+  }
+}
+
+}  // namespace
+
+void ReconcileFaults(const SwarmOptions& options, const FaultOrigins& origins,
+                     Scenario* s) {
+  FitLinks(s);
+  FitTimeline(options.beyond, s);
+  LoseNoUnnoticedPages(origins, s);
+  OneAbsence(origins, &s->faults.timeline);
+  if (s->faults.random) OnePartition(origins, &s->faults.timeline);
+  if (s->cluster.nodes == 1) FitOneNode(&s->faults.timeline);
+  if (!s->faults.random) return;
+  RandomFaultsSpec& random = *s->faults.random;
+  if (s->cluster.nodes == 1) FitOneNode(&random);
+  if (Fitted(NodeId(kConfigNodeBase + 1), *s) == kNoNode) random.config = 0;
+  if (options.beyond && s->cluster.nodes > 1) {
+    random.at_most.down = {false, s->cluster.nodes};
+  }
+  if (!options.beyond) KeepWithinContract(origins, s);
+  const auto kinds = RandomKindsOf(&random);
+  const bool any =
+      absl::c_any_of(kinds, [](const auto& k) { return k.second->weight > 0; });
+  if (!any) s->faults.random.reset();
+}
+
+}  // namespace wringer::sim::swarm

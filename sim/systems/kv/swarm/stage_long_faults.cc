@@ -1,0 +1,83 @@
+// Stages long runs with one fault that the design must survive.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/swarm/draws.h"
+
+namespace wringer::sim::swarm {
+namespace {
+
+using Trigger = FaultTrigger::Kind;
+
+// An operator's command that makes `node` the leader.
+FaultSpec Handover(const Target& node, const Scenario& s) {
+  const bool votes = DesignOf(s).facts().votes;
+  FaultSpec order =
+      Instant("handover", votes ? FaultKind::kMembership : FaultKind::kConfig);
+  if (votes) order.membership = MembershipAction::kTransferLeader;
+  order.nodes = {node};
+  return order;
+}
+
+}  // namespace
+
+void StageLongFault(std::uint64_t seed, Scenario* s) {
+  Draw draw = StageDraw(seed);
+  const Nanos length = DrawLongFault(&draw, FactsOf(*s), s);
+  // An index must also be built while a node is missing.
+  if (s->workload.index_at > 0) {
+    s->workload.index_at += s->faults.timeline[0].trigger.at;
+  }
+  Lengthen(length, s);
+}
+
+void StageLostSuccessor(std::uint64_t seed, Scenario* s) {
+  Draw draw = StageDraw(seed);
+  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+  FaultSpec fault = LongFault(&draw, node, FactsOf(*s));
+  FaultSpec handover = Handover(node, *s);
+  const Nanos at = draw.Between(1500, 3000) * kMillisecond;
+  if (draw.Percent(50)) {
+    fault.trigger.at = at;
+    Follows(fault, Trigger::kFault, draw.Between(0, 500) * kMillisecond,
+            &handover);
+  } else {
+    handover.trigger.at = at;
+    Follows(handover, Trigger::kFault, 0, &fault);
+  }
+  SilenceNemesis(s);
+  Lengthen(at + fault.duration->high + kSecond, s);
+  s->faults.timeline = {fault, handover};
+}
+
+void StageSlowUpgrade(std::uint64_t seed, Scenario* s) {
+  Draw draw = StageDraw(seed);
+  const std::uint32_t nodes = s->cluster.nodes;
+  const std::uint32_t first = draw.Count(0, nodes - 1);
+  const auto node = [&](std::uint32_t i) {
+    return Target::Node(NodeId(1 + (first + i) % nodes));
+  };
+  SilenceNemesis(s);
+  Nanos at = draw.Moment(kSecond);
+  const auto restart = [&](std::uint32_t i) {
+    const Nanos down = draw.Between(20, 300) * kMillisecond;
+    FaultSpec crash =
+        Fault(absl::StrCat("upgrade-", i + 1), FaultKind::kCrash, down);
+    crash.nodes = {node(i)};
+    crash.trigger.at = at;
+    s->faults.timeline.push_back(std::move(crash));
+    at += down + draw.Between(50, 500) * kMillisecond;
+  };
+  for (std::uint32_t i = 0; i + 1 < nodes; ++i) restart(i);
+  // Only a leader with the new version asks for the versions of the others.
+  FaultSpec handover = Handover(node(0), *s);
+  handover.trigger.at = at + kSecond;
+  s->faults.timeline.push_back(std::move(handover));
+  at += draw.Between(2 * kSecond, FactsOf(*s).long_fault);
+  if (draw.Percent(75)) restart(nodes - 1);
+  Lengthen(at + kSecond, s);
+}
+
+}  // namespace wringer::sim::swarm

@@ -1,0 +1,280 @@
+#include "sim/systems/kv/verdict/expiry.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
+#include "reports/history/describe.h"
+#include "reports/report/figures.h"
+#include "sim/systems/kv/run/kv_result.h"
+#include "sim/world/machine/world_setup.h"
+
+namespace wringer::sim {
+namespace {
+
+using reports::KeyId;
+using reports::MomentText;
+using reports::Tag;
+using reports::Transaction;
+using reports::TxnAccess;
+
+// How far the fault has moved a wall clock by the time `at`, at most.
+Nanos ShiftOf(const LedgerEntry& entry, Nanos at) {
+  if (!entry.fired || entry.fired_at > at) return 0;
+  const Nanos lasted =
+      (entry.ended_at < 0 ? at : std::min(at, entry.ended_at)) - entry.fired_at;
+  const FaultSpec& fault = entry.fault;
+  if (fault.kind == FaultKind::kClockStep) return std::abs(fault.by);
+  if (fault.kind == FaultKind::kClockFreeze) return lasted;
+  if (fault.kind != FaultKind::kClockDrift) return 0;
+  return (lasted / 1'000'000 + 1) * std::abs(fault.rate);  // in ppm
+}
+
+// Values that missed their time only because a fault had moved a clock.
+struct Missed {
+  std::set<std::pair<KeyId, Tag>> versions;
+  Nanos most = 0;
+};
+
+class ExpiryChecker {
+ public:
+  ExpiryChecker(const Scenario& scenario, const RunResult& run,
+                bool linearizable)
+      : run_(run),
+        history_(run.history),
+        linearizable_(linearizable),
+        spread_(WallClockSpread(scenario, run.ended)) {}
+
+  reports::CheckResult Run() {
+    for (const Transaction& txn : history_.transactions()) {
+      writers_[txn.op_id] = &txn;
+    }
+    ForEachRead([this](const Transaction& txn, const TxnAccess& read) {
+      const Version version{read.key, read.seen};
+      Nanos& seen =
+          first_seen_.try_emplace(version, txn.return_ns).first->second;
+      seen = std::min(seen, txn.return_ns);
+      if (!read.expired) return;
+      const Transaction*& first = expired_[version];
+      if (first == nullptr || txn.return_seq < first->return_seq) first = &txn;
+    });
+    for (const auto& [version, reader] : expired_) {
+      CheckNotEarly(version, reader->return_ns);
+    }
+    ForEachRead([this](const Transaction& txn, const TxnAccess& read) {
+      if (read.expired || !writers_.contains(read.seen)) return;
+      CheckNotLate(txn, {read.key, read.seen});
+      if (linearizable_) CheckNotRevived(txn, {read.key, read.seen});
+    });
+    for (const auto& [key, tag] : run_.txn_versions) CheckAtEnd({key, tag});
+    CheckPurged();
+    Summarize();
+    Finish(&result_);
+    return std::move(result_);
+  }
+
+ private:
+  using Version = std::pair<KeyId, Tag>;
+
+  template <typename Visit>
+  void ForEachRead(Visit visit) const {
+    for (const Transaction& txn : history_.transactions()) {
+      for (const TxnAccess& access : txn.accesses) {
+        if (access.reads) visit(txn, access);
+      }
+    }
+  }
+
+  // How far all faults together have moved wall clocks by the time `at`.
+  Nanos ShiftAt(Nanos at) const {
+    Nanos shift = 0;
+    for (const LedgerEntry& entry : run_.ledger.entries()) {
+      shift += ShiftOf(entry, at);
+    }
+    return shift;
+  }
+
+  // True if the clocks cannot explain that `version` missed its time by
+  // `error`, as seen at `at`. If only faults explain it, counts it in
+  // `*missed`.
+  bool IsWrong(const Version& version, Nanos error, Nanos at,
+               Missed* missed) const {
+    if (error <= spread_) return false;
+    if (error > spread_ + ShiftAt(at)) return true;
+    missed->versions.insert(version);
+    missed->most = std::max(missed->most, error);
+    return false;
+  }
+
+  // `by`: a time at which the version had expired.
+  void CheckNotEarly(const Version& version, Nanos by) {
+    const auto found = writers_.find(version.second);
+    if (found == writers_.end()) return;  // the transaction check reports it
+    ++result_.coverage;
+    const Transaction& writer = *found->second;
+    const Nanos early = writer.call_ns + writer.ttl_ns - by;
+    if (writer.ttl_ns != 0 && !IsWrong(version, early, by, &early_)) return;
+    Add({.kind = "early-expiry", .key = version.first}, writer, by,
+        absl::StrCat("At ", MomentText(by), " it had expired."),
+        "a value does not expire before its time.");
+  }
+
+  // This holds at every read level: a stale replica has a clock, too.
+  void CheckNotLate(const Transaction& reader, const Version& version) {
+    const Transaction& writer = *writers_[version.second];
+    if (writer.ttl_ns == 0) return;
+    Nanos written = writer.outcome == reports::Outcome::kOk ? writer.return_ns
+                                                            : reader.return_ns;
+    // In a design that may lose a write, a retry may write it a second time.
+    if (linearizable_) written = std::min(written, first_seen_[version]);
+    const Nanos late = reader.call_ns - written - writer.ttl_ns;
+    if (!IsWrong(version, late, reader.return_ns, &late_)) return;
+    Add({.kind = "late-expiry", .key = version.first}, writer, reader.return_ns,
+        absl::StrCat("It was written by ", MomentText(written), ". Client ",
+                     reader.client, " began at ", MomentText(reader.call_ns),
+                     " and read the value."),
+        "an expired value exists for no command.");
+  }
+
+  void CheckNotRevived(const Transaction& reader, const Version& version) {
+    const auto first = expired_.find(version);
+    if (first == expired_.end()) return;
+    const Transaction& finder = *first->second;
+    if (finder.return_seq >= reader.call_seq) return;
+    // The two reads may have used the clocks of different nodes. `spread_`
+    // includes a millisecond for rounding, which does not matter here.
+    const Nanos gap = reader.call_ns - finder.return_ns + kMillisecond;
+    if (!IsWrong(version, gap, reader.return_ns, &revived_)) return;
+    Add({.kind = "revived-value", .key = version.first},
+        *writers_[version.second], reader.return_ns,
+        absl::StrCat("At ", MomentText(finder.return_ns), " client ",
+                     finder.client, " found it expired. Client ", reader.client,
+                     " began at ", MomentText(reader.call_ns),
+                     " and read the value."),
+        "an expired value does not come back.");
+  }
+
+  // After the load, the run has waited for all values to expire (ExpiryTimeOf).
+  // A write without an answer may have been executed during that time, and a
+  // clock that was moved may need longer. Such values are not checked.
+  void CheckAtEnd(const Version& version) {
+    const Nanos end = run_.ended - run_.load_began;
+    if (Kv(run_).txn_expired.contains(version.first)) {
+      if (!expired_.contains(version)) CheckNotEarly(version, end);
+      return;
+    }
+    const auto found = writers_.find(version.second);
+    if (run_.end != RunEnd::kCompleted || found == writers_.end()) return;
+    const Transaction& writer = *found->second;
+    if (writer.ttl_ns == 0 || writer.outcome != reports::Outcome::kOk) return;
+    const Nanos shift = ShiftAt(end);
+    if (shift > 0 && writer.return_ns + shift > run_.load_ended) return;
+    Add({.kind = "no-expiry", .key = version.first}, writer, end,
+        absl::StrCat("At ", MomentText(end), " the value is still stored."),
+        "a healthy group deletes a value when its time has passed.");
+  }
+
+  void CheckPurged() {
+    for (const std::string& key : Kv(run_).purge.left) {
+      reports::Finding finding{.kind = "no-purge", .key_text = key};
+      finding.at_ns = run_.ended - run_.load_began;
+      finding.Say("The replicas were allowed to purge ",
+                  Counted(Kv(run_).purge.tombstones, "tombstone"), ". At ",
+                  MomentText(finding.at_ns), " that of ", key,
+                  " is still stored.");
+      finding.Say(
+          "Rule broken: deleted and expired keys take no space in the end.");
+      result_.AddOfMany(std::move(finding));
+    }
+  }
+
+  void Summarize() {
+    if (!result_.holds()) {
+      result_.summary = Counted(result_.violations, "value");
+      return;
+    }
+    Measure(early_, "up to ", " early");
+    Measure(late_, "up to ", " late");
+    Measure(revived_, "came back for up to ", "");
+    if (!result_.guaranteed) {
+      absl::StrAppend(&result_.summary, ": ", ClockFaults());
+    } else if (result_.coverage == 0) {
+      SetUntested("no value expired", &result_);
+    } else {
+      result_.summary = Counted(result_.coverage, "value") + " expired";
+      if (Kv(run_).purge.tombstones == 0) return;
+      absl::StrAppend(&result_.summary, ", ",
+                      Counted(Kv(run_).purge.tombstones, "tombstone"),
+                      " purged");
+    }
+  }
+
+  void Measure(const Missed& missed, Slice before, Slice after) {
+    if (missed.versions.empty()) return;
+    result_.status = reports::CheckStatus::kViolated;
+    result_.guaranteed = false;
+    result_.violations += missed.versions.size();
+    absl::StrAppend(&result_.summary, result_.summary.empty() ? "" : ", ",
+                    Counted(missed.versions.size(), "value"), " ", before,
+                    reports::ShortDuration(missed.most), after);
+  }
+
+  // Names the fault that has moved a clock furthest.
+  std::string ClockFaults() const {
+    const Nanos end = run_.ended - run_.load_began;
+    const LedgerEntry& worst = *absl::c_max_element(
+        run_.ledger.entries(), [end](const auto& a, const auto& b) {
+          return ShiftOf(a, end) < ShiftOf(b, end);
+        });
+    const FaultKind kind = worst.fault.kind;
+    return absl::StrCat("the clock of ", worst.target,
+                        kind == FaultKind::kClockStep    ? " jumped"
+                        : kind == FaultKind::kClockDrift ? " drifted"
+                                                         : " stood still");
+  }
+
+  void Add(reports::Finding finding, const Transaction& writer, Nanos at,
+           std::string seen, Slice rule) {
+    Complete(history_, &finding);
+    finding.at_ns = at;
+    finding.calls = {writer.op_id};
+    finding.Say("client ", writer.client, " began to write ",
+                reports::VersionText(writer.op_id), " to ", finding.key_text,
+                " at ", MomentText(writer.call_ns),
+                writer.ttl_ns == 0 ? ", without a time to live"
+                                   : ", with a time to live of " +
+                                         reports::ShortDuration(writer.ttl_ns),
+                ".");
+    finding.Say(seen);
+    finding.Say("Rule broken: ", rule);
+    result_.AddOfMany(std::move(finding));
+  }
+
+  const RunResult& run_;
+  const reports::History& history_;
+  const bool linearizable_;
+  const Nanos spread_;  // how far wall clocks differ without faults
+  std::map<Tag, const Transaction*> writers_;
+  std::map<Version, Nanos> first_seen_;
+  // For each version, the first transaction that found it expired.
+  std::map<Version, const Transaction*> expired_;
+  Missed early_;
+  Missed late_;
+  Missed revived_;
+  reports::CheckResult result_{.name = "values expire on time", .id = "expiry"};
+};
+
+}  // namespace
+
+reports::CheckResult CheckExpiry(const Scenario& scenario,
+                                 const RunResult& result, bool linearizable) {
+  return ExpiryChecker(scenario, result, linearizable).Run();
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,127 @@
+#include "sim/systems/kv/verdict/kv_inspector.h"
+
+#include "absl/algorithm/container.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/oracle/promises.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+#include "sim/systems/kv/scenario/synced_store.h"
+#include "sim/systems/kv/verdict/expiry.h"
+#include "sim/systems/kv/verdict/lost_writes.h"
+#include "sim/systems/kv/verdict/waived_answers.h"
+#include "sim/verdict/evidence.h"
+#include "sim/verdict/losses.h"
+#include "sim/verdict/rules/guarantees.h"
+
+namespace wringer::sim {
+namespace {
+
+// Lost writes are waived if a disk failed, because writes that a region had
+// not replicated yet are lost with its disk. Values that a store dropped
+// (`conflicts.dropped`) are not waived by that.
+RuleResult JudgeConflicts(const Scenario& scenario, const Ledger& ledger,
+                          const WriteConflicts& conflicts) {
+  const CopyGuarantees copies = DesignOf(scenario).GuaranteesOfCopies(scenario);
+  const bool merges =
+      Kv(scenario).replication.quorum.versions == VersionScheme::kMerge;
+  const bool disks_failed =
+      absl::c_any_of(ledger.entries(), [&](const LedgerEntry& entry) {
+        const std::optional<FaultKind> kind = EffectiveKind(entry);
+        if (!kind) return false;
+        return DamagesDisk(*kind) ||
+               (InfoOf(*kind).breaks == FaultClass::kPowerLoss &&
+                !copies.synced);
+      });
+  const bool broken = conflicts.lost + conflicts.revived > 0 ||
+                      (merges && conflicts.changes_wrong() > 0);
+  RuleResult result{Rule::kConflict};
+  if (broken || conflicts.dropped > 0) result.status = RuleStatus::kViolated;
+  if (!copies.keeps_concurrent) {
+    result.waiver = Waiver::kWeakDesign;
+  } else if (disks_failed && conflicts.dropped == 0) {
+    result.waiver = Waiver::kBeyondDesign;
+  }
+  return result;
+}
+
+}  // namespace
+
+std::uint8_t KvInspector::MayViolateAfter(const Scenario& scenario,
+                                          const RunResult& result,
+                                          const LedgerEntry& entry) const {
+  const auto hit = [&entry](NodeId node) {
+    return absl::c_linear_search(entry.nodes, node);
+  };
+  if (TakesData(entry) && absl::c_any_of(Kv(result).silent_losers, hit)) {
+    return kAllGuarantees;
+  }
+  // A failed sync drops unsynced writes, as a power loss does.
+  const bool drops = entry.fault.kind == FaultKind::kIoError &&
+                     (entry.fault.on.sync || entry.fault.on.write_back) &&
+                     !SyncsBeforeAck(Kv(scenario).wal) &&
+                     !DesignOf(scenario).facts().has_log;
+  return drops ? MayViolate(scenario, {FaultKind::kPowerLoss}) : 0;
+}
+
+void KvInspector::ChooseChecks(const Scenario& scenario, const RunResult&,
+                               std::uint8_t,
+                               reports::CheckOptions* options) const {
+  using enum reports::Check;
+  options->checks = {kLinearizable, kLostAcks,   kPhantoms,
+                     kConvergence,  kAtMostOnce, kSessions};
+  const Design& design = DesignOf(scenario);
+  options->weak_quorums = design.HasWeakQuorums(scenario);
+  options->effects_may_be_undone |= design.ShowsUnacknowledgedWrites(scenario);
+}
+
+void KvInspector::AddChecks(const Scenario& scenario, const RunResult& result,
+                            bool strict, Checks* checks) const {
+  if (scenario.workload.ttl > 0) {
+    checks->push_back(CheckExpiry(scenario, result, strict));
+  }
+  if (!Kv(result).term_reused || scenario.expect.violation) return;
+  // If a term began twice, replicas may have different entries at one position.
+  // One replica may then execute a write that the leader has refused. So waive
+  // phantoms: values that are seen although no accepted write produced them.
+  for (reports::CheckResult& check : *checks) {
+    const bool violated = check.status == reports::CheckStatus::kViolated;
+    if (violated && check.id == "phantoms") check.guaranteed = false;
+  }
+}
+
+void KvInspector::AddLostWrites(const RunResult& result, Checks* checks) const {
+  const KvResult& own = Kv(result);
+  if (own.lost_by_logs)
+    AddLostByLogs(result.history, *own.lost_by_logs, checks);
+  if (own.conflicts) CorrectByConflicts(*own.conflicts, checks);
+}
+
+Inspector::Checks KvInspector::CheckUnwaived(
+    const RunResult& result, Nanos from, const reports::CheckOptions& options,
+    Coverage* coverage) const {
+  if (!ForksExplain(result)) {
+    return Inspector::CheckUnwaived(result, from, options, coverage);
+  }
+  const reports::History rest = WithoutWaived(from, result, coverage);
+  Checks checks = reports::CheckHistory(rest, options);
+  if (!Kv(result).term_reused)
+    AddLostByLogs(rest, UnexplainedLosses(result), &checks);
+  return checks;
+}
+
+void KvInspector::Complete(const Scenario& scenario, const RunResult& result,
+                           Verdict* verdict) const {
+  const KvResult& own = Kv(result);
+  if (own.lost_by_logs) ExplainByLogs(result, &verdict->checks);
+  // In a leaderless group, OverlapOracle has compared each response with the
+  // values that the owners held, even if faults waive it. So use its counts.
+  std::optional<Coverage>& coverage = verdict->coverage;
+  if (own.copies && coverage && coverage->judged < coverage->answers) {
+    coverage = {.answers = own.copies->answers, .judged = own.copies->judged};
+  }
+  if (own.conflicts) {
+    verdict->rules.push_back(
+        JudgeConflicts(scenario, result.ledger, *own.conflicts));
+  }
+}
+
+}  // namespace wringer::sim

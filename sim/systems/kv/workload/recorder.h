@@ -1,0 +1,113 @@
+// Writes the clients' history: every call and return, in the order in which
+// the world ran them.
+//
+// `seq` orders them for the checkers: it is the number of the world's event
+// times 1024 plus a counter within the event, strictly increasing over all
+// calls and returns.
+#ifndef WR_SIM_SYSTEMS_KV_WORKLOAD_RECORDER_H_
+#define WR_SIM_SYSTEMS_KV_WORKLOAD_RECORDER_H_
+
+#include <cstdint>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+#include "engine/client/operation.h"
+#include "engine/client/updates.h"
+#include "engine/query/run.h"
+#include "reports/history/history.h"
+#include "sim/harness/workload_counts.h"
+#include "sim/systems/kv/workload/op_source.h"
+#include "sim/world/core/world.h"
+
+namespace wringer::sim {
+
+// Is notified of replies to clients, within the event of the client that got
+// the reply.
+class WorkloadListener {
+ public:
+  virtual ~WorkloadListener() = default;
+  virtual void OnWriteAcked(NodeId by) = 0;
+  // Called only for successful operations.
+  virtual void OnAnswered(const client::Completion& /*completion*/) {}
+  virtual void OnScanned(OpId /*query*/, const query::Answer& /*answer*/) {}
+};
+
+class Recorder {
+ public:
+  // `world` and `history` must outlive the recorder; `listener` may be null.
+  // `tombstones_last`: how long replicas keep a tombstone; 0: for ever.
+  Recorder(const World* world, reports::History* history,
+           WorkloadListener* listener, Nanos tombstones_last = 0)
+      : world_(world),
+        history_(history),
+        listener_(listener),
+        tombstones_last_(tombstones_last) {}
+
+  void Called(std::uint32_t client, const PlannedOp& op,
+              const client::Operation& operation);
+  void Returned(const client::Completion& completion);
+  // Like Called and Returned, for a scan. REQUIRES: PlannedOp::kind is kQuery.
+  void ScanCalled(std::uint32_t client, const PlannedOp& op,
+                  const query::Query& query, wire::ReadLevel level);
+  void ScanReturned(const PlannedOp& op,
+                    const absl::StatusOr<query::Answer>& answer,
+                    wire::ReadLevel given);
+
+  // Like Called and Returned, for a transaction. REQUIRES: `op.kind` is kTxn.
+  void TxnCalled(std::uint32_t client, const PlannedOp& op);
+  void TxnReturned(const PlannedOp& op, txn::Isolation isolation,
+                   const client::UpdateResult& result);
+  // Call it for a transaction that has read its keys with a query.
+  void TxnQueried(const PlannedOp& op, const query::Answer& answer) {
+    if (listener_ != nullptr) listener_->OnScanned(op.id, answer);
+  }
+
+  // The number of the event in which an operation was called or returned.
+  static std::uint64_t EventOf(std::uint64_t seq) {
+    return seq / kPlacesPerEvent;
+  }
+
+  const WorkloadCounts& counts() const { return counts_; }
+  std::uint64_t open() const {
+    return open_.size() + open_scans_.size() + open_txns_.size();
+  }
+
+ private:
+  static constexpr std::uint64_t kPlacesPerEvent = 1024;
+
+  reports::Moment Now();
+  static void FillReply(const client::Completion& completion,
+                        reports::Operation* op);
+  // True if the read may have found nothing because a tombstone was removed.
+  bool MayHaveMissedTombstone(const reports::Operation& op) const;
+  void FillAnswer(const query::Answer& answer, reports::Scan* scan);
+  void ListKeys(const query::GroupAnswer& group, const shard::KeyRange& wanted,
+                reports::ScanPart* part);
+
+  const World* world_;
+  reports::History* history_;
+  WorkloadListener* listener_;
+  const Nanos tombstones_last_;
+  // When each key was first deleted, if tombstones are removed. Never iterated.
+  absl::flat_hash_map<reports::KeyId, Nanos> first_delete_;
+  WorkloadCounts counts_;
+  std::uint64_t last_seq_ = 0;
+  struct Open {
+    reports::OpIndex index = 0;
+    std::uint64_t value_bytes = 0;  // size of the value that it writes
+  };
+  // By op id. Never iterated, because the order of a hash table is undefined.
+  absl::flat_hash_map<std::uint64_t, Open> open_;
+  // Indexes into the history, by op id; also never iterated.
+  absl::flat_hash_map<std::uint64_t, std::size_t> open_scans_;
+  absl::flat_hash_map<std::uint64_t, std::size_t> open_txns_;
+  // Maps each key to its routing key: its hash slot, followed by the key. Used
+  // only for scans when keys are assigned to shards by their hash.
+  StringMap<std::string> by_name_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_WORKLOAD_RECORDER_H_

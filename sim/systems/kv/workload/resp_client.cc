@@ -1,0 +1,400 @@
+#include "sim/systems/kv/workload/resp_client.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "engine/base/check.h"
+#include "engine/client/batches.h"
+
+namespace wringer::sim {
+
+using client::Completion;
+using client::Fate;
+using resp::Reply;
+using wire::OpKind;
+
+namespace {
+
+constexpr std::uint32_t kDisconnect = 10'000;    // ppm, each time bytes arrive
+constexpr std::uint32_t kTransaction = 250'000;  // ppm: send as MULTI/EXEC
+constexpr std::uint32_t kWhole = 500'000;  // ppm: all bytes arrive at once
+constexpr Nanos kMostBetweenPieces = 300 * kMicrosecond;
+// The client disconnects if a command has waited this long. The gateway
+// executes commands one after the other, so without this limit a command behind
+// hundreds of others could wait for minutes.
+constexpr Nanos kPatience = 60 * kSecond;
+
+// Numbers for operations of the gateway. They are larger than every id of the
+// workload, and differ between clients.
+OpId FirstNumberOf(NodeId self) {
+  return OpId{std::uint64_t{1} << 62 | std::uint64_t{self.value()} << 32};
+}
+
+void AppendCommandFor(const client::Operation& operation, std::string* out) {
+  switch (operation.kind) {
+    case OpKind::kGet:
+      return resp::AppendCommand({"GET", operation.key}, out);
+    case OpKind::kPut:
+      return resp::AppendCommand({"SET", operation.key, operation.value}, out);
+    case OpKind::kDelete:
+      return resp::AppendCommand({"DEL", operation.key}, out);
+    default:
+      WR_CHECK(false);  // check_workload.cc refuses such scenarios
+  }
+}
+
+// The outcome of a write, according to its error reply.
+Fate FateOf(const std::string& error) {
+  if (absl::StartsWith(error, "UNKNOWN ")) return Fate::kUnknown;
+  WR_CHECK_MSG(absl::StrContains(error, "not executed"), error);
+  return Fate::kFailed;
+}
+
+// True if DEL writes a tombstone even if it finds no value; see
+// gateway/single_run.h.
+bool AlwaysDeletes(const gateway::GatewayOptions& options) {
+  return options.leaderless &&
+         options.read_level.kind != wire::ReadLevelKind::kStrong;
+}
+
+// Fills `result` from a reply that is not an error.
+void ReadResult(const Reply& reply, const gateway::GatewayOptions& options,
+                client::Operation* operation, wire::ClientReply* result) {
+  switch (operation->kind) {
+    case OpKind::kGet:
+      WR_CHECK(reply.kind == Reply::Kind::kBulk ||
+               reply.kind == Reply::Kind::kNull);
+      result->found = reply.kind == Reply::Kind::kBulk;
+      result->value = reply.text;
+      return;
+    case OpKind::kPut:
+      WR_CHECK(reply.text == "OK");
+      return;
+    default:
+      WR_CHECK(reply.kind == Reply::Kind::kInteger);
+      if (reply.number == 1 || AlwaysDeletes(options)) return;
+      // DEL found no value and wrote nothing. So it was a read.
+      operation->kind = OpKind::kGet;
+      result->found = false;
+      if (options.leaderless) return;
+      // Clear the position: the log entry may contain other writes, and the
+      // order of this read among them is not known.
+      result->read_level = {wire::ReadLevelKind::kStrong, 0};
+      result->position = {};
+  }
+}
+
+gateway::GatewayOptions OptionsOf(const client::ClientOptions& options,
+                                  wire::WriteLevel write_level,
+                                  wire::ReadLevel read_level) {
+  gateway::GatewayOptions gateway;
+  gateway.deadline = options.deadline;
+  gateway.leaderless = options.leaderless;
+  gateway.write_level = write_level;
+  gateway.read_level = read_level;
+  return gateway;
+}
+
+}  // namespace
+
+RespClient::RespClient(const client::ShardedOptions& options, OpId first_txn,
+                       wire::WriteLevel write_level, wire::ReadLevel read_level,
+                       env::Env* env, client::CompletionSink* sink)
+    : env_(env),
+      sink_(sink),
+      client_(options, first_txn, env, this),
+      gateway_(OptionsOf(options.client, write_level, read_level), env, this,
+               this),
+      draws_(env->Stream(Purpose("workload.resp"))),
+      next_number_(FirstNumberOf(env->self)) {
+  Connect();
+}
+
+// Completes all running operations, because a gateway task ends only when its
+// operations have completed.
+RespClient::~RespClient() {
+  connection_.reset();
+  for (const auto& [op, running] : running_) {
+    Completion completion;
+    completion.op = op;
+    running.sink->OnOperation(completion);
+  }
+}
+
+void RespClient::Submit(client::Operation operation) {
+  operation.called = env_->clock->Monotonic();
+  fresh_.push_back(std::move(operation));
+  ContinueLater(0);
+}
+
+// ---- the connection ----
+
+void RespClient::Connect() {
+  origin_ = ++connections_;
+  gateway::ReplySink* const sink = this;
+  connection_.emplace(&gateway_, sink, "simulated");
+  if (!draws_.Chance(500'000)) return;
+  resp::AppendCommand({"HELLO", "3"}, &requests_);
+  awaited_.push_back({Expected::kNotice});
+}
+
+void RespClient::Disconnect() {
+  connection_.reset();
+  requests_.clear();
+  replies_.clear();
+  awaited_.clear();
+  executed_ = 0;
+  std::deque<Command> lost;
+  lost.swap(commands_);
+  Connect();
+  for (Command& command : lost) {
+    Completion& done = command.done;
+    done = Completion();
+    done.fate =
+        wire::IsRead(command.operation.kind) ? Fate::kFailed : Fate::kUnknown;
+    done.reason = wire::Outcome::kUnknown;
+    done.op = command.operation.op;
+    done.called = command.operation.called;
+    done.returned = env_->clock->Monotonic();
+    done.operation = std::move(command.operation);
+    sink_->OnCompleted(done);
+  }
+}
+
+void RespClient::ContinueLater(Nanos pause) {
+  if (timer_.value() != 0) return;
+  timer_ = env_->fibers->ArmTimer(pause, this, 0);
+}
+
+void RespClient::OnTimer(std::uint64_t) {
+  timer_ = env::TimerId{};
+  if (!commands_.empty() && (draws_.Chance(kDisconnect) || WaitsTooLong())) {
+    Disconnect();
+  }
+  SendFresh();
+  DeliverPiece();
+  if (!requests_.empty()) ContinueLater(draws_.Between(0, kMostBetweenPieces));
+}
+
+void RespClient::SendFresh() {
+  if (fresh_.empty()) return;
+  std::size_t bytes = 0;
+  for (const client::Operation& op : fresh_) bytes += op.value.size();
+  const bool transaction = fresh_.size() > 1 && !gateway_.options.leaderless &&
+                           bytes < gateway::Run::kMostBytes &&
+                           draws_.Chance(kTransaction);
+  if (transaction) {
+    resp::AppendCommand({"MULTI"}, &requests_);
+    awaited_.push_back({Expected::kNotice});
+  }
+  for (client::Operation& operation : fresh_) {
+    AppendCommandFor(operation, &requests_);
+    awaited_.push_back({transaction ? Expected::kNotice : Expected::kCommand});
+    commands_.push_back({.operation = std::move(operation), .done = {}});
+  }
+  if (transaction) {
+    resp::AppendCommand({"EXEC"}, &requests_);
+    awaited_.push_back({Expected::kTransaction, fresh_.size()});
+  }
+  fresh_.clear();
+}
+
+void RespClient::DeliverPiece() {
+  if (requests_.empty()) return;
+  const std::size_t size =
+      draws_.Chance(kWhole)
+          ? requests_.size()
+          : std::size_t(draws_.Between(1, std::int64_t(requests_.size())));
+  const std::string piece = requests_.substr(0, size);
+  requests_.erase(0, size);
+  connection_->Feed(piece);
+}
+
+// ---- replies ----
+
+void RespClient::OnReplies(bool last) {
+  WR_CHECK_MSG(!last, replies_);  // the gateway found an error in our bytes
+  Slice rest = replies_;
+  Reply reply;
+  while (!rest.empty()) {
+    const absl::StatusOr<bool> whole = resp::TakeReply(&rest, &reply);
+    WR_CHECK_MSG(whole.ok(), whole.status().ToString());
+    if (!*whole) break;
+    Take(reply);
+  }
+  replies_.erase(0, replies_.size() - rest.size());
+}
+
+void RespClient::Take(const Reply& reply) {
+  WR_CHECK(!awaited_.empty());
+  const Awaited awaited = awaited_.front();
+  awaited_.pop_front();
+  switch (awaited.what) {
+    case Expected::kNotice:
+      WR_CHECK_MSG(reply.kind != Reply::Kind::kError, reply.text);
+      return;
+    case Expected::kCommand:
+      return Answer(reply);
+    case Expected::kTransaction:
+      break;
+  }
+  const bool error = reply.kind == Reply::Kind::kError;
+  WR_CHECK(error || reply.items.size() == awaited.commands);
+  for (std::size_t i = 0; i < awaited.commands; ++i) {
+    Answer(error ? reply : reply.items[i]);
+  }
+}
+
+void RespClient::Answer(const Reply& reply) {
+  Command command = std::move(commands_.front());
+  commands_.pop_front();
+  Completion& done = command.done;
+  if (executed_ > 0) {
+    --executed_;
+  } else {
+    // The gateway did not begin the command, because one before it failed.
+    WR_CHECK(gateway_.options.leaderless && reply.kind == Reply::Kind::kError);
+    done.reason = wire::Outcome::kUnavailable;
+  }
+  if (reply.kind == Reply::Kind::kError) {
+    const bool read = wire::IsRead(command.operation.kind);
+    done.fate = read ? Fate::kFailed : FateOf(reply.text);
+  } else {
+    done.fate = Fate::kOk;
+    ReadResult(reply, gateway_.options, &command.operation, &done.reply);
+  }
+  done.op = command.operation.op;
+  done.called = command.operation.called;
+  done.returned = env_->clock->Monotonic();
+  done.operation = std::move(command.operation);
+  sink_->OnCompleted(done);
+  if (WaitsTooLong()) ContinueLater(0);
+}
+
+bool RespClient::WaitsTooLong() const {
+  return !commands_.empty() &&
+         env_->clock->Monotonic() - commands_.front().operation.called >
+             kPatience;
+}
+
+// ---- operations of the gateway ----
+
+OpId RespClient::TakeNumbers(std::size_t count) {
+  const OpId first = next_number_;
+  next_number_ = OpId{first.value() + count};
+  return first;
+}
+
+// Sets the tags of the writes to the ids of the workload's operations, so that
+// histories and oracles can name them. The gateway executes commands in order,
+// so `operation` belongs to the oldest commands that were not executed yet.
+// Returns how many commands `operation` executes.
+std::size_t RespClient::Tag(client::Operation* operation) const {
+  const auto command = [this](std::size_t i) -> const client::Operation& {
+    WR_CHECK(executed_ + i < commands_.size());
+    return commands_[executed_ + i].operation;
+  };
+  if (operation->kind == OpKind::kPut || operation->kind == OpKind::kDelete) {
+    operation->op = command(0).op;
+  }
+  if (operation->kind == OpKind::kRead) {
+    txn::MultiRead read;
+    WR_CHECK(txn::DecodeMultiRead(operation->value, &read).ok());
+    return read.keys.size();
+  }
+  if (operation->kind != OpKind::kBatch) return 1;
+  txn::Batch batch;
+  WR_CHECK(txn::DecodeBatch(operation->value, &batch).ok());
+  for (std::size_t i = 0; i < batch.ops.size(); ++i) {
+    batch.ops[i].op = command(i).op;
+  }
+  operation->value.clear();
+  txn::EncodeBatch(batch, &operation->value);
+  return batch.ops.size();
+}
+
+void RespClient::Submit(std::uint64_t, client::Operation operation,
+                        gateway::OperationSink* sink) {
+  // After a failure, a leaderless gateway skips the remaining commands of the
+  // gateway::Run. Process their replies first, so that Tag skips them too.
+  if (gateway_.options.leaderless) OnReplies(/*last=*/false);
+  operation.op = TakeNumbers(1);
+  const std::size_t commands = Tag(&operation);
+  const bool added =
+      running_.try_emplace(operation.op, Running{sink, origin_, commands})
+          .second;
+  WR_CHECK(added);
+  client_.Submit(std::move(operation));
+}
+
+void RespClient::OnCompleted(Completion& completion) {
+  const auto it = running_.find(completion.op);
+  WR_CHECK(it != running_.end());
+  const Running running = it->second;
+  running_.erase(it);
+  if (running.connection == connections_) Note(completion, running.commands);
+  origin_ = running.connection;
+  running.sink->OnOperation(completion);
+  origin_ = connections_;
+}
+
+void RespClient::Note(const Completion& completion, std::size_t commands) {
+  std::vector<txn::OpResult> results;
+  if (completion.fate == Fate::kOk &&
+      completion.operation.kind == OpKind::kBatch) {
+    results = client::BatchResultOf(completion)->results;
+  } else if (completion.fate == Fate::kOk &&
+             completion.operation.kind == OpKind::kRead) {
+    // The gateway asks again for keys that did not fit into the answer.
+    const auto read = client::ReadResultOf(completion);
+    for (const txn::ReadItem& item : read->items) {
+      results.push_back({.found = item.found, .tag = item.tag});
+    }
+    commands = results.size();
+  }
+  // A leaderless gateway reads a key before it deletes it. If the deletion
+  // still follows, this read does not complete the command.
+  const bool continues =
+      completion.fate == Fate::kOk &&
+      completion.operation.kind == OpKind::kGet &&
+      (completion.reply.found || AlwaysDeletes(gateway_.options)) &&
+      commands_[executed_].operation.kind == OpKind::kDelete;
+  if (continues) return;
+  for (std::size_t i = 0; i < commands; ++i) {
+    WR_CHECK(executed_ < commands_.size());
+    const client::Operation& command = commands_[executed_].operation;
+    Completion& done = commands_[executed_++].done;
+    done.reason = completion.reason;
+    done.node = completion.node;
+    done.attempts = completion.attempts;
+    done.client = completion.client;
+    done.seq = completion.seq;
+    done.reply = completion.reply;
+    done.reply.value.clear();
+    if (results.empty()) continue;
+    DateKey(command.key, completion.operation.epoch, &done.reply);
+    // A put in a batch does not read. Its tag is its own id, as for a single
+    // put.
+    done.reply.tag = command.kind == OpKind::kPut ? command.op : results[i].tag;
+    if (completion.operation.kind == OpKind::kRead) continue;
+    // Record the order within the batch, because a read in it sees the writes
+    // before it.
+    done.place = static_cast<std::uint32_t>(i + 1);
+    if (command.kind != OpKind::kGet) continue;
+    done.reply.read_level = {wire::ReadLevelKind::kStrong, 0};
+  }
+}
+
+// Sets `reply->since` to the epoch in which the group became the owner of
+// `key`. It may differ between the keys of a batch. If the key has moved after
+// the batch was routed, that epoch is unknown, so the position is cleared.
+void RespClient::DateKey(Slice key, ShardEpoch routed,
+                         wire::ClientReply* reply) {
+  if (reply->position.index == LogIndex()) return;
+  reply->since = client_.Table().FindUserKey(key).since;
+  if (reply->since <= routed) return;
+  reply->since = {};
+  reply->position = {};
+}
+
+}  // namespace wringer::sim

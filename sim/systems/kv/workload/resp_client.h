@@ -1,0 +1,139 @@
+// A workload client that uses the Redis protocol (RESP).
+//
+//   SimClient ── operations ──> RespClient ── bytes ──> gateway::Connection
+//             <── completions ─            <── replies ─       │
+//                                              client::SpreadClient ──> bus
+//
+// The gateway runs inside the simulated client, just as it runs inside the node
+// in a real process. It has no sockets, and none of the parts that serve many
+// connections together: gateway::Lanes and gateway::Shortcuts. Operations that
+// are submitted in one event are sent together, sometimes as a transaction.
+// Their bytes arrive in pieces, and sometimes the connection breaks.
+//
+// The outcome and the value of an operation are taken from the RESP reply. So a
+// wrong reply, or the reply to another command, is recorded in the history.
+// RESP does not carry tags, log positions, levels and nodes. These are taken
+// from the cluster's answer to the gateway.
+#ifndef WR_SIM_SYSTEMS_KV_WORKLOAD_RESP_CLIENT_H_
+#define WR_SIM_SYSTEMS_KV_WORKLOAD_RESP_CLIENT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/base/random.h"
+#include "engine/client/spread_client.h"
+#include "engine/env/env.h"
+#include "engine/server/gateway/connection.h"
+#include "engine/server/gateway/gateway.h"
+#include "engine/server/resp/reply.h"
+
+namespace wringer::sim {
+
+class RespClient final : private gateway::Cluster,
+                         private gateway::ReplySink,
+                         private gateway::GatewayHost,
+                         private client::CompletionSink,
+                         private env::TimerTarget {
+ public:
+  // `env` and `sink` must outlive the client.
+  RespClient(const client::ShardedOptions& options, OpId first_txn,
+             wire::WriteLevel write_level, wire::ReadLevel read_level,
+             env::Env* env, client::CompletionSink* sink);
+  ~RespClient() override;
+
+  // Registers as receiver of the bus.
+  void Start() { client_.Start(); }
+  // Never calls the sink before it returns. REQUIRES: Start() was called, and
+  // `operation` is a get, put or delete.
+  void Submit(client::Operation operation);
+  // True if all groups know the outcomes of this client's transactions.
+  bool idle() const { return client_.open() == 0; }
+
+ private:
+  struct Command {
+    client::Operation operation;
+    // The cluster's answer. Outcome and value are taken from the RESP reply.
+    client::Completion done;
+  };
+  // What the next reply answers.
+  enum class Expected : std::uint8_t {
+    kNotice,       // HELLO, MULTI, or a command between MULTI and EXEC
+    kCommand,      // the oldest command
+    kTransaction,  // EXEC: the oldest `Awaited::commands` commands
+  };
+  struct Awaited {
+    Expected what = Expected::kNotice;
+    std::size_t commands = 0;  // kTransaction
+  };
+  // An operation that the cluster executes for the gateway.
+  struct Running {
+    gateway::OperationSink* sink = nullptr;
+    std::uint64_t connection = 0;
+    std::size_t commands = 0;
+  };
+
+  void Connect();
+  // Breaks the connection and opens a new one. Every write without a reply gets
+  // an unknown outcome.
+  void Disconnect();
+  void SendFresh();
+  void DeliverPiece();
+  void ContinueLater(Nanos pause);
+  void OnTimer(std::uint64_t cookie) override;
+
+  // gateway::ReplySink.
+  std::string* output() override { return &replies_; }
+  void OnReplies(bool last) override;
+  void Take(const resp::Reply& reply);
+  // Completes the oldest command with `reply`.
+  void Answer(const resp::Reply& reply);
+  // True if the oldest command has waited longer than kPatience.
+  bool WaitsTooLong() const;
+
+  // gateway::Cluster.
+  void Submit(std::uint64_t spread, client::Operation operation,
+              gateway::OperationSink* sink) override;
+  OpId TakeNumbers(std::size_t count) override;
+  std::size_t Tag(client::Operation* operation) const;
+  void OnCompleted(client::Completion& completion) override;
+  void Note(const client::Completion& completion, std::size_t commands);
+  // Sets reply->since to the version of the shard table in which the group got
+  // `key`. `routed`: the version that was used to choose the group.
+  void DateKey(Slice key, ShardEpoch routed, wire::ClientReply* reply);
+
+  // gateway::GatewayHost. The workload does not send INFO.
+  std::vector<Section> Info() override { return {}; }
+
+  env::Env* const env_;
+  client::CompletionSink* const sink_;
+  client::SpreadClient client_;
+  gateway::Gateway gateway_;
+  RandomStream draws_;
+  OpId next_number_;
+  env::TimerId timer_;
+
+  std::vector<client::Operation> fresh_;  // submitted, not sent yet
+  std::string requests_;                  // sent, not arrived yet
+  std::string replies_;
+  std::deque<Awaited> awaited_;
+  // Sent and not answered, oldest first. The cluster has executed the first
+  // `executed_` of them.
+  std::deque<Command> commands_;
+  std::size_t executed_ = 0;
+  std::map<OpId, Running> running_;
+  std::uint64_t connections_ = 0;  // so far
+  // The connection for which the gateway submits operations now. It may be a
+  // broken connection whose unfinished command needs a further operation.
+  std::uint64_t origin_ = 0;
+  std::optional<gateway::Connection> connection_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_WORKLOAD_RESP_CLIENT_H_

@@ -1,0 +1,269 @@
+#include "sim/systems/library/node.h"
+
+#include <stdexcept>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
+#include "sim/systems/library/node_host.h"
+
+namespace wringer {
+namespace {
+
+void ThrowUnlessOk(const absl::Status& status) {
+  if (!status.ok()) throw std::runtime_error(std::string(status.message()));
+}
+
+// Each checker sees only one kind of write.
+void Claim(NodeHost* host, Slice key, bool by_transaction) {
+  if (host->recorder() == nullptr) return;
+  const auto use = host->key_is_of_transactions.emplace(key, by_transaction);
+  if (use.first->second == by_transaction) return;
+  throw std::logic_error(absl::StrCat(
+      "the key ", key, " is used by a transaction and by an operation"));
+}
+
+}  // namespace
+
+// ---- DiskFile ----
+
+std::string DiskFile::ReadAll() {
+  std::string bytes;
+  ThrowUnlessOk(file_->ReadAt(0, file_->Size(), &bytes));
+  return bytes;
+}
+
+void DiskFile::Append(Slice bytes) {
+  ThrowUnlessOk(file_->WriteAt(file_->Size(), bytes));
+}
+
+void DiskFile::Truncate(std::uint64_t size) {
+  ThrowUnlessOk(file_->Truncate(size));
+}
+
+void DiskFile::Sync() { ThrowUnlessOk(file_->Sync()); }
+
+// ---- Operation ----
+
+Operation::Operation(Node* node, Kind kind, Slice key, Slice expected)
+    : node_(node), kind_(kind) {
+  if (!IsClient(node->id())) {
+    throw std::logic_error("only a client can begin an operation");
+  }
+  sim::CallRecorder* const recorder = node->host_->recorder();
+  if (recorder == nullptr) {
+    value_ = absl::StrCat("v", node->random_.Next());
+    return;
+  }
+  Claim(node->host_, key, /*by_transaction=*/false);
+  number_ = recorder->Begin(node->id(),
+                            kind == Kind::kGet   ? reports::OpKind::kGet
+                            : kind == Kind::kPut ? reports::OpKind::kPut
+                                                 : reports::OpKind::kCas,
+                            key, expected);
+  value_ = recorder->ValueOf(number_);
+}
+
+Operation::~Operation() {
+  sim::CallRecorder* const recorder = node_->host_->recorder();
+  if (!ended_ && recorder != nullptr) recorder->Abandoned(number_);
+}
+
+NodeId Operation::End(bool fits) {
+  if (ended_) throw std::logic_error("an operation was ended twice");
+  if (!fits) {
+    throw std::logic_error("end a get by Read(), and a put by Written()");
+  }
+  ended_ = true;
+  return node_->last_sender_;
+}
+
+void Operation::Written() {
+  const NodeId server = End(kind_ != Kind::kGet);
+  if (auto* calls = node_->host_->recorder()) calls->Written(number_, server);
+}
+
+void Operation::Read(Slice value) {
+  const NodeId server = End(kind_ != Kind::kPut);
+  if (auto* calls = node_->host_->recorder()) {
+    calls->Read(number_, server, value);
+  }
+}
+
+void Operation::Failed(Slice error) {
+  const NodeId server = End(true);
+  if (auto* calls = node_->host_->recorder()) {
+    calls->Failed(number_, server, error);
+  }
+}
+
+// ---- Transaction ----
+
+Transaction::Transaction(Node* node) : node_(node) {
+  if (!IsClient(node->id())) {
+    throw std::logic_error("only a client can begin a transaction");
+  }
+  sim::CallRecorder* const calls = node->host_->recorder();
+  if (calls != nullptr) number_ = calls->BeginTxn(node->id());
+  value_ = absl::StrCat(
+      "v", calls != nullptr ? calls->txn(number_).op_id : node->random_.Next());
+}
+
+Transaction::~Transaction() {
+  sim::CallRecorder* const calls = node_->host_->recorder();
+  if (ended_ || calls == nullptr) return;
+  calls->EndTxn(number_, kNoNode, reports::Outcome::kUnknown);
+}
+
+void Transaction::Read(Slice key, Slice value) {
+  Claim(node_->host_, key, /*by_transaction=*/true);
+  sim::CallRecorder* const calls = node_->host_->recorder();
+  if (value == value_ || !known_.emplace(key).second || calls == nullptr)
+    return;
+  reports::TxnAccess& access = calls->AccessOf(number_, key);
+  access.reads = true;
+  access.seen = access.replaced = sim::CallRecorder::TagOf(value);
+}
+
+void Transaction::Write(Slice key) {
+  Claim(node_->host_, key, /*by_transaction=*/true);
+  written_.emplace(key);
+  if (auto* calls = node_->host_->recorder())
+    calls->AccessOf(number_, key).writes = true;
+}
+
+void Transaction::Replaced(Slice key, Slice value) {
+  Write(key);
+  known_.emplace(key);
+  if (auto* calls = node_->host_->recorder()) {
+    calls->AccessOf(number_, key).replaced = sim::CallRecorder::TagOf(value);
+  }
+}
+
+void Transaction::Committed() {
+  for (const std::string& key : written_) {
+    if (known_.contains(key)) continue;
+    throw std::logic_error(
+        absl::StrCat("call Read() or Replaced() for the key ", key,
+                     ", which the transaction writes"));
+  }
+  End(/*committed=*/true);
+}
+
+void Transaction::Aborted() { End(/*committed=*/false); }
+
+void Transaction::End(bool committed) {
+  if (std::exchange(ended_, true))
+    throw std::logic_error("a transaction was ended twice");
+  if (auto* calls = node_->host_->recorder()) {
+    calls->EndTxn(number_, node_->last_sender_,
+                  committed ? reports::Outcome::kOk : reports::Outcome::kFail);
+  }
+}
+
+// ---- Node ----
+
+Node::Node(env::Env* env, NodeHost* host)
+    : env_(*env),
+      host_(host),
+      random_(env->Stream(Purpose("library.node"), env->entropy)),
+      arrived_(env->fibers) {
+  env_.bus->SetReceiver(this);
+}
+
+Node::~Node() = default;
+
+const std::vector<NodeId>& Node::servers() const { return host_->servers(); }
+SharedObjects& Node::shared() { return host_->shared; }
+
+void Node::Send(NodeId to, std::string bytes) {
+  env_.bus->Send(to, std::move(bytes));
+}
+
+void Node::OnMessage(NodeId from, Slice bytes) {
+  inbox_.push_back({from, std::string(bytes)});
+  arrived_.WakeOne();
+}
+
+Message Node::Take() {
+  Message message = std::move(inbox_.front());
+  inbox_.pop_front();
+  last_sender_ = message.from;
+  return message;
+}
+
+Message Node::Receive() {
+  while (inbox_.empty()) arrived_.Wait();
+  return Take();
+}
+
+std::optional<Message> Node::Receive(Nanos timeout) {
+  const Nanos deadline = Now() + timeout;
+  while (inbox_.empty()) {
+    if (Now() >= deadline) return std::nullopt;
+    const env::TimerId timer = env_.fibers->ArmTimer(deadline - Now(), this, 0);
+    const absl::Cleanup cancel = [&] { env_.fibers->CancelTimer(timer); };
+    arrived_.Wait();
+  }
+  return Take();
+}
+
+void Node::Spawn(std::function<void()> body) {
+  ++fibers_;
+  env_.fibers->Spawn("user", [this, body = std::move(body)] {
+    try {
+      body();
+    } catch (const std::exception& error) {
+      host_->OnCheck(sim::Rule::kNoException, "no exception", false, id(),
+                     error.what());
+    }
+    --fibers_;
+  });
+}
+
+void Node::Every(Nanos period, std::function<void()> body) {
+  Spawn([this, period, body = std::move(body)] {
+    for (;;) {
+      Sleep(period);
+      body();
+    }
+  });
+}
+
+DiskFile Node::Open(Slice name) {
+  auto opened = env_.files->Open(absl::StrCat("/", name), {.create = true});
+  ThrowUnlessOk(opened.status());
+  DiskFile file;
+  file.file_ = *std::move(opened);
+  ThrowUnlessOk(env_.files->SyncDirectory("/"));
+  return file;
+}
+
+void Node::Always(bool condition, Slice name, Slice detail) {
+  host_->OnCheck(sim::Rule::kAlways, name, condition, id(), detail);
+}
+
+void Node::Sometimes(bool condition, Slice name) {
+  host_->OnCheck(sim::Rule::kSometimes, name, condition, id(), "");
+}
+
+Nanos Node::TrueTime() const { return host_->TrueTime().value_or(WallTime()); }
+
+Operation Node::BeginGet(Slice key) {
+  return {this, Operation::Kind::kGet, key, ""};
+}
+
+Operation Node::BeginPut(Slice key) {
+  return {this, Operation::Kind::kPut, key, ""};
+}
+
+Operation Node::BeginCompareAndSet(Slice key, Slice expected) {
+  return {this, Operation::Kind::kCas, key, expected};
+}
+
+Transaction Node::BeginTransaction() { return Transaction(this); }
+
+void Node::Log(Slice text) { host_->OnLog(id(), text); }
+void Node::SetState(Slice state) { host_->OnState(id(), state); }
+
+}  // namespace wringer

@@ -1,0 +1,37 @@
+// What a Node needs beyond its Env: somebody who listens to what it tells. This
+// is a simulated run (simulated.cc) or a real process (serve.cc).
+#ifndef WR_SIM_SYSTEMS_LIBRARY_NODE_HOST_H_
+#define WR_SIM_SYSTEMS_LIBRARY_NODE_HOST_H_
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/harness/workloads/call_recorder.h"
+#include "sim/systems/library/node.h"
+#include "sim/verdict/rules/rules.h"
+
+namespace wringer {
+
+class NodeHost {
+ public:
+  virtual ~NodeHost() = default;
+
+  virtual const std::vector<NodeId>& servers() const = 0;
+  virtual void OnLog(NodeId node, Slice text) = 0;
+  virtual void OnState(NodeId node, Slice state) = 0;
+  virtual void OnCheck(sim::Rule rule, Slice name, bool condition, NodeId node,
+                       Slice detail) = 0;
+  virtual std::optional<Nanos> TrueTime() { return std::nullopt; }
+  // Null if operations are not recorded.
+  virtual sim::CallRecorder* recorder() = 0;
+
+  SharedObjects shared;
+  // By key, whether transactions use it. Otherwise operations do.
+  std::map<std::string, bool> key_is_of_transactions;
+};
+
+}  // namespace wringer
+
+#endif  // WR_SIM_SYSTEMS_LIBRARY_NODE_HOST_H_

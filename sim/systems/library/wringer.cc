@@ -1,0 +1,118 @@
+#include "sim/systems/library/wringer.h"
+
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdlib>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "sim/cli/command_line.h"
+#include "sim/explain/report/program.h"
+#include "sim/explain/run_and_judge.h"
+#include "sim/scenario/file/scenario_file.h"
+#include "sim/systems/library/serve.h"
+#include "sim/systems/library/simulated.h"
+
+namespace wringer {
+namespace {
+
+// The seed of the current run, for a failed assertion to print.
+std::string* abort_line = nullptr;
+
+void PrintSeed(int signal) {
+  [[maybe_unused]] const ssize_t written =
+      write(STDERR_FILENO, abort_line->data(), abort_line->size());
+  std::signal(signal, SIG_DFL);
+  std::raise(signal);
+}
+
+// Empty if the run passes.
+std::string FailureText(const sim::RunRecord& record) {
+  if (record.verdict == sim::RunVerdict::kPassed) return "";
+  return absl::StrCat(
+      record.violation.empty() ? "inconclusive" : record.violation, ": ",
+      record.summary);
+}
+
+}  // namespace
+
+Simulation& Simulation::Servers(std::uint32_t count, Body body) {
+  parts_.servers = count;
+  parts_.server = std::move(body);
+  return *this;
+}
+
+Simulation& Simulation::Clients(std::uint32_t count, Body body) {
+  parts_.clients = count;
+  parts_.client = std::move(body);
+  return *this;
+}
+
+Simulation& Simulation::StoreClients(std::uint32_t count, Connect connect) {
+  parts_.clients = count;
+  parts_.store = std::move(connect);
+  return *this;
+}
+
+int Simulation::Main(int argc, char** argv) const {
+  WR_CHECK_MSG(parts_.servers > 0, "call Servers() first");
+  if (argc > 1 && Slice(argv[1]) == "serve") {
+    return sim::Serve(parts_, {argv + 2, argv + argc});
+  }
+  const sim::LibrarySystem system(&parts_);
+  const sim::SystemRegistration known(&system,
+                                      sim::SystemRegistration::kDefault);
+  return cli::MainOfOneSystem(argc, argv);
+}
+
+std::string Simulation::FirstFailure(std::uint64_t seeds,
+                                     Slice scenario) const {
+  if (parts_.servers == 0) return "call Servers() first";
+  const sim::LibrarySystem system(&parts_);
+  const sim::SystemRegistration known(&system,
+                                      sim::SystemRegistration::kDefault);
+  const sim::ParseResult base = sim::ParseScenario(
+      scenario, "scenario", {.settings = {"format=1", "name=test"}});
+  if (!base.ok()) return settings::Render(base.diagnostics);
+  const char* const asked = std::getenv("WRINGER_SEED");
+  const auto only = asked == nullptr ? std::nullopt : cli::ParseSeed(asked);
+  std::string again;
+  abort_line = &again;
+  const auto on_abort = std::signal(SIGABRT, PrintSeed);
+  const absl::Cleanup restore = [on_abort] { std::signal(SIGABRT, on_abort); };
+  fiber::StackReserve stacks;
+  std::string untested = "no seed was run";
+  std::map<std::string, std::uint64_t> checks;
+  for (std::uint64_t i = 1; i <= (only ? 1 : seeds); ++i) {
+    const std::uint64_t seed = only.value_or(i);
+    again = absl::StrCat("repeat it with WRINGER_SEED=", seed, "\n");
+    const sim::Scenario drawn = system.DrawSwarm(*base.scenario, seed, {});
+    const sim::OneRun run{drawn, seed, again, /*marks_over_all=*/true, &stacks};
+    const sim::RunRecord record = sim::RunAndJudge(run);
+    const bool replays = i == 1 || i == seeds;
+    if (replays && sim::RunAndJudge(run).digest != record.digest) {
+      return absl::StrCat(
+          "seed ", seed,
+          ": two runs differ, so the code is not deterministic. "
+          "Use Node's clock and random numbers, and no globals");
+    }
+    const std::string failure = FailureText(record);
+    if (!failure.empty()) {
+      return absl::StrCat("seed ", seed, ": ", failure, "; ", again);
+    }
+    if (!untested.empty()) untested = record.untested;
+    for (const auto& [check, tested] : record.checks) checks[check] += tested;
+  }
+  if (!untested.empty()) return "nothing was tested: " + untested;
+  for (const auto& [check, tested] : checks) {
+    if (only || tested > 0 || !absl::StartsWith(check, sim::kSometimesPrefix)) {
+      continue;
+    }
+    return absl::StrCat("no run reached ", check);
+  }
+  return "";
+}
+
+}  // namespace wringer

@@ -1,0 +1,94 @@
+// The front header: test your own C++ code in Wringer's simulated world.
+// README.md in this folder is the tutorial.
+//
+//   void Server(wringer::Node& node) { ... node.Receive() ... }
+//
+//   int main(int argc, char** argv) {
+//     return wringer::Simulation("echo").Servers(3, Server).Main(argc, argv);
+//   }
+#ifndef WR_SIM_SYSTEMS_LIBRARY_WRINGER_H_
+#define WR_SIM_SYSTEMS_LIBRARY_WRINGER_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/harness/workloads/store.h"
+#include "sim/systems/library/node.h"
+
+namespace wringer {
+
+// A key-value client, and the two kinds of error that its requests can return.
+using sim::NoEffect;
+using sim::Store;
+using sim::UnknownEffect;
+
+// A system under test: the code of its servers and clients, and what must be
+// true in the end.
+class Simulation {
+ public:
+  // The code of a node. It runs on a fiber at every boot of the node.
+  using Body = std::function<void(Node&)>;
+
+  // `name` appears in reports and in scenario files.
+  explicit Simulation(std::string name) { parts_.name = std::move(name); }
+
+  // The counts are defaults for cluster.nodes and workload.clients. Shrinking
+  // tries fewer, so ask Node::servers() instead of assuming the count.
+  Simulation& Servers(std::uint32_t count, Body body);
+  // Clients start with the load, and are stopped after the faults. They never
+  // crash.
+  Simulation& Clients(std::uint32_t count, Body body);
+  // Instead of Clients, for a key-value store: Wringer generates the operations
+  // of [workload], and reads all data from every node in the end. `connect`
+  // runs on the client's fiber, and gets the servers to contact, the preferred
+  // one first.
+  using Connect =
+      std::function<std::unique_ptr<Store>(Node&, std::vector<NodeId> servers)>;
+  Simulation& StoreClients(std::uint32_t count, Connect connect);
+
+  // `holds` must become true within run.settle (5 s) after the faults have
+  // ended and the clients have stopped. It gets the object of
+  // Node::Shared<T>().
+  template <typename T>
+  Simulation& InTheEnd(std::string name, std::function<bool(const T&)> holds) {
+    parts_.ends.push_back({std::move(name), [holds](SharedObjects& shared) {
+                             return holds(shared.Get<T>());
+                           }});
+    return *this;
+  }
+
+  // The command line: run, sweep, replay, verify, shrink, explain, scenario and
+  // serve. Returns the exit code.
+  int Main(int argc, char** argv) const;
+
+  // For unit tests: runs the seeds 1 to `seeds`, or only $WRINGER_SEED, in this
+  // process. `scenario` is TOML without `format` and `name`; the swarm draws
+  // the network and the faults if it has none. Returns "" if all runs pass.
+  // Otherwise returns the seed and the violation of the first that does not.
+  std::string FirstFailure(std::uint64_t seeds, Slice scenario = "") const;
+
+  struct End {
+    std::string name;
+    std::function<bool(SharedObjects&)> holds;
+  };
+  struct Parts {
+    std::string name;
+    std::uint32_t servers = 0;
+    std::uint32_t clients = 0;
+    Body server;
+    Body client;
+    Connect store;
+    std::vector<End> ends;
+  };
+
+ private:
+  Parts parts_;
+};
+
+}  // namespace wringer
+
+#endif  // WR_SIM_SYSTEMS_LIBRARY_WRINGER_H_

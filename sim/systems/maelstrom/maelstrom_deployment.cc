@@ -1,0 +1,415 @@
+#include "sim/systems/maelstrom/maelstrom_deployment.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "engine/base/status_macros.h"
+#include "reports/exchanges/proof.h"
+#include "sim/linux/deployment/guest_deployment.h"
+#include "sim/linux/net/network_stack.h"
+#include "sim/systems/maelstrom/maelstrom_workload.h"
+#include "sim/systems/maelstrom/protocol/services.h"
+
+namespace wringer::sim::maelstrom {
+namespace {
+
+using reports::Excerpt;
+using reports::MessageIndex;
+
+// A log line with these words names the node's state: "wringer-state leader".
+constexpr Slice kStateMarker = "wringer-state ";
+// The sender of `init` and `topology`. Its messages do not use the network.
+constexpr Slice kOperator = "c0";
+constexpr std::uint16_t kMessagePort = 1;
+constexpr Nanos kInitLimit = 10 * kSecond;
+
+class ExerciseDeployment final : public GuestDeployment, private Transport {
+ public:
+  explicit ExerciseDeployment(Testbed* testbed);
+
+  absl::Status Create();
+
+ private:
+  struct Parcel {
+    MessageIndex event = 0;
+    std::string line;
+  };
+  struct Server {
+    std::optional<MessageIndex> unanswered;  // `init` or `topology`
+    std::vector<Parcel> held;  // requests of clients, until it has answered
+  };
+
+  // ---- GuestDeployment ----
+  sim::Workload& workload() override { return workload_; }
+  absl::Status Boot() override;
+  RecoveryPolicy recovery_policy() const override;
+  absl::Status Report() override;
+  void ShutDown() override;
+  void StartServer(Machine* host) override;
+  bool TakeMessage(const guest::OutputLine& line) override;
+  void OnLogLine(const guest::OutputLine& line) override;
+  void OnExit(const guest::CommandExit& exit) override;
+
+  // ---- Transport ----
+  MessageIndex Send(NodeId client, NodeId node,
+                    const std::string& body) override;
+  void OnWriteAcked(NodeId node) override {
+    Trigger(FaultEvent::kWriteAcked, node);
+  }
+  bool Broken() const override { return log_.error || !status().ok(); }
+  bool HasFailedNode() const override;
+  void AwaitInit() override;
+  void Wait(Nanos time, absl::FunctionRef<bool()> done) override;
+
+  // ---- messages ----
+  void Listen(NodeId party, guest::NetworkStack* stack);
+  MessageIndex Record(std::string from, std::string to, std::string text);
+  void Transmit(NodeId from, NodeId to, MessageIndex event, Slice line);
+  void Receive(NodeId party, Parcel parcel);
+  void Deliver(NodeId node, const Parcel& parcel);
+  void Instruct(NodeId node, const std::string& members, int msg_id);
+  void OnMessageLine(NodeId node, const std::string& line);
+  std::string OnInstructed(NodeId node, const Json& reply);
+  void ReportError(reports::ProtocolError error);
+
+  // The first running node that has not responded to `init` or `topology`.
+  const Server* SilentServer() const;
+  // The time of the world by which it must.
+  Nanos InitDeadline() const;
+
+  const Scenario& given_;
+  const NodeId service_host_;
+  std::map<std::string, NodeId> parties_;  // by the names that programs use
+  std::map<NodeId, Server> programs_;
+  std::map<NodeId, std::unique_ptr<guest::NetworkStack>> stacks_;  // of clients
+  reports::MessageLog& log_;
+  ExerciseWorkload workload_;
+  Services services_;
+};
+
+// Two more client machines make the final requests and run the services.
+ExerciseDeployment::ExerciseDeployment(Testbed* testbed)
+    : GuestDeployment(testbed),
+      given_(testbed->scenario),
+      service_host_(FinalClient(given_).value() + 1),
+      log_(testbed->result.history.message_log()),
+      workload_(testbed, &calls(), this),
+      services_(world().seed()) {
+  for (const NodeId node : Replicas()) {
+    const std::string name = WireName(given_, node);
+    parties_[name] = node;
+    if (name != NodeName(node)) log_.aliases.emplace_back(NodeName(node), name);
+  }
+  parties_[NodeName(FinalClient(given_))] = FinalClient(given_);
+  for (const NodeId client : Clients()) parties_[NodeName(client)] = client;
+  for (const Slice name : kServiceNames) {
+    parties_[std::string(name)] = service_host_;
+  }
+}
+
+absl::Status ExerciseDeployment::Create() {
+  WR_RETURN_IF_ERROR(CreateMachines(/*extra_clients=*/2));
+  const Exercise& exercise = ExerciseOf(given_);
+  const std::vector<std::string> none;
+  std::vector<guest::GuestNode> nodes;
+  for (const NodeId node : Replicas()) {
+    nodes.push_back({.runtime = &machine(node).runtime(),
+                     .disk = &machine(node).disk(),
+                     .command = exercise.run,
+                     .environment = exercise.environment.value_or(none)});
+  }
+  WR_RETURN_IF_ERROR(CreateGuests(
+      std::move(nodes), {.host_folders = exercise.folders.value_or(none)}));
+  std::vector<NodeId> clients = Clients();
+  clients.push_back(FinalClient(given_));
+  clients.push_back(service_host_);
+  for (const NodeId client : clients) {
+    NodeRuntime& runtime = machine(client).runtime();
+    runtime.Boot();
+    stacks_[client] =
+        std::make_unique<guest::NetworkStack>(&network(), &runtime);
+    Listen(client, stacks_[client].get());
+  }
+  return absl::OkStatus();
+}
+
+void ExerciseDeployment::StartServer(Machine* host) {
+  const NodeId node = host->id();
+  GuestDeployment::StartServer(host);
+  if (!status()->ok()) return;
+  Listen(node, guests().Stack(node));
+  programs_[node] = {};
+  Instruct(node, InitMembers(given_, node), 1);
+}
+
+void ExerciseDeployment::ShutDown() {
+  for (const auto& [client, stack] : stacks_) {
+    stack->PowerOff();
+    machine(client).runtime().Fence();
+  }
+  GuestDeployment::ShutDown();
+}
+
+// ---- messages. A datagram has the index of its event, a space, and the line.
+
+void ExerciseDeployment::Listen(NodeId party, guest::NetworkStack* stack) {
+  stack->Receive({guest::kAnyAddress, kMessagePort},
+                 [this, party](guest::Endpoint, Slice data) {
+                   const std::pair<Slice, Slice> parts =
+                       absl::StrSplit(data, absl::MaxSplits(' ', 1));
+                   Parcel parcel{.line = std::string(parts.second)};
+                   // A program could send datagrams of its own to this port.
+                   if (!absl::SimpleAtoi(parts.first, &parcel.event) ||
+                       parcel.event >= log_.messages.size()) {
+                     return;
+                   }
+                   Receive(party, std::move(parcel));
+                 });
+}
+
+MessageIndex ExerciseDeployment::Record(std::string from, std::string to,
+                                        std::string text) {
+  log_.messages.push_back({world().scenario_now(), std::move(from),
+                           std::move(to), std::move(text)});
+  return log_.messages.size() - 1;
+}
+
+MessageIndex ExerciseDeployment::Send(NodeId client, NodeId node,
+                                      const std::string& body) {
+  const std::string name = NodeName(client);
+  const MessageIndex event = Record(name, NodeName(node), body);
+  Transmit(client, node, event,
+           EnvelopeLine(name, WireName(given_, node), body));
+  return event;
+}
+
+void ExerciseDeployment::Transmit(NodeId from, NodeId to, MessageIndex event,
+                                  Slice line) {
+  const auto is_caller = [this](NodeId party) {
+    return IsClient(party) && party != service_host_;
+  };
+  if (!is_caller(from) && !is_caller(to)) ++log_.between_servers;
+  guest::NetworkStack* const stack =
+      IsClient(from) ? stacks_[from].get() : guests().Stack(from);
+  stack->SendDatagram({guest::kAnyAddress, kMessagePort},
+                      {guest::AddressOf(to), kMessagePort},
+                      absl::StrCat(event, " ", line));
+}
+
+void ExerciseDeployment::Receive(NodeId party, Parcel parcel) {
+  if (!IsClient(party)) {
+    if (!Up(party)) return;
+    Server& server = programs_[party];
+    const bool of_client = log_.messages[parcel.event].from[0] == 'c';
+    if (!server.unanswered || !of_client) return Deliver(party, parcel);
+    return server.held.push_back(std::move(parcel));
+  }
+  const absl::StatusOr<Envelope> message = ParseEnvelope(parcel.line);
+  if (!message.ok()) return;
+  log_.messages[parcel.event].arrivals_ns.push_back(world().scenario_now());
+  if (party != service_host_) {
+    std::string problem =
+        workload_.clients().OnResponse(party, parcel.event, message->body);
+    if (problem.empty()) return;
+    return ReportError({parcel.event, false, parcel.line, std::move(problem)});
+  }
+  const auto asker = parties_.find(message->src);
+  if (asker == parties_.end() || IsClient(asker->second)) {
+    return ReportError(
+        {parcel.event, false, parcel.line,
+         "the \"src\" of a request to a service must be a node"});
+  }
+  const std::string body = services_.Answer(*message);
+  Transmit(party, asker->second,
+           Record(message->dest, NodeName(asker->second), body),
+           EnvelopeLine(message->dest, message->src, body));
+}
+
+void ExerciseDeployment::Deliver(NodeId node, const Parcel& parcel) {
+  log_.messages[parcel.event].arrivals_ns.push_back(world().scenario_now());
+  guests().WriteLine(guests().MainCommand(node), parcel.line);
+}
+
+void ExerciseDeployment::Instruct(NodeId node, const std::string& members,
+                                  int msg_id) {
+  const std::string body =
+      absl::StrCat("{", members, ",\"msg_id\":", msg_id, "}");
+  const MessageIndex event =
+      Record(std::string(kOperator), NodeName(node), body);
+  programs_[node].unanswered = event;
+  Deliver(node, {event, EnvelopeLine(kOperator, WireName(given_, node), body)});
+}
+
+void ExerciseDeployment::OnMessageLine(NodeId node, const std::string& line) {
+  const auto refuse = [&](std::string problem) {
+    ReportError({Record(NodeName(node), "", "(stdout) " + line), false, line,
+                 std::move(problem)});
+  };
+  const absl::StatusOr<Envelope> message = ParseEnvelope(line);
+  if (!message.ok()) return refuse(std::string(message.status().message()));
+  // A node may pass a message on, with the `src` that it had.
+  for (const std::string* name : {&message->src, &message->dest}) {
+    if (parties_.contains(*name) || *name == kOperator) continue;
+    return refuse(
+        absl::StrCat("nobody is called \"", Excerpt(*name),
+                     "\"; `init` names the nodes, and "
+                     "the services are lin-kv, seq-kv, lww-kv and lin-tso"));
+  }
+  const auto to = parties_.find(message->dest);
+  const bool plain = to == parties_.end() || to->second == service_host_;
+  const MessageIndex event =
+      Record(NodeName(node), plain ? message->dest : NodeName(to->second),
+             JsonText(message->body));
+  if (to != parties_.end()) return Transmit(node, to->second, event, line);
+  log_.messages[event].arrivals_ns.push_back(world().scenario_now());
+  std::string problem = OnInstructed(node, message->body);
+  if (!problem.empty()) ReportError({event, false, line, std::move(problem)});
+}
+
+// Takes the reply to `init` or `topology`. Returns what is wrong with it, or
+// "".
+std::string ExerciseDeployment::OnInstructed(NodeId node, const Json& reply) {
+  Server& server = programs_[node];
+  if (!server.unanswered) return "";
+  const Json request = JsonOf(log_.messages[*server.unanswered].text);
+  const std::string wanted = absl::StrCat(TextMember(request, "type"), "_ok");
+  const std::int64_t msg_id = *IntegerMember(request, "msg_id");
+  server.unanswered.reset();
+  if (TextMember(reply, "type") != wanted ||
+      IntegerMember(reply, "in_reply_to") != msg_id) {
+    return absl::StrCat("the reply must have \"type\": \"", wanted,
+                        "\" and \"in_reply_to\": ", msg_id);
+  }
+  if (msg_id == 1 &&
+      ExerciseOf(given_).workload == maelstrom::Workload::kBroadcast) {
+    Instruct(node, TopologyMembers(given_), 2);
+    return "";
+  }
+  for (const Parcel& one : std::exchange(server.held, {})) Deliver(node, one);
+  return "";
+}
+
+bool ExerciseDeployment::TakeMessage(const guest::OutputLine& line) {
+  const NodeId node = line.command.node;
+  if (line.is_stderr) return false;
+  if (Up(node) && line.command.id == guests().MainCommand(node)) {
+    OnMessageLine(node, line.text);
+  }
+  return true;
+}
+
+void ExerciseDeployment::OnLogLine(const guest::OutputLine& line) {
+  const NodeId node = line.command.node;
+  Record(NodeName(node), "", line.text);
+  const std::size_t at = Slice(line.text).find(kStateMarker);
+  if (at == Slice::npos || !Up(node)) return;
+  NoteState(node, Excerpt(absl::StripAsciiWhitespace(
+                      Slice(line.text).substr(at + kStateMarker.size()))));
+}
+
+void ExerciseDeployment::OnExit(const guest::CommandExit& exit) {
+  const NodeId node = exit.command.node;
+  if (!Up(node) || exit.command.id != guests().MainCommand(node)) return;
+  Record(NodeName(node), "",
+         absl::StrCat("(the program exited with code ", exit.code, ")"));
+  GuestDeployment::OnExit(exit);
+}
+
+void ExerciseDeployment::ReportError(reports::ProtocolError error) {
+  if (!log_.error) log_.error = std::move(error);
+  workload_.Stop();
+}
+
+// ---- phases
+
+// An event at the deadline moves the clock even if all nodes are idle.
+void ExerciseDeployment::Wait(Nanos time, absl::FunctionRef<bool()> done) {
+  const Nanos deadline = world().now() + time;
+  const EventId alarm = world().Schedule({.at = deadline,
+                                          .kind = EventKind::kWorkload,
+                                          .fn = [](void*, std::uint64_t) {}});
+  loop().RunUntil(deadline, [&] { return Broken() || done(); }, kMillisecond);
+  world().Cancel(alarm);
+}
+
+auto ExerciseDeployment::SilentServer() const -> const Server* {
+  for (const auto& [node, server] : programs_) {
+    if (Up(node) && server.unanswered) return &server;
+  }
+  return nullptr;
+}
+
+// Before the load, both times are 0.
+Nanos ExerciseDeployment::InitDeadline() const {
+  const RunResult& result = testbed().result;
+  return result.load_began + result.liveness.healed + kInitLimit;
+}
+
+bool ExerciseDeployment::HasFailedNode() const {
+  return !absl::c_all_of(Replicas(), [this](NodeId node) {
+    return Up(node);
+  }) || (SilentServer() != nullptr && testbed().world.now() >= InitDeadline());
+}
+
+void ExerciseDeployment::AwaitInit() {
+  Wait(std::max<Nanos>(0, InitDeadline() - world().now()),
+       [this] { return SilentServer() == nullptr; });
+  if (SilentServer() == nullptr || loop().over()) return;
+  ReportError({*SilentServer()->unanswered, /*silent=*/true, "",
+               "did not answer for 10 s"});
+}
+
+absl::Status ExerciseDeployment::Boot() {
+  RestartNodes();
+  AwaitInit();
+  return *status();
+}
+
+// Students wait for these runs, and run.settle is long. So the clients stop as
+// soon as the service is back, unless a whole recovery time costs little more.
+// They call at a fixed rate, so their throughput shows nothing new.
+RecoveryPolicy ExerciseDeployment::recovery_policy() const {
+  RecoveryPolicy policy = GuestDeployment::recovery_policy();
+  policy.max_watch = 5 * kSecond;
+  policy.max_grace = policy.grace;
+  policy.compares_throughput = false;
+  return policy;
+}
+
+absl::Status ExerciseDeployment::Report() {
+  workload_.clients().AbandonCalls();
+  guest_result().own.As<ExerciseResult>() = {workload_.clients().script(),
+                                             last_exit().has_value()};
+  const Exercise& exercise = ExerciseOf(given_);
+  reports::Requirements& required = testbed().result.history.requirements();
+  required.isolation = exercise.consistency.value_or("");
+  // A program that has exited says more than the limits that it then misses.
+  if (!last_exit()) {
+    required.min_availability_ppm = exercise.availability;
+    required.max_messages_per_op = exercise.messages_per_op;
+    required.max_median_latency_ns = exercise.median_latency;
+    required.max_latency_ns = exercise.max_latency;
+  }
+  return GuestDeployment::Report();
+}
+
+}  // namespace
+
+const ExerciseResult& ExerciseResultOf(const RunResult& result) {
+  return result.own.As<GuestRunResult>().own.As<ExerciseResult>();
+}
+
+absl::StatusOr<std::unique_ptr<Deployment>> DeployExercise(Testbed* testbed) {
+  auto deployment = std::make_unique<ExerciseDeployment>(testbed);
+  WR_RETURN_IF_ERROR(deployment->Create());
+  return deployment;
+}
+
+}  // namespace wringer::sim::maelstrom

@@ -1,0 +1,270 @@
+// Programs that speak Maelstrom's protocol as a system under test: its tables,
+// and their checks. A program that links this library knows
+// `system = "maelstrom"`.
+#include <algorithm>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "reports/exchanges/check_exchanges.h"
+#include "sim/linux/deployment/guest_system.h"
+#include "sim/scenario/names.h"
+#include "sim/scenario/schema/codecs_special.h"
+#include "sim/scenario/schema/schema.h"
+#include "sim/systems/maelstrom/maelstrom_deployment.h"
+#include "sim/systems/maelstrom/protocol/workloads.h"
+
+namespace wringer::settings {
+
+template <>
+const EnumNames& NamesOf<sim::maelstrom::Workload>() {
+  static constexpr EnumName kNames[] = {
+      {"echo", "a payload comes back"},
+      {"unique-ids", "no id is made twice"},
+      {"broadcast", "every node gets every value"},
+      {"g-set", "a set that only grows"},
+      {"g-counter", "a counter that only grows"},
+      {"pn-counter", "a counter that grows and shrinks"},
+      {"kafka", "logs with offsets"},
+      {"lin-kv", "linearizable registers"},
+      {"txn-rw-register", "transactions of reads and writes"},
+      {"txn-list-append", "transactions of reads and appends"}};
+  static constexpr EnumNames kAll{"workload", kNames};
+  return kAll;
+}
+
+template <>
+const EnumNames& NamesOf<sim::maelstrom::Topology>() {
+  static constexpr EnumName kNames[] = {
+      {"grid", "up to four neighbours"}, {"line", "up to two neighbours"},
+      {"total", "all are neighbours"},   {"tree2", "a binary tree"},
+      {"tree3", "three children each"},  {"tree4", "four children each"}};
+  static constexpr EnumNames kAll{"topology", kNames};
+  return kAll;
+}
+
+}  // namespace wringer::settings
+
+namespace wringer::sim::maelstrom {
+namespace {
+
+const Table& ExerciseTable() {
+  using S = Exercise;
+  static const Table kTable = Section<S>(
+      "The program, and what is asked of it.",
+      {Value<BlockTextCodec, &S::run>("run", "shell command at every start")
+           .Required(),
+       Value<Maybe<StringListCodec>, &S::environment>(
+           "environment", "NAME=value", "[\"DEBUG=1\"]"),
+       Value<Maybe<StringListCodec>, &S::folders>(
+           "folders", "further folders of this machine to show, read-only",
+           "[\"/home/me/raft\"]"),
+       Value<ChoiceCodec<Workload>, &S::workload>("workload",
+                                                  "what clients ask")
+           .Required(),
+       Value<Count32, &S::first_node>("first_node",
+                                      "0: programs know the last node as n0")
+           .Between(0, 1),
+       Value<DurationCodec, &S::gap>("gap", "mean time between two requests")
+           .Between(10 * kMicrosecond, 3600 * kSecond),
+       Value<ChoiceCodec<Topology>, &S::topology>(
+           "topology", "broadcast: the neighbours that are proposed"),
+       Value<Count32, &S::max_txn_length>("max_txn_length",
+                                          "steps of a transaction, at most")
+           .Between(1, 100),
+       Value<Count32, &S::writes_per_key>(
+           "writes_per_key", "after about so many, a list or log is replaced")
+           .Between(1, 1'000'000),
+       Value<Maybe<TextCodec>, &S::consistency>(
+           "consistency", "levels of transactions; unset: strict-serializable",
+           "\"read-committed\""),
+       Value<Maybe<DurationCodec>, &S::recovery>(
+           "recovery",
+           "time before the final reads; unset: 10s for sets and counters",
+           "\"2s\"")
+           .Between(0, 3600 * kSecond),
+       Value<Maybe<ShareCodec>, &S::availability>(
+           "availability", "requests that must be served", "\"100%\""),
+       Value<Maybe<Count32>, &S::messages_per_op>(
+           "messages_per_op", "limit of messages between nodes and services",
+           "30"),
+       Value<Maybe<DurationCodec>, &S::median_latency>(
+           "median_latency", "limit of the median stable latency", "\"400ms\""),
+       Value<Maybe<DurationCodec>, &S::max_latency>(
+           "max_latency", "limit of the greatest stable latency",
+           "\"600ms\"")});
+  return kTable;
+}
+
+const Table& RequestRowTable() {
+  static const Table kTable = [] {
+    Table table = Only(WorkloadTable().Find("script")->table(),
+                       {"id", "client", "at", "do", "key"});
+    table.fields.push_back(Value<Count64, &ScriptedOp::value>(
+        "value", "gives the delta of an add, or the steps of a transaction"));
+    return table;
+  }();
+  return kTable;
+}
+
+const Table& KeyCountTable() {
+  static const Table kTable =
+      Only(FindField(CommonTable(), "workload.keys")->table(), {"count"});
+  return kTable;
+}
+
+const Table& RequestsTable() {
+  static const Table kTable = [] {
+    Table table = Only(WorkloadTable(),
+                       {"clients", "keys", "timeout", "script", "script_of"});
+    for (Field& field : table.fields) {
+      if (field.key == "keys") field.table = KeyCountTable;
+      if (field.key == "script") field.table = RequestRowTable;
+    }
+    return table;
+  }();
+  return kTable;
+}
+
+const Table& LengthTable() {
+  static const Table kTable = Only(RunTable(), {"length", "settle", "limits"});
+  return kTable;
+}
+
+const Table& ViolationsTable() {
+  static const Table kTable = Only(
+      BlackBoxExpectTable(), {"violation", "also", "crashes", "nodes_recover"});
+  return kTable;
+}
+
+void CheckExercise(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  const Exercise& exercise = ExerciseOf(scenario);
+  if (exercise.run.empty()) {
+    return diagnostics->Error(
+        "system", "no program is named",
+        "add [maelstrom] with run = \"COMMAND\" and workload = \"echo\"");
+  }
+  if (exercise.consistency && !HasTransactions(exercise.workload)) {
+    diagnostics->Error("maelstrom.consistency",
+                       "only transactions have levels to choose from",
+                       "leave it out");
+  } else if (exercise.consistency &&
+             (exercise.consistency->empty() ||
+              !reports::ParseIsolation(*exercise.consistency))) {
+    diagnostics->Error(
+        "maelstrom.consistency", "a level is unknown",
+        "known: read-uncommitted, read-committed, read-atomic, causal, "
+        "snapshot-isolation, repeatable-read, serializable, "
+        "strong-session-serializable, strict-serializable");
+  }
+  if ((exercise.median_latency || exercise.max_latency) &&
+      !IsSet(exercise.workload)) {
+    diagnostics->Error("maelstrom",
+                       "only broadcast and g-set have a stable latency",
+                       "leave out the limits of latency");
+  }
+  if (scenario.workload.clients == 0) {
+    diagnostics->Error("workload.clients", "a workload needs a client",
+                       "use at least one");
+  }
+}
+
+void CheckRequests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  const Workload workload = ExerciseOf(scenario).workload;
+  std::set<std::uint64_t> ids;
+  for (std::size_t i = 0; i < scenario.workload.script.size(); ++i) {
+    const ScriptedOp& op = scenario.workload.script[i];
+    const std::string path = absl::StrCat("workload.script.", i);
+    if (!absl::c_linear_search(KindsOf(workload), op.kind)) {
+      diagnostics->Error(
+          path + ".do",
+          absl::StrCat(NameOf(workload), " has no such operation"),
+          "see sim/systems/maelstrom/README.md");
+    }
+    if (op.client > scenario.workload.clients) {
+      diagnostics->Error(path + ".client", "there is no such client",
+                         "raise workload.clients");
+    }
+    if (!ids.insert(op.id).second) {
+      diagnostics->Error(path + ".id", "another operation has this id",
+                         "give each operation its own");
+    }
+  }
+}
+
+class MaelstromSystem final : public GuestSystem {
+ public:
+  Slice name() const override { return "maelstrom"; }
+
+  const Table& table() const override {
+    static const Table kTable = [] {
+      Table table = BlackBoxTable();
+      for (Field& field : table.fields) {
+        if (field.key == "run") field.table = LengthTable;
+        if (field.key == "workload") field.table = RequestsTable;
+        if (field.key == "expect") field.table = ViolationsTable;
+      }
+      table.fields.insert(
+          std::ranges::find(table.fields, Slice("run"), &Field::key),
+          SubTable<&Scenario::own, kAs<Exercise>>("maelstrom", ExerciseTable));
+      table.fields.push_back(SubTable<&Scenario::host>("host", HostTable));
+      return table;
+    }();
+    return kTable;
+  }
+
+  // Students' solutions often have election timeouts of several seconds.
+  void SetDefaults(const settings::DocValue& document,
+                   Scenario* scenario) const override {
+    GuestSystem::SetDefaults(document, scenario);
+    if (!IsWritten(document, "run.settle")) scenario->run.settle = 30 * kSecond;
+  }
+
+  std::vector<CrossCheck> Checks() const override {
+    std::vector<CrossCheck> checks = BlackBoxSystem::Checks();
+    checks.push_back({CheckExercise, {"maelstrom", "workload"}});
+    checks.push_back({CheckRequests, {"maelstrom", "workload"}});
+    return checks;
+  }
+
+  absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
+      Testbed* testbed) const override {
+    return DeployExercise(testbed);
+  }
+
+  SystemWords WordsFor(const Scenario& scenario) const override {
+    return {"The program",
+            absl::StrCat("workload ", NameOf(ExerciseOf(scenario).workload))};
+  }
+
+  std::vector<std::pair<std::string, std::string>> Remarks(
+      const Scenario& scenario, const RunResult& result) const override {
+    std::vector<std::pair<std::string, std::string>> remarks;
+    if (!ExerciseResultOf(result).exited)
+      remarks = reports::ExchangeFigures(result.history);
+    if (ExerciseOf(scenario).first_node == 0) {
+      remarks.emplace_back(
+          "names", absl::StrCat("the programs know n", scenario.cluster.nodes,
+                                " as n0"));
+    }
+    absl::c_move(GuestSystem::Remarks(scenario, result),
+                 std::back_inserter(remarks));
+    return remarks;
+  }
+
+  std::vector<ScriptedOp> ScriptOf(const Scenario&,
+                                   const RunResult& result) const override {
+    return ExerciseResultOf(result).script;
+  }
+};
+
+const MaelstromSystem kMaelstrom;
+
+}  // namespace
+
+// The linker keeps this object because CMakeLists.txt asks for its name.
+extern "C" const SystemRegistration wringer_maelstrom_system;
+const SystemRegistration wringer_maelstrom_system(&kMaelstrom,
+                                                  SystemRegistration::kByName);
+
+}  // namespace wringer::sim::maelstrom

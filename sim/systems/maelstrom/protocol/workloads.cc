@@ -1,0 +1,280 @@
+#include "sim/systems/maelstrom/protocol/workloads.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/random.h"
+
+namespace wringer::sim::maelstrom {
+namespace {
+
+using enum ScriptKind;
+
+// The values that one transaction writes are id * 100 + 0, 1, 2 ...
+constexpr std::uint64_t kValuesPerTxn = 100;
+constexpr std::uint64_t kWriteOnceEvery = 4;
+constexpr std::uint64_t kFirstWriteOnceKey = 1'000'000;
+// A slow load would need too long to show that the nodes have recovered.
+constexpr Nanos kMaxGapAfterLoad = 200 * kMillisecond;
+
+std::string QuotedNames(const Scenario& scenario,
+                        const std::vector<std::uint32_t>& places) {
+  const std::uint32_t nodes = scenario.cluster.nodes;
+  const std::uint32_t first = ExerciseOf(scenario).first_node;
+  return absl::StrJoin(places, ",", [&](std::string* out, std::uint32_t place) {
+    absl::StrAppend(out, "\"n", place % nodes + first, "\"");
+  });
+}
+
+// `a` < `b` are places in node_ids.
+bool AreNeighbours(Topology topology, std::uint32_t nodes, std::uint32_t a,
+                   std::uint32_t b) {
+  if (topology == Topology::kTotal) return true;
+  if (topology == Topology::kLine) return b == a + 1;
+  if (topology != Topology::kGrid) {
+    const auto children =
+        std::uint32_t(topology) - std::uint32_t(Topology::kTree2) + 2;
+    return (b - 1) / children == a;
+  }
+  std::uint32_t side = 1;
+  while (side * side < nodes) ++side;
+  return b == a + side || (b == a + 1 && b % side != 0);
+}
+
+}  // namespace
+
+std::vector<ScriptKind> KindsOf(Workload workload) {
+  if (workload <= Workload::kUniqueIds) return {kPut};
+  if (workload == Workload::kKafka) return {kPut, kGet, kCas, kScan};
+  if (workload == Workload::kLinKv) return {kPut, kGet, kCas};
+  if (HasTransactions(workload)) return {kMulti};
+  return {kPut, kGet};
+}
+
+reports::DataType DataTypeOf(Workload workload) {
+  using Type = reports::DataType;
+  constexpr Type kByWorkload[] = {
+      Type::kEcho,         Type::kUniqueIds, Type::kBroadcast, Type::kSet,
+      Type::kCounter,      Type::kCounter,   Type::kLog,       Type::kRegister,
+      Type::kRegisterTxns, Type::kListTxns};
+  static_assert(std::size(kByWorkload) ==
+                std::size_t(Workload::kTxnListAppend) + 1);
+  return kByWorkload[std::size_t(workload)];
+}
+
+reports::ExchangeKind ExchangeKindOf(Workload workload, ScriptKind kind) {
+  using Kind = reports::ExchangeKind;
+  if (HasTransactions(workload)) return Kind::kTxn;
+  if (kind == kGet) return Kind::kRead;
+  if (kind == kScan) return Kind::kListOffsets;
+  if (kind != kCas) return Kind::kWrite;
+  return workload == Workload::kKafka ? Kind::kCommitOffsets : Kind::kCas;
+}
+
+LoadGenerator::LoadGenerator(const Scenario* scenario, std::uint64_t seed)
+    : scenario_(*scenario),
+      exercise_(ExerciseOf(*scenario)),
+      script_(scenario->workload.script),
+      kinds_(KindsOf(exercise_.workload)),
+      random_(seed, Purpose("maelstrom.load")),
+      at_(random_.Between(0, exercise_.gap)) {
+  absl::c_stable_sort(script_,
+                      [](const auto& a, const auto& b) { return a.at < b.at; });
+  const Workload workload = exercise_.workload;
+  if (workload == Workload::kKafka) kinds_.insert(kinds_.end(), 3, kPut);
+  if (workload >= Workload::kKafka && kinds_.size() > 1) kinds_.push_back(kGet);
+}
+
+std::uint64_t LoadGenerator::NextKey(ScriptKind kind) {
+  const Workload workload = exercise_.workload;
+  if (workload < Workload::kKafka) return 0;
+  const std::uint64_t keys = scenario_.workload.keys.count;
+  const std::uint64_t key = random_.Below(keys);
+  if (workload != Workload::kLinKv) {
+    // Lists and logs grow, so new keys replace them after a while.
+    const std::uint64_t generation =
+        writes_ / (keys * exercise_.writes_per_key);
+    const bool fresh = after_load_ && workload == Workload::kTxnRwRegister;
+    return key + (generation + fresh) * keys;
+  }
+  // A compare-and-set destroys no evidence, because it shows the old value.
+  if (after_load_) return kind == kPut || count_ % 2 == 0 ? keys + key : key;
+  const bool once = kind == kPut && (writes_ + 1) % kWriteOnceEvery == 0;
+  // Every other such key gets a second write, which shows a rollback.
+  return once ? kFirstWriteOnceKey + writes_ / kWriteOnceEvery * 2 / 3 : key;
+}
+
+std::optional<ScriptedOp> LoadGenerator::Next() {
+  const Nanos end = scenario_.run.length;
+  if (!script_.empty()) {
+    if (count_ == script_.size() || script_[count_].at >= end)
+      return std::nullopt;
+    return script_[count_++];
+  }
+  if (at_ >= end && !std::exchange(after_load_, true)) {
+    at_ = std::min(at_, end + kMaxGapAfterLoad);
+  }
+  ScriptedOp op;
+  op.id = ++count_;
+  op.client = std::uint32_t(random_.Below(scenario_.workload.clients)) + 1;
+  op.at = at_ / kMicrosecond * kMicrosecond;
+  op.kind = kinds_[random_.Below(kinds_.size())];
+  op.key = NextKey(op.kind);
+  if (IsCounter(exercise_.workload) || op.kind == kMulti)
+    op.value = random_.Below(9999);
+  writes_ +=
+      op.kind == kMulti ? exercise_.max_txn_length / 4 + 1 : op.kind == kPut;
+  const Nanos gap =
+      after_load_ ? std::min(exercise_.gap, kMaxGapAfterLoad) : exercise_.gap;
+  at_ += random_.Between(0, 2 * gap);
+  return op;
+}
+
+std::string WireName(const Scenario& scenario, NodeId node) {
+  const bool is_n0 = ExerciseOf(scenario).first_node == 0 &&
+                     node.value() == scenario.cluster.nodes;
+  return is_n0 ? "n0" : NodeName(node);
+}
+
+std::string InitMembers(const Scenario& scenario, NodeId node) {
+  std::vector<std::uint32_t> all(scenario.cluster.nodes);
+  absl::c_iota(all, 0);
+  return absl::StrCat(R"("type":"init","node_id":")", WireName(scenario, node),
+                      R"(","node_ids":[)", QuotedNames(scenario, all), "]");
+}
+
+std::string TopologyMembers(const Scenario& scenario) {
+  const std::uint32_t nodes = scenario.cluster.nodes;
+  std::vector<std::string> rows;
+  for (std::uint32_t a = 0; a < nodes; ++a) {
+    std::vector<std::uint32_t> neighbours;
+    for (std::uint32_t b = 0; b < nodes; ++b) {
+      if (a != b && AreNeighbours(ExerciseOf(scenario).topology, nodes,
+                                  std::min(a, b), std::max(a, b))) {
+        neighbours.push_back(b);
+      }
+    }
+    rows.push_back(absl::StrCat(QuotedNames(scenario, {a}), ":[",
+                                QuotedNames(scenario, neighbours), "]"));
+  }
+  return absl::StrCat(R"("type":"topology","topology":{)",
+                      absl::StrJoin(rows, ","), "}");
+}
+
+std::string RequestMaker::Members(const ScriptedOp& op) const {
+  const Workload workload = ExerciseOf(scenario_).workload;
+  if (workload == Workload::kKafka) return KafkaMembers(op);
+  if (workload == Workload::kLinKv) return RegisterMembers(op);
+  if (HasTransactions(workload)) return TxnMembers(op);
+  if (op.kind == kGet) return R"("type":"read")";
+  switch (workload) {
+    case Workload::kEcho:
+      return absl::StrCat(R"("type":"echo","echo":"Please echo )", op.id, "\"");
+    case Workload::kUniqueIds:
+      return R"("type":"generate")";
+    case Workload::kBroadcast:
+      return absl::StrCat(R"("type":"broadcast","message":)", op.id);
+    case Workload::kGSet:
+      return absl::StrCat(R"("type":"add","element":)", op.id);
+    default:
+      break;
+  }
+  const int delta = workload == Workload::kGCounter ? int(op.value % 5)
+                                                    : int(op.value % 11) - 4;
+  return absl::StrCat(R"("type":"add","delta":)", delta);
+}
+
+std::string RequestMaker::RegisterMembers(const ScriptedOp& op) const {
+  if (op.kind == kGet) return absl::StrCat(R"("type":"read","key":)", op.key);
+  if (op.kind == kPut) {
+    return absl::StrCat(R"("type":"write","key":)", op.key,
+                        ",\"value\":", op.id);
+  }
+  const auto last = last_values_.find(op.key);
+  return absl::StrCat(R"("type":"cas","key":)", op.key, ",\"from\":",
+                      last == last_values_.end() ? "0" : last->second,
+                      ",\"to\":", op.id);
+}
+
+std::string RequestMaker::KafkaMembers(const ScriptedOp& op) const {
+  const std::string key = absl::StrCat("\"", op.key, "\"");
+  if (op.kind == kPut) {
+    return absl::StrCat(R"("type":"send","key":)", key, ",\"msg\":", op.id);
+  }
+  if (op.kind == kScan) {
+    return absl::StrCat(R"("type":"list_committed_offsets","keys":[)", key,
+                        "]");
+  }
+  // A consumer reads the key and the one before it.
+  std::vector<std::string> offsets;
+  for (std::uint64_t i = op.key - std::min<std::uint64_t>(op.key, 1);
+       i <= op.key; ++i) {
+    const auto known = positions_.find({op.client, absl::StrCat(i)});
+    const std::int64_t next = known == positions_.end() ? 0 : known->second;
+    if (op.kind == kCas && next <= 0) continue;
+    offsets.push_back(
+        absl::StrCat("\"", i, "\":", op.kind == kCas ? next - 1 : next));
+  }
+  return absl::StrCat("\"type\":\"",
+                      op.kind == kCas ? "commit_offsets" : "poll",
+                      "\",\"offsets\":{", absl::StrJoin(offsets, ","), "}");
+}
+
+std::string RequestMaker::TxnMembers(const ScriptedOp& op) const {
+  const Exercise& exercise = ExerciseOf(scenario_);
+  const Slice write =
+      exercise.workload == Workload::kTxnListAppend ? "append" : "w";
+  const std::uint64_t keys = scenario_.workload.keys.count;
+  RandomStream random(op.value);
+  const std::uint64_t length =
+      op.kind == kGet ? 1 : random.Below(exercise.max_txn_length) + 1;
+  std::vector<std::string> steps;
+  for (std::uint64_t i = 0; i < length; ++i) {
+    std::uint64_t key =
+        i == 0 ? op.key : op.key / keys * keys + random.Below(keys);
+    const bool reads = op.kind == kGet || random.Below(2) == 0;
+    if (!reads && i + 1 == length && op.id % kWriteOnceEvery == 0 &&
+        exercise.workload == Workload::kTxnRwRegister) {
+      key = kFirstWriteOnceKey + op.id;
+    }
+    steps.push_back(reads ? absl::StrCat("[\"r\",", key, ",null]")
+                          : absl::StrCat("[\"", write, "\",", key, ",",
+                                         op.id * kValuesPerTxn + i, "]"));
+  }
+  return absl::StrCat(R"("type":"txn","txn":[)", absl::StrJoin(steps, ","),
+                      "]");
+}
+
+bool RequestMaker::Learn(const ScriptedOp& op, const Json& request,
+                         const Json& reply) {
+  const Workload workload = ExerciseOf(scenario_).workload;
+  if (workload == Workload::kLinKv) {
+    last_values_[op.key] = op.kind == kGet ? JsonText(Member(reply, "value"))
+                                           : absl::StrCat(op.id);
+  }
+  if (workload != Workload::kKafka) return false;
+  if (op.kind == kScan) {
+    const std::string& key = Member(request, "keys").items[0].text;
+    positions_[{op.client, key}] =
+        IntegerMember(Member(reply, "offsets"), key).value_or(0);
+  }
+  if (op.kind != kGet) return false;
+  bool moved = false;
+  for (const std::string& key : Member(request, "offsets").names) {
+    const Json& log = Member(Member(reply, "msgs"), key);
+    if (log.items.empty()) continue;
+    const std::int64_t last = *IntegerOf(log.items.back().items[0]);
+    std::int64_t& next = positions_[{op.client, key}];
+    if (last < next || last == std::numeric_limits<std::int64_t>::max())
+      continue;
+    next = last + 1;
+    moved = true;
+  }
+  return moved;
+}
+
+}  // namespace wringer::sim::maelstrom

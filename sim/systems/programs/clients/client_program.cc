@@ -1,0 +1,259 @@
+#include "sim/systems/programs/clients/client_program.h"
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "reports/history/json_values.h"
+#include "reports/history/json_writer.h"
+#include "sim/linux/net/alarm.h"
+#include "sim/scenario/names.h"
+
+namespace wringer::sim {
+namespace {
+
+// So that a program that exits at once does not use up the real time.
+constexpr Nanos kRestartPause = 100 * kMillisecond;
+
+// "" if the member is missing, or is no string.
+std::string TextIn(const reports::Json& object, Slice name) {
+  const reports::Json* const member = object.Find(name);
+  return member != nullptr && member->type == reports::Json::Type::kString
+             ? member->text
+             : "";
+}
+
+// Unset unless `list` is an array of integers.
+std::optional<std::vector<std::int64_t>> IntegersIn(const reports::Json& list) {
+  if (list.type != reports::Json::Type::kArray) return std::nullopt;
+  std::vector<std::int64_t> numbers;
+  for (const reports::Json& item : list.items) {
+    if (!item.GetInt(&numbers.emplace_back())) return std::nullopt;
+  }
+  return numbers;
+}
+
+}  // namespace
+
+ClientProgram::ClientProgram(const Scenario* scenario, std::string command,
+                             NodeRuntime* runtime, guest::Guests* guests,
+                             Later* later, absl::Status* mistake)
+    : scenario_(*scenario),
+      command_(std::move(command)),
+      runtime_(*runtime),
+      guests_(*guests),
+      later_(*later),
+      mistake_(*mistake) {
+  Launch();
+}
+
+void ClientProgram::Launch() {
+  mistake_.Update(guests_.Start(runtime_.id()));
+  if (!guests_.Up(runtime_.id())) return;
+  const auto started = guests_.Run(runtime_.id(), command_);
+  mistake_.Update(started.status());
+  running_ = started.value_or(guest::CommandId{});
+}
+
+bool ClientProgram::IsCurrent(const guest::Command& command) const {
+  return guests_.Up(command.node) && running_ == command.id;
+}
+
+bool ClientProgram::TakeAnswer(const guest::OutputLine& line) {
+  if (line.is_stderr || !absl::StartsWith(line.text, "{")) return false;
+  if (!IsCurrent(line.command) || !broken_.empty()) return true;
+  if (!waiter_ || answer_) {
+    Mistake("printed an answer without a request: " + line.text).IgnoreError();
+    return true;
+  }
+  answer_ = line.text;
+  runtime_.Unpark(*waiter_);
+  return true;
+}
+
+void ClientProgram::OnExit(const guest::CommandExit& exit) {
+  if (!IsCurrent(exit.command)) return;
+  broken_ = absl::StrCat("the client exited with code ", exit.code);
+  if (waiter_) runtime_.Unpark(*waiter_);
+}
+
+absl::Status ClientProgram::Mistake(Slice what) {
+  mistake_.Update(absl::InvalidArgumentError(absl::StrCat(
+      "the client ", NodeName(runtime_.id()), " ", what,
+      "\n  Each request needs one line such as {\"type\": \"ok\", \"value\": "
+      "\"v7\"}; \"type\" is \"ok\", \"fail\" or \"unknown\"")));
+  return UnknownEffect("a wrong answer");
+}
+
+// Processes cannot be started on a fiber.
+void ClientProgram::Restart() {
+  later_.Call(0, [this, runtime = &runtime_, life = runtime_.incarnation()] {
+    // If the node was powered off meanwhile, this object may be gone.
+    if (!runtime->alive() || runtime->incarnation() != life) return;
+    if (guests_.Up(runtime->id())) guests_.Kill(runtime->id());
+    Launch();
+  });
+  broken_.clear();
+  runtime_.Sleep(kRestartPause);
+}
+
+absl::StatusOr<std::string> ClientProgram::Exchange(
+    const std::string& request) {
+  if (!broken_.empty() && in_transaction_) return NoEffect(broken_);
+  if (!broken_.empty()) Restart();
+  if (!guests_.Up(runtime_.id())) return NoEffect("the client is down");
+  const Nanos deadline = runtime_.Monotonic() + scenario_.workload.timeout;
+  waiter_ = runtime_.self();
+  guest::Alarm alarm(&runtime_, [this] { runtime_.Unpark(*waiter_); });
+  alarm.Set(deadline);
+  guests_.WriteLine(running_, request);
+  while (!answer_ && broken_.empty() && runtime_.Monotonic() < deadline) {
+    runtime_.Park();
+  }
+  waiter_.reset();
+  if (answer_) return *std::exchange(answer_, std::nullopt);
+  if (broken_.empty()) {
+    broken_ =
+        "the client printed no answer in time (does it flush its output?)";
+  }
+  return UnknownEffect(broken_);
+}
+
+absl::StatusOr<reports::Json> ClientProgram::Ask(Fields request) {
+  std::string line;
+  reports::JsonWriter json(&line);
+  json.Object();
+  for (const auto& field : request) {
+    std::visit([&](auto value) { json.Field(field.first, value); },
+               field.second);
+  }
+  json.End();
+  server_ = kNoNode;
+  const absl::StatusOr<std::string> text = Exchange(line);
+  const bool was_in_transaction = std::exchange(in_transaction_, false);
+  if (!text.ok()) return text.status();
+  absl::StatusOr<reports::Json> answer = reports::ParseJson(*text);
+  const std::string type = answer.ok() ? TextIn(*answer, "type") : "";
+  if (type != "ok" && type != "fail" && type != "unknown") {
+    return Mistake(absl::StrCat("answered ", line, " with ", *text));
+  }
+  const NodeId node = ParseNodeName(TextIn(*answer, "node"));
+  if (IsReplica(node) && node.value() <= scenario_.cluster.nodes)
+    server_ = node;
+  const std::string error = TextIn(*answer, "error");
+  if (type == "fail") return NoEffect(error.empty() ? "failed" : error);
+  if (type == "unknown") return UnknownEffect(error);
+  in_transaction_ = was_in_transaction;
+  return answer;
+}
+
+absl::StatusOr<std::string> ClientProgram::AskForValue(Fields request) {
+  using Type = reports::Json::Type;
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const reports::Json* const value = answer.Find("value");
+  if (value == nullptr ||
+      (value->type != Type::kString && value->type != Type::kNull)) {
+    return WrongValue(request, "a string or null");
+  }
+  return value->text;
+}
+
+absl::StatusOr<std::int64_t> ClientProgram::AskForInteger(Fields request) {
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const std::optional<std::int64_t> value =
+      reports::IntegerMember(answer, "value");
+  if (!value) return WrongValue(request, "an integer");
+  return *value;
+}
+
+absl::Status ClientProgram::WrongValue(Fields request, Slice form) {
+  return Mistake(absl::StrCat("answered \"",
+                              std::get<Slice>(request.begin()->second),
+                              "\" without a \"value\" that is ", form));
+}
+
+absl::Status ClientProgram::Prepare() {
+  return Ask({{"op", "prepare"}}).status();
+}
+
+absl::StatusOr<std::string> ClientProgram::Get(Slice key, bool local) {
+  return AskForValue(
+      {{"op", "get"}, {"key", key}, {"level", local ? "local" : "strong"}});
+}
+
+absl::Status ClientProgram::Put(Slice key, Slice value) {
+  return Ask({{"op", "put"}, {"key", key}, {"value", value}}).status();
+}
+
+absl::StatusOr<bool> ClientProgram::CompareAndSet(Slice key, Slice expected,
+                                                  Slice value) {
+  WR_RETURN_IF_ERROR(Ask({{"op", "cas"},
+                          {"key", key},
+                          {"expected", expected},
+                          {"value", value}})
+                         .status());
+  return true;
+}
+
+absl::Status ClientProgram::Begin() {
+  const absl::Status begun =
+      Ask({{"op", "begin"},
+           {"isolation",
+            settings::NameOf(scenario_.workload.levels.isolation)}})
+          .status();
+  in_transaction_ = begun.ok();
+  return begun;
+}
+
+absl::StatusOr<std::string> ClientProgram::Append(Slice key, Slice text) {
+  return AskForValue({{"op", "append"}, {"key", key}, {"value", text}});
+}
+
+absl::Status ClientProgram::Commit() {
+  const absl::Status committed = Ask({{"op", "commit"}}).status();
+  in_transaction_ = false;
+  return committed;
+}
+
+absl::Status ClientProgram::AddToSet(Slice key, std::int64_t element) {
+  return Ask({{"op", "set-add"}, {"key", key}, {"value", element}}).status();
+}
+
+absl::StatusOr<std::vector<std::int64_t>> ClientProgram::ReadSet(Slice key) {
+  const Fields request = {{"op", "set-read"}, {"key", key}};
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const auto elements = IntegersIn(reports::Member(answer, "value"));
+  if (!elements) return WrongValue(request, "a list of integers");
+  return *elements;
+}
+
+absl::Status ClientProgram::Increment(Slice key, std::int64_t delta) {
+  return Ask({{"op", "counter-add"}, {"key", key}, {"value", delta}}).status();
+}
+
+absl::StatusOr<std::int64_t> ClientProgram::ReadCounter(Slice key) {
+  return AskForInteger({{"op", "counter-read"}, {"key", key}});
+}
+
+absl::StatusOr<std::int64_t> ClientProgram::AppendToLog(Slice key,
+                                                        std::int64_t value) {
+  return AskForInteger({{"op", "log-append"}, {"key", key}, {"value", value}});
+}
+
+absl::StatusOr<std::vector<LogRecord>> ClientProgram::ReadLog(
+    Slice key, std::int64_t from) {
+  constexpr Slice kForm = "a list of [offset, value], both integers";
+  const Fields request = {{"op", "log-read"}, {"key", key}, {"from", from}};
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const reports::Json& list = reports::Member(answer, "value");
+  if (list.type != reports::Json::Type::kArray)
+    return WrongValue(request, kForm);
+  std::vector<LogRecord> records;
+  for (const reports::Json& item : list.items) {
+    const auto pair = IntegersIn(item);
+    if (!pair || pair->size() != 2) return WrongValue(request, kForm);
+    records.push_back({pair->front(), pair->back()});
+  }
+  return records;
+}
+
+}  // namespace wringer::sim

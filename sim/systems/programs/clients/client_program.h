@@ -1,0 +1,88 @@
+// A client that the user has written: a guest that reads one operation as a
+// line of JSON, and prints one line with the result.
+// sim/systems/programs/README.md has the format.
+//
+// If it exits, or does not answer within workload.timeout, the outcome is
+// unknown, and the program is started anew for the next operation.
+#ifndef WR_SIM_SYSTEMS_PROGRAMS_CLIENTS_CLIENT_PROGRAM_H_
+#define WR_SIM_SYSTEMS_PROGRAMS_CLIENTS_CLIENT_PROGRAM_H_
+
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "reports/history/json_reader.h"
+#include "sim/harness/black_box/later.h"
+#include "sim/harness/workloads/store.h"
+#include "sim/linux/guests.h"
+#include "sim/scenario/scenario.h"
+
+namespace wringer::sim {
+
+class ClientProgram final : public Store {
+ public:
+  // Powers on the node of `runtime`, which is a node of `guests`, and starts
+  // the shell `command` there. `mistake` gets an error if the program cannot
+  // start or breaks the format. All pointers must outlive this object. Power
+  // the node off before destroying it.
+  ClientProgram(const Scenario* scenario, std::string command,
+                NodeRuntime* runtime, guest::Guests* guests, Later* later,
+                absl::Status* mistake);
+
+  // Returns false for a line of the program's log.
+  bool TakeAnswer(const guest::OutputLine& line);
+  void OnExit(const guest::CommandExit& exit);
+
+  absl::Status Prepare() override;
+  absl::StatusOr<std::string> Get(Slice key, bool local) override;
+  absl::Status Put(Slice key, Slice value) override;
+  absl::StatusOr<bool> CompareAndSet(Slice key, Slice expected,
+                                     Slice value) override;
+  absl::Status Begin() override;
+  absl::StatusOr<std::string> Append(Slice key, Slice text) override;
+  absl::Status Commit() override;
+  absl::Status AddToSet(Slice key, std::int64_t element) override;
+  absl::StatusOr<std::vector<std::int64_t>> ReadSet(Slice key) override;
+  absl::Status Increment(Slice key, std::int64_t delta) override;
+  absl::StatusOr<std::int64_t> ReadCounter(Slice key) override;
+  absl::StatusOr<std::int64_t> AppendToLog(Slice key,
+                                           std::int64_t value) override;
+  absl::StatusOr<std::vector<LogRecord>> ReadLog(Slice key,
+                                                 std::int64_t from) override;
+  NodeId server() const override { return server_; }
+
+ private:
+  using Fields = std::initializer_list<
+      std::pair<Slice, std::variant<Slice, std::int64_t>>>;
+
+  // Returns the answer if its type is "ok".
+  absl::StatusOr<reports::Json> Ask(Fields request);
+  absl::StatusOr<std::string> AskForValue(Fields request);
+  absl::StatusOr<std::int64_t> AskForInteger(Fields request);
+  absl::Status WrongValue(Fields request, Slice form);
+  absl::StatusOr<std::string> Exchange(const std::string& request);
+  void Launch();
+  void Restart();
+  absl::Status Mistake(Slice what);
+  bool IsCurrent(const guest::Command& command) const;
+
+  const Scenario& scenario_;
+  const std::string command_;
+  NodeRuntime& runtime_;
+  guest::Guests& guests_;
+  Later& later_;
+  absl::Status& mistake_;
+  guest::CommandId running_{};
+  std::optional<env::FiberId> waiter_;
+  std::optional<std::string> answer_;
+  std::string broken_;  // why the program must be started anew
+  bool in_transaction_ = false;
+  NodeId server_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_PROGRAMS_CLIENTS_CLIENT_PROGRAM_H_

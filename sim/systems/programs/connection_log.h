@@ -1,0 +1,37 @@
+// Says in words when TCP connections between machines begin and end.
+#ifndef WR_SIM_SYSTEMS_PROGRAMS_CONNECTION_LOG_H_
+#define WR_SIM_SYSTEMS_PROGRAMS_CONNECTION_LOG_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "sim/world/core/message_watcher.h"
+
+namespace wringer::sim {
+
+class ConnectionLog final : public MessageWatcher {
+ public:
+  // `say` gets the node that acts, and what it does: "accepts a connection from
+  // c1 to n1:6379".
+  explicit ConnectionLog(std::function<void(NodeId, Slice)> say)
+      : say_(std::move(say)) {}
+
+  void OnSent(const MessageSent& sent) override;
+
+ private:
+  struct Connection {
+    std::string ends;  // "from c1 to n1:6379"
+    int requests = 0;  // how often its SYN was sent
+    bool accepted = false;
+  };
+
+  const std::function<void(NodeId, Slice)> say_;
+  std::map<std::uint64_t, Connection> open_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_PROGRAMS_CONNECTION_LOG_H_

@@ -1,0 +1,149 @@
+#include "sim/systems/programs/operator_commands.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
+#include "reports/history/describe.h"
+#include "sim/scenario/names.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr Nanos kLookForNodeEvery = 100 * kMillisecond;
+
+std::string SuccessOf(const CommandSpec& spec) {
+  return absl::StrCat("\"", spec.name, "\" succeeds");
+}
+
+}  // namespace
+
+OperatorCommands::OperatorCommands(const Scenario* scenario, BlackBox* run,
+                                   guest::Guests* guests, Later* later)
+    : scenario_(*scenario), run_(*run), guests_(*guests), later_(*later) {
+  for (const CommandSpec& spec : Programs(scenario_).commands) {
+    for (const NodeId node : spec.node == "all"
+                                 ? run_.Replicas()
+                                 : std::vector{ParseNodeName(spec.node)}) {
+      commands_.push_back(
+          {.spec = &spec, .target = node, .result = "its node was never up"});
+    }
+  }
+}
+
+void OperatorCommands::Begin(CommandTime::Phase phase) {
+  for (Command& command : commands_) {
+    const CommandTime& at = command.spec->at;
+    if (at.phase != phase || command.state != State::kNew) continue;
+    Schedule(&command, at.since_load);
+    if (phase != CommandTime::Phase::kLoad) return;
+  }
+}
+
+bool OperatorCommands::busy() const {
+  return absl::c_any_of(commands_, [](const Command& command) {
+    return command.state == State::kDue || command.state == State::kRunning;
+  });
+}
+
+void OperatorCommands::Schedule(Command* command, Nanos delay) {
+  command->state = State::kDue;
+  later_.Call(delay, [this, command] { Launch(command); });
+}
+
+void OperatorCommands::Launch(Command* command) {
+  if (command->state != State::kDue) return;
+  const CommandSpec& spec = *command->spec;
+  const NodeId node =
+      command->target == kNoNode ? run_.Leader() : command->target;
+  if (node == kNoNode || !guests_.Up(node)) {
+    return Schedule(command, kLookForNodeEvery);
+  }
+  command->node = node;
+  ++command->starts;
+  run_.Log(node, absl::StrCat("[wringer] \"", spec.name, "\" begins"));
+  if (spec.reset_connections) {
+    const std::size_t count = guests_.ResetConnections(node);
+    return Succeed(command, "reset " + Counted(count, "connection"));
+  }
+  const auto id = guests_.Run(node, Filled(scenario_, node, spec.run));
+  command->state = id.ok() ? State::kRunning : State::kFailed;
+  command->id = id.value_or(guest::CommandId{});
+  command->result = id.ok() ? "it has not ended" : id.status().ToString();
+}
+
+void OperatorCommands::Succeed(Command* command, Slice how) {
+  const CommandTime::Phase phase = command->spec->at.phase;
+  command->state = State::kDone;
+  command->result = absl::StrCat(
+      how, " on ", NodeName(command->node), " at ",
+      reports::MomentText(run_.world().scenario_now()),
+      command->starts > 1 ? absl::StrCat(", in attempt ", command->starts)
+                          : "");
+  if (phase != CommandTime::Phase::kLoad) Begin(phase);
+}
+
+void OperatorCommands::OnLine(const guest::OutputLine& line) {
+  for (Command& command : commands_) {
+    if (command.id != line.command.id) continue;
+    command.output.Add(line.at, line.text, /*keep=*/false);
+  }
+}
+
+void OperatorCommands::OnExit(const guest::CommandExit& exit) {
+  const auto found = absl::c_find_if(commands_, [&](const Command& command) {
+    return command.id == exit.command.id;
+  });
+  if (found == commands_.end()) return;
+  const CommandSpec& spec = *found->spec;
+  run_.Log(found->node, absl::StrCat("[wringer] \"", spec.name,
+                                     "\" ends with exit code ", exit.code));
+  if (exit.code == 0) return Succeed(&*found, "succeeded");
+  const std::string said = found->output.LastLine();
+  found->result = absl::StrCat("exit code ", exit.code,
+                               said.empty() ? "" : " after: ", said);
+  if (spec.retry) return Schedule(&*found, kSecond);
+  found->state = State::kFailed;
+  run_.assertions().Check(
+      {Rule::kAlways, false, SuccessOf(spec), found->result}, found->node);
+}
+
+void OperatorCommands::OnNodeStopped(NodeId node) {
+  for (Command& command : commands_) {
+    if (command.state != State::kRunning || command.node != node) continue;
+    command.result = "a fault has killed it";
+    Schedule(&command, kLookForNodeEvery);
+  }
+}
+
+std::string OperatorCommands::FirstProblem(CommandTime::Phase phase) const {
+  for (const Command& command : commands_) {
+    if (command.spec->at.phase != phase || command.state == State::kDone) {
+      continue;
+    }
+    return absl::StrCat("the command \"", command.spec->name,
+                        "\" has not succeeded: ", command.result,
+                        command.output.Tail());
+  }
+  return "";
+}
+
+std::vector<std::pair<std::string, std::string>> OperatorCommands::Conclude()
+    const {
+  std::vector<std::pair<std::string, std::string>> remarks;
+  for (const Command& command : commands_) {
+    const CommandSpec& spec = *command.spec;
+    const bool done = command.state == State::kDone;
+    if (command.state == State::kDue || command.state == State::kRunning) {
+      run_.assertions().Check(
+          {Rule::kInTheEnd, false, SuccessOf(spec), command.result}, kNoNode);
+    } else if (done && spec.at.phase == CommandTime::Phase::kEnd) {
+      run_.assertions().Check({Rule::kAlways, true, SuccessOf(spec)},
+                              command.node);
+    } else if (done && spec.at.phase == CommandTime::Phase::kLoad) {
+      remarks.emplace_back(spec.name, command.result);
+    }
+  }
+  return remarks;
+}
+
+}  // namespace wringer::sim

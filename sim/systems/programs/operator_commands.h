@@ -1,0 +1,68 @@
+// Runs the [[commands]] of a scenario.
+//
+// A command waits until its node is up. If a fault kills it, it runs again.
+#ifndef WR_SIM_SYSTEMS_PROGRAMS_OPERATOR_COMMANDS_H_
+#define WR_SIM_SYSTEMS_PROGRAMS_OPERATOR_COMMANDS_H_
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/harness/black_box/black_box.h"
+#include "sim/harness/black_box/later.h"
+#include "sim/linux/deployment/node_output.h"
+#include "sim/linux/guests.h"
+#include "sim/systems/programs/spec/programs_spec.h"
+
+namespace wringer::sim {
+
+class OperatorCommands {
+ public:
+  // All arguments must outlive this object.
+  OperatorCommands(const Scenario* scenario, BlackBox* run,
+                   guest::Guests* guests, Later* later);
+
+  // The commands of the load begin at their times, counted from now. Those of
+  // another phase begin at once, each after the one before has succeeded.
+  void Begin(CommandTime::Phase phase);
+  // True while a command that was begun has neither succeeded nor failed.
+  bool busy() const;
+  // Why the first command of that phase has not succeeded, with its last lines;
+  // "" if all have.
+  std::string FirstProblem(CommandTime::Phase phase) const;
+
+  void OnLine(const guest::OutputLine& line);
+  void OnExit(const guest::CommandExit& exit);
+  void OnNodeStopped(NodeId node);
+
+  // Records the commands as invariants of the run, except those that have
+  // succeeded before the end. For these it returns a name and a text each.
+  std::vector<std::pair<std::string, std::string>> Conclude() const;
+
+ private:
+  enum class State : std::uint8_t { kNew, kDue, kRunning, kDone, kFailed };
+  struct Command {
+    const CommandSpec* spec = nullptr;
+    NodeId target{};  // kNoNode: the leader
+    State state = State::kNew;
+    NodeId node{};
+    guest::CommandId id{};
+    int starts = 0;
+    NodeOutput output{};
+    std::string result{};  // of its last start: "exit code 1"
+  };
+
+  void Schedule(Command* command, Nanos delay);
+  void Launch(Command* command);
+  void Succeed(Command* command, Slice how);
+
+  const Scenario& scenario_;
+  BlackBox& run_;
+  guest::Guests& guests_;
+  Later& later_;
+  std::vector<Command> commands_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_PROGRAMS_OPERATOR_COMMANDS_H_

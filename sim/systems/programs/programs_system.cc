@@ -1,0 +1,87 @@
+// Unmodified programs as a system under test. A program that links this library
+// knows `system = "programs"`.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "sim/linux/deployment/guest_system.h"
+#include "sim/scenario/names.h"
+#include "sim/systems/programs/programs_deployment.h"
+#include "sim/systems/programs/spec/programs_checks.h"
+#include "sim/systems/programs/spec/programs_schema.h"
+#include "sim/systems/programs/spec/programs_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+// Real programs need more real time than our own database.
+constexpr Nanos kWallLimit = 1200 * kSecond;
+
+class ProgramsSystem final : public GuestSystem {
+ public:
+  Slice name() const override { return "programs"; }
+  const settings::Table& table() const override { return ProgramsTable(); }
+
+  void SetDefaults(const settings::DocValue& document,
+                   Scenario* scenario) const override {
+    BlackBoxSystem::SetDefaults(document, scenario);
+    scenario->cluster.nodes = 1;
+    for (const GuestSpec& guest : Programs(*scenario).guests) {
+      for (const std::string& name : guest.nodes) {
+        const NodeId node = ParseNodeName(name);
+        if (!IsReplica(node)) continue;
+        scenario->cluster.nodes =
+            std::max(scenario->cluster.nodes, node.value());
+      }
+    }
+    if (!Programs(*scenario).client &&
+        !IsWritten(document, "workload.clients")) {
+      scenario->workload.clients = 0;
+    }
+    if (!IsWritten(document, "run.limits.wall")) {
+      scenario->run.limits.wall = kWallLimit;
+    }
+  }
+
+  std::vector<CrossCheck> Checks() const override {
+    std::vector<CrossCheck> checks = BlackBoxSystem::Checks();
+    for (const CrossCheck& check : ProgramsChecks()) checks.push_back(check);
+    return checks;
+  }
+
+  absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
+      Testbed* testbed) const override {
+    return DeployPrograms(testbed);
+  }
+
+  SystemWords WordsFor(const Scenario& scenario) const override {
+    const ProgramsSpec& spec = Programs(scenario);
+    std::string summary = "unmodified programs";
+    if (!spec.variant.empty())
+      absl::StrAppend(&summary, ", variant ", spec.variant);
+    if (spec.client && spec.client->protocol != "command") {
+      absl::StrAppend(&summary, ", ", spec.client->protocol, " protocol");
+    }
+    return {scenario.cluster.nodes == 1 ? "The server" : "The cluster",
+            summary};
+  }
+
+  NemesisFacts NemesisFactsOf(const Scenario& scenario) const override {
+    NemesisFacts facts = GuestSystem::NemesisFactsOf(scenario);
+    facts.has_leader = facts.leader_changes = KnowsLeader(scenario);
+    return facts;
+  }
+
+  // Commands and configuration files name the nodes.
+  bool RemoveNode(NodeId, Scenario*) const override { return false; }
+};
+
+const ProgramsSystem kPrograms;
+
+}  // namespace
+
+// The linker keeps this object because CMakeLists.txt asks for its name.
+extern "C" const SystemRegistration wringer_programs_system;
+const SystemRegistration wringer_programs_system(&kPrograms,
+                                                 SystemRegistration::kByName);
+
+}  // namespace wringer::sim

@@ -1,0 +1,200 @@
+#include "sim/systems/programs/spec/programs_checks.h"
+
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "sim/scenario/names.h"
+#include "sim/scenario/schema/codecs_special.h"
+#include "sim/systems/programs/spec/programs_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+using settings::DiagnosticsByPath;
+
+bool IsServer(const Scenario& scenario, Slice name) {
+  const NodeId node = ParseNodeName(name);
+  return IsReplica(node) && node.value() <= scenario.cluster.nodes;
+}
+
+void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  if (absl::c_all_of(guests, [](const auto& one) { return one.run.empty(); })) {
+    return diagnostics->Error(
+        "guests", "no program is named",
+        "add [[guests]] with nodes = [\"n1\"] and run = \"COMMAND\"");
+  }
+  std::set<NodeId> named;
+  for (std::size_t i = 0; i < guests.size(); ++i) {
+    for (const std::string& name : guests[i].nodes) {
+      const NodeId node = ParseNodeName(name);
+      if (IsReplica(node) && named.insert(node).second) continue;
+      diagnostics->Error(
+          absl::StrCat("guests.", i, ".nodes"),
+          absl::StrCat("\"", name, "\" is ",
+                       IsReplica(node) ? "named twice" : "no node"),
+          "name n1, n2 and so on once each; `a & exec b` starts two programs");
+    }
+  }
+  if (named.size() == scenario.cluster.nodes) return;
+  diagnostics->Error("guests", "the numbers of the nodes have a gap",
+                     "name n1, n2 and so on once each");
+}
+
+void CheckFiles(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  StringSet names = {".", ".."};
+  const std::vector<FileSpec>& files = Programs(scenario).files;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    const std::string& name = files[i].name;
+    if (IsIdentifier(name) && names.insert(name).second) continue;
+    diagnostics->Error(absl::StrCat("files.", i, ".name"),
+                       absl::StrCat("\"", name, "\" cannot name this file"),
+                       "use each name once, with letters, digits, '-', '_' and "
+                       "'.'");
+  }
+}
+
+void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  const std::vector<CommandSpec>& commands = Programs(scenario).commands;
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    const CommandSpec& command = commands[i];
+    const std::string path = absl::StrCat("commands.", i);
+    if (command.node == "leader"
+            ? !KnowsLeader(scenario)
+            : command.node != "all" && !IsServer(scenario, command.node)) {
+      diagnostics->Error(
+          path + ".node",
+          absl::StrCat("no node is known as \"", command.node, "\""),
+          "name a node of [[guests]], or \"all\"; \"leader\" needs "
+          "guests.leader_says");
+    }
+    if (command.run.empty() != command.reset_connections) {
+      diagnostics->Error(path, "a command must do exactly one thing",
+                         "give it either `run` or `reset_connections = true`");
+    }
+    if (command.at.since_load >= scenario.run.length) {
+      diagnostics->Error(path + ".at", "the load has ended by then",
+                         "raise run.length, or write at = \"end\"");
+    }
+  }
+}
+
+void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  if (!Programs(scenario).client) return;
+  const GuestClientSpec& client = *Programs(scenario).client;
+  const GuestClientSpec unset;
+  const bool redis = client.protocol == "redis";
+  const bool sql = client.protocol == "postgres";
+  const bool command = client.protocol == "command";
+  if (!redis && !sql && !command && client.protocol != "etcd") {
+    return diagnostics->Error(
+        "client.protocol", "the clients need a protocol that Wringer speaks",
+        "use \"redis\", \"etcd\" or \"postgres\"; or \"command\", with a "
+        "client of your own in `run`");
+  }
+  if (command ? client.run.empty() : client.port == 0) {
+    diagnostics->Error(
+        "client", absl::StrCat("`", command ? "run" : "port", "` is missing"),
+        command ? "add run = \"python3 /files/client.py {servers}\""
+                : "add the port on which the servers listen");
+  }
+  const std::pair<Slice, bool> misplaced[] = {
+      {"port", command && client.port != 0},
+      {"password", !redis && !sql && !client.password.empty()},
+      {"sentinel", !redis && !client.sentinel.empty()},
+      {"wait_for_replicas", !redis && client.wait_for_replicas > 0},
+      {"user", !sql && client.user != unset.user},
+      {"database", !sql && client.database != unset.database},
+      {"run", !command && !client.run.empty()},
+      {"folders", !command && !client.folders.empty()}};
+  for (const auto& [key, is_misplaced] : misplaced) {
+    if (!is_misplaced) continue;
+    diagnostics->Error(absl::StrCat("client.", key),
+                       absl::StrCat("the protocol \"", client.protocol,
+                                    "\" has no `", key, "`"),
+                       "remove it");
+  }
+  for (const std::string& name : client.nodes) {
+    if (IsServer(scenario, name)) continue;
+    diagnostics->Error("client.nodes",
+                       absl::StrCat("no node is known as \"", name, "\""),
+                       "name nodes of [[guests]]");
+  }
+}
+
+void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  const WorkloadSpec& workload = scenario.workload;
+  const auto& client = Programs(scenario).client;
+  if (client.has_value() != (workload.clients > 0)) {
+    diagnostics->Error("workload.clients",
+                       client ? "[client] needs at least one client"
+                              : "these clients have no protocol",
+                       "write both [client] and workload.clients, or neither");
+  }
+  if (!client) return;
+  const bool command = client->protocol == "command";
+  if (workload.mix.has_transactions() && !command &&
+      client->protocol != "postgres") {
+    diagnostics->Error("workload.mix", "this client has no transactions",
+                       "use get, put and cas");
+  }
+  const MixSpec& mix = workload.mix;
+  if (mix.set + mix.counter + mix.log > 0 && !command &&
+      client->protocol != "redis") {
+    diagnostics->Error("workload.mix",
+                       absl::StrCat("the protocol \"", client->protocol,
+                                    "\" has no set, counter or log"),
+                       "remove them, or write a client of your own with "
+                       "protocol = \"command\"");
+  }
+  const ReadLevelSpec::Kind read = workload.levels.read.kind;
+  const bool has_local = command || client->protocol == "etcd";
+  if (read != ReadLevelSpec::Kind::kStrong &&
+      (read != ReadLevelSpec::Kind::kLocal || !has_local)) {
+    diagnostics->Error(
+        "workload.levels.read", "this client cannot read at that level",
+        "use \"strong\"; etcd and a command also have \"local\"");
+  }
+}
+
+void CheckFaultsOfGuests(const Scenario& scenario,
+                         DiagnosticsByPath* diagnostics) {
+  const Target leader = Target::Of(Role::kLeader);
+  const std::vector<FaultSpec>& timeline = scenario.faults.timeline;
+  for (std::size_t i = 0; i < timeline.size(); ++i) {
+    const FaultSpec& fault = timeline[i];
+    const std::string path = absl::StrCat("faults.timeline.", i);
+    if (!KnowsLeader(scenario) &&
+        (absl::c_linear_search(fault.nodes, leader) ||
+         absl::c_linear_search(fault.partition.isolate, leader))) {
+      diagnostics->Error(path, "Wringer cannot tell which node is the leader",
+                         "add leader_says = \"TEXT OF ITS LOG\" to [[guests]], "
+                         "or name a node");
+    }
+    if (fault.trigger.kind == FaultTrigger::Kind::kEvent &&
+        fault.trigger.event == FaultEvent::kDiskWrite) {
+      diagnostics->Error(
+          path + ".when", "a fault cannot wait for a single write of a program",
+          "use \"disk-sync\", or \"disk-change\" for renames too");
+    }
+    if (fault.files != FileClass::kAny) {
+      diagnostics->Error(path + ".files",
+                         "Wringer does not know what a program's files are for",
+                         "remove `files`, so that the fault can hit any");
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<CrossCheck> ProgramsChecks() {
+  return {{CheckGuests, {"guests"}},
+          {CheckFiles, {"files"}},
+          {CheckCommands, {"commands", "guests", "run"}},
+          {CheckClient, {"client", "guests"}},
+          {CheckLoad, {"client", "workload"}},
+          {CheckFaultsOfGuests, {"guests", "faults"}}};
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,192 @@
+#include "sim/systems/programs/spec/programs_schema.h"
+
+#include <algorithm>
+
+#include "sim/scenario/names.h"
+#include "sim/scenario/schema/codecs_special.h"
+#include "sim/scenario/schema/schema.h"
+#include "sim/systems/programs/spec/programs_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+struct CommandTimeCodec {
+  using Type = CommandTime;
+  using Phase = CommandTime::Phase;
+  static constexpr Slice kType = "duration, \"start\" or \"end\"";
+  static constexpr bool kTextual = true;
+  static void Read(const DocValue& value, const Field& field, Type* out,
+                   DiagnosticLog* log) {
+    if (value.text == "start" || value.text == "end") {
+      out->phase = value.text == "end" ? Phase::kEnd : Phase::kStart;
+    } else {
+      DurationCodec::Read(value, field, &out->since_load, log);
+    }
+  }
+  static std::optional<std::string> Write(const Type& value) {
+    if (value.phase == Phase::kStart) return "\"start\"";
+    if (value.phase == Phase::kEnd) return "\"end\"";
+    return DurationCodec::Write(value.since_load);
+  }
+  static std::string Json(const Field& field) { return TextCodec::Json(field); }
+};
+
+const Table& FileTable() {
+  using S = FileSpec;
+  static const Table kTable = Section<S>(
+      "A file that all nodes and clients find in /files, read-only.",
+      {Value<TextCodec, &S::name>("name", "its name", "\"server.conf\"")
+           .Required(),
+       Value<BlockTextCodec, &S::text>("text", "its contents").Required()});
+  return kTable;
+}
+
+const Table& ReadyTable() {
+  using S = ReadySpec;
+  static const Table kTable = InlineTable<S>(
+      "When a node has started. Later rows of `guests`, and then the load, "
+      "wait for it.",
+      {Value<Count32, &S::port>(
+           "port", "it listens on this TCP port; 0: not needed", "2379")
+           .Between(0, 65535),
+       Value<TextCodec, &S::says>("says", "it has printed this text",
+                                  "\"ready to accept\"")});
+  return kTable;
+}
+
+const Table& GuestTable() {
+  using S = GuestSpec;
+  static const Table kTable = Section<S>(
+      "Nodes that run the same command.",
+      {Value<TextListCodec, &S::nodes>("nodes", "which", "[\"n1\", \"n2\"]")
+           .Required(),
+       Value<BlockTextCodec, &S::setup>(
+           "setup", "shell command that prepares an empty disk"),
+       Value<BlockTextCodec, &S::run>(
+           "run", "shell command at every start; it must not exit"),
+       Value<StringListCodec, &S::environment>("environment", "NAME=value",
+                                               "[\"LANG=C\"]"),
+       Value<StringListCodec, &S::folders>(
+           "folders", "further folders of this machine to show, read-only",
+           "[\"{here}/build\"]"),
+       Value<TextCodec, &S::leader_says>(
+           "leader_says", "a node that prints this text has become the leader",
+           "\"became leader\""),
+       SubTable<&S::ready>("ready", ReadyTable)});
+  return kTable;
+}
+
+const Table& CommandTable() {
+  using S = CommandSpec;
+  static const Table kTable = Section<S>(
+      "What an operator does on a node. It must succeed.",
+      {Value<TextCodec, &S::name>("name", "for reports", "\"add n4\"")
+           .Required(),
+       Value<CommandTimeCodec, &S::at>(
+           "at", "before the load, at a time of it, or after the final reads",
+           "\"5s\"")
+           .Required(),
+       Value<TextCodec, &S::node>(
+           "node", "where: a node, \"leader\" or \"all\"", "\"n1\"")
+           .Required(),
+       Value<BlockTextCodec, &S::run>("run", "shell command"),
+       Value<FlagCodec, &S::retry>(
+           "retry", "repeat it every second until its exit code is 0"),
+       Value<FlagCodec, &S::reset_connections>(
+           "reset_connections",
+           "in place of `run`: reset all TCP connections of the node")});
+  return kTable;
+}
+
+const Table& ClientTable() {
+  using S = GuestClientSpec;
+  static const Table kTable = Section<S>(
+      "How the clients reach the programs. Without this table there are none.",
+      {Value<TextCodec, &S::protocol>("protocol",
+                                      "redis, etcd, postgres or command")
+           .Required(),
+       Value<TextListCodec, &S::nodes>(
+           "nodes", "the nodes that clients connect to; empty: all",
+           "[\"n4\", \"n5\"]"),
+       Value<Count32, &S::port>("port", "redis, etcd, postgres: on those nodes",
+                                "6379")
+           .Between(0, 65535),
+       Value<TextCodec, &S::password>("password", "redis, postgres"),
+       Value<TextCodec, &S::sentinel>(
+           "sentinel", "redis: ask Sentinels for the primary of this name"),
+       Value<Count32, &S::wait_for_replicas>(
+           "wait_for_replicas", "redis: a write counts after WAIT for so many"),
+       Value<TextCodec, &S::user>("user", "postgres"),
+       Value<TextCodec, &S::database>("database", "postgres"),
+       Value<BlockTextCodec, &S::run>(
+           "run", "command: shell command that reads and answers operations",
+           "\"python3 /files/client.py {servers}\""),
+       Value<StringListCodec, &S::folders>(
+           "folders", "command: further folders of this machine to show")});
+  return kTable;
+}
+
+const Table& GuestLimitsTable() {
+  static const Table kTable = [] {
+    Table table = RunTable().Find("limits")->table();
+    table.about =
+        "A run that exceeds a limit is inconclusive. For programs, `wall` is "
+        "20min unless it is written.";
+    return table;
+  }();
+  return kTable;
+}
+
+const Table& GuestRunTable() {
+  static const Table kTable = [] {
+    Table table = BlackBoxTable().Find("run")->table();
+    for (Field& field : table.fields) {
+      if (field.key == "limits") field.table = GuestLimitsTable;
+      if (field.key == "settle")
+        field.about =
+            "how long the programs may need to recover after the faults";
+    }
+    return table;
+  }();
+  return kTable;
+}
+
+}  // namespace
+
+const Table& ProgramsTable() {
+  using S = ProgramsSpec;
+  constexpr auto kOwn = &Scenario::own;
+  static const Table kTable = [] {
+    Table table = BlackBoxTable();
+    std::vector<Field>& fields = table.fields;
+    const auto place = [&fields](Slice key) {
+      return std::ranges::find(fields, key, &Field::key);
+    };
+    fields.erase(place("cluster"));
+    place("run")->table = GuestRunTable;
+    place("workload")->table = StoreWorkloadTable;
+    fields.insert(place("run"),
+                  Value<TextCodec, kOwn, kAs<S>, &S::variant>(
+                      "variant", "replaces {variant} in commands and folders",
+                      "\"everysec\""));
+    fields.insert(place("run"),
+                  Value<FlagCodec, kOwn, kAs<S>, &S::sync_before_load>(
+                      "sync_before_load",
+                      "sync all disks before the load starts; false exposes "
+                      "the files of the first start to power losses"));
+    fields.insert(
+        place("workload"),
+        {Rows<kOwn, kAs<S>, &S::guests>("guests", GuestTable, "the programs"),
+         Rows<kOwn, kAs<S>, &S::files>("files", FileTable, "their files"),
+         Rows<kOwn, kAs<S>, &S::commands>("commands", CommandTable,
+                                          "what an operator does"),
+         SubTable<kOwn, kAs<S>, &S::client>("client", ClientTable)});
+    fields.insert(place("capsule"),
+                  {*CommonTable().Find("matrix"),
+                   SubTable<&Scenario::host>("host", HostTable)});
+    return table;
+  }();
+  return kTable;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,102 @@
+// The tables of a scenario whose nodes are unmodified programs.
+// programs_schema.cc says what each key means.
+#ifndef WR_SIM_SYSTEMS_PROGRAMS_SPEC_PROGRAMS_SPEC_H_
+#define WR_SIM_SYSTEMS_PROGRAMS_SPEC_PROGRAMS_SPEC_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/scenario/scenario.h"
+
+namespace wringer::sim {
+
+struct FileSpec {
+  std::string name;
+  std::string text;
+  bool operator==(const FileSpec&) const = default;
+};
+
+struct ReadySpec {
+  std::uint32_t port = 0;
+  std::string says;
+  bool operator==(const ReadySpec&) const = default;
+};
+
+struct GuestSpec {
+  std::vector<std::string> nodes;
+  std::string setup;
+  std::string run;
+  std::vector<std::string> environment;
+  std::vector<std::string> folders;
+  std::string leader_says;
+  ReadySpec ready;
+  bool operator==(const GuestSpec&) const = default;
+};
+
+struct CommandTime {
+  enum class Phase : std::uint8_t { kStart, kLoad, kEnd };
+  Phase phase = Phase::kLoad;
+  Nanos since_load = 0;  // for kLoad
+  bool operator==(const CommandTime&) const = default;
+};
+
+struct CommandSpec {
+  std::string name;
+  CommandTime at;
+  std::string node;
+  std::string run;
+  bool retry = false;
+  bool reset_connections = false;
+  bool operator==(const CommandSpec&) const = default;
+};
+
+struct GuestClientSpec {
+  std::string protocol;
+  std::vector<std::string> nodes;
+  std::uint32_t port = 0;
+  std::string password;
+  std::string sentinel;
+  std::uint32_t wait_for_replicas = 0;
+  std::string user = "guest";
+  std::string database = "postgres";
+  std::string run;
+  std::vector<std::string> folders;
+  bool operator==(const GuestClientSpec&) const = default;
+};
+
+struct ProgramsSpec {
+  std::string variant;
+  bool sync_before_load = true;
+  std::vector<FileSpec> files;
+  std::vector<GuestSpec> guests;
+  std::vector<CommandSpec> commands;
+  std::optional<GuestClientSpec> client;
+  bool operator==(const ProgramsSpec&) const = default;
+};
+
+inline const ProgramsSpec& Programs(const Scenario& scenario) {
+  return scenario.own.As<ProgramsSpec>();
+}
+
+// True if some group has `leader_says`.
+bool KnowsLeader(const Scenario& scenario);
+
+// The functions below REQUIRE a scenario that has passed its checks.
+
+// REQUIRES: `node` is a server.
+const GuestSpec& GuestOf(const Scenario& scenario, NodeId node);
+
+// The nodes that clients connect to. The list of client i begins with the i-th.
+std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party);
+
+// Replaces {node}, {number}, {ip}, {servers}, {variant} and {here}, except
+// after a dollar sign, where the shell means a variable. Empty `servers`: those
+// of ServersFor.
+std::string Filled(const Scenario& scenario, NodeId party, Slice text,
+                   const std::vector<NodeId>& servers = {});
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_PROGRAMS_SPEC_PROGRAMS_SPEC_H_

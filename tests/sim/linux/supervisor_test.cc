@@ -1,0 +1,714 @@
+// The supervisor with small programs and shell commands: what guests see, what
+// faults do to them, and that runs repeat.
+#include <gtest/gtest.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "sim/linux/calls/calls.h"
+#include "sim/linux/host/memory_map.h"
+#include "sim/linux/tracer/host_io.h"
+#include "tests/sim/linux/guest_cluster.h"
+#include "tests/source_path.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+// On a machine that allows no guests, such as a default Docker container, ctest
+// shows these tests as skipped. In .ci/run they fail.
+class NeedsGuests : public testing::Environment {
+  void SetUp() override {
+    const absl::Status status = CheckMachine();
+    if (status.ok()) return;
+    std::puts(absl::StrCat("SKIPPED: ", status.message()).c_str());
+    const char* required = std::getenv("WRINGER_REQUIRE_ALL_TOOLS");
+    std::exit(required != nullptr && *required != '\0' ? 1 : 77);
+  }
+};
+const auto* const kNeedsGuests =
+    testing::AddGlobalTestEnvironment(new NeedsGuests);
+
+const std::string kPrograms = kBuiltPrograms;
+
+GuestOptions WithPrograms(GuestOptions options = {}) {
+  options.host_folders = {std::filesystem::path(kPrograms).parent_path()};
+  return options;
+}
+
+std::string Program(const std::string& name) {
+  return absl::StrCat("exec '", kPrograms, "' ", name);
+}
+
+std::string OnRealKernel(const std::string& command) {
+  const std::string script = absl::StrCat("d=$(mktemp -d); cd \"$d\"; (",
+                                          command, ") 2>&1; rm -rf \"$d\"");
+  FILE* pipe = ::popen(script.c_str(), "r");
+  std::string output;
+  for (int c; (c = std::fgetc(pipe)) != EOF;) output += char(c);
+  ::pclose(pipe);
+  return output;
+}
+
+// ----------------------------------------------------- like the real kernel
+
+class LikeTheRealKernel : public testing::TestWithParam<const char*> {};
+
+TEST_P(LikeTheRealKernel, AndAnAuditChangesNothing) {
+  const std::string command = Program(GetParam());
+  const std::string expected = OnRealKernel(command);
+  ASSERT_TRUE(absl::EndsWith(expected, "done\n")) << expected;
+  std::vector<std::uint64_t> digests;
+  for (const bool audit : {false, true}) {
+    GuestCluster cluster(1, {{}}, WithPrograms({.audit = audit}));
+    EXPECT_EQ(cluster.Shell(kN1, command), expected);
+    EXPECT_TRUE(cluster.guests().unsupported().empty());
+    digests.push_back(cluster.guests().audit().digest());
+  }
+  EXPECT_EQ(digests[0], digests[1]);
+  for (std::uint64_t seed = 2; seed <= 4; ++seed) {
+    GuestCluster cluster(seed, {{}}, WithPrograms());
+    EXPECT_EQ(cluster.Shell(kN1, command), expected) << "seed " << seed;
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Guests, LikeTheRealKernel,
+                         testing::Values("sockets", "signals", "timers",
+                                         "files", "processes", "rdtsc",
+                                         "options", "interfaces", "proc",
+                                         "privileges", "spin_with_signals",
+                                         "cpu", "aio"),
+                         [](const auto& test) { return test.param; });
+
+// The scripts in probes/ print the same on the real kernel and as a guest.
+class PythonProbe : public testing::TestWithParam<const char*> {};
+
+TEST_P(PythonProbe, PrintsTheSameAsOnTheRealKernel) {
+  const std::string folder = SourcePath("tests/sim/linux/probes");
+  const std::string command = absl::StrCat("/usr/bin/python3 -BS '", folder,
+                                           "/", GetParam(), "_probe.py'");
+  const std::string expected = OnRealKernel(command);
+  ASSERT_TRUE(absl::EndsWith(expected, "done\n")) << expected;
+  GuestCluster cluster(1, {{}}, {.host_folders = {folder}});
+  EXPECT_EQ(cluster.Shell(kN1, command), expected);
+  EXPECT_TRUE(cluster.guests().unsupported().empty());
+}
+
+INSTANTIATE_TEST_SUITE_P(Guests, PythonProbe,
+                         testing::Values("aio", "netlink", "process", "tcp",
+                                         "udp"),
+                         [](const auto& test) { return test.param; });
+
+// -------------------------------------------------------------- determinism
+
+struct AuditedRun {
+  std::string output;
+  Audit audit;
+};
+
+AuditedRun RunAudited(std::uint64_t seed, const std::string& command,
+                      GuestOptions options = WithPrograms()) {
+  options.audit = true;
+  GuestCluster cluster(seed, {{}}, options);
+  return {cluster.Shell(kN1, command), cluster.guests().audit()};
+}
+
+TEST(GuestDeterminism, OnlyTheSeedDecidesRandomNumbersAndSchedules) {
+  const AuditedRun first = RunAudited(1, Program("entropy"));
+  const AuditedRun again = RunAudited(1, Program("entropy"));
+  EXPECT_EQ(first.output, again.output);
+  EXPECT_EQ(first.audit.full_digest(), again.audit.full_digest());
+  EXPECT_FALSE(FirstDifference(first.audit.calls(), again.audit.calls()));
+  EXPECT_TRUE(absl::StrContains(first.output, "ab")) << first.output;
+  EXPECT_TRUE(absl::StrContains(first.output, "ba")) << first.output;
+
+  const AuditedRun other = RunAudited(2, Program("entropy"));
+  EXPECT_NE(first.output, other.output);
+  EXPECT_NE(first.audit.digest(), other.audit.digest());
+}
+
+TEST(GuestDeterminism, AChangedHostFileIsNamedAndSoIsTheFirstDifferentCall) {
+  std::string folder = testing::TempDir() + "guest-XXXXXX";
+  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+  const std::string path = std::filesystem::canonical(folder) / "setting";
+  const auto run = [&](Slice text) {
+    EXPECT_TRUE(WriteText(path, text).ok());
+    return RunAudited(1, "read line < " + path,
+                      {.host_folders = {std::filesystem::canonical(folder)}});
+  };
+  const AuditedRun first = run("old\n");
+  const std::vector<HostFile> files = first.audit.HostFiles();
+  EXPECT_TRUE(ChangedHostFiles(files).empty());
+  EXPECT_TRUE(std::any_of(files.begin(), files.end(), [](const HostFile& file) {
+    return file.path == std::filesystem::canonical("/bin/sh");
+  }));
+  const AuditedRun second = run("new\n");
+  EXPECT_EQ(ChangedHostFiles(files), std::vector{path});
+  std::filesystem::remove_all(folder);
+
+  EXPECT_NE(first.audit.full_digest(), second.audit.full_digest());
+  const auto difference =
+      FirstDifference(first.audit.calls(), second.audit.calls());
+  ASSERT_TRUE(difference);
+  EXPECT_STREQ(difference->first->name, "read");
+  EXPECT_TRUE(
+      absl::StrContains(CallText(*difference->first), "n1 sh[2]  read("))
+      << CallText(*difference->first);
+  EXPECT_TRUE(absl::StrContains(CallText(*difference->second), "\"n"));
+}
+
+TEST(GuestDeterminism, ASpinLoopSleeps) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  EXPECT_EQ(cluster.Shell(kN1, Program("spin")), "went on after: 0\ndone\n");
+  EXPECT_GT(cluster.guests().stats().spin_loops, 0u);
+}
+
+TEST(GuestDeterminism, PreemptsALoopAtTheSamePointInEveryRun) {
+  for (const char* name : {"spin-with-counter", "spin-with-statistic"}) {
+    const AuditedRun first = RunAudited(1, Program(name));
+    EXPECT_TRUE(absl::EndsWith(first.output, "done\n")) << first.output;
+    for (int i = 0; i < 2; ++i) {
+      const AuditedRun again = RunAudited(1, Program(name));
+      EXPECT_EQ(again.output, first.output);
+      EXPECT_EQ(again.audit.full_digest(), first.audit.full_digest());
+    }
+  }
+}
+
+TEST(GuestDeterminism, PreemptsAnInterpreterThatWaitsForAnotherThread) {
+  const std::string command = R"(python3 -S -c '
+import threading, time
+done = threading.Event()
+threading.Timer(0.001, done.set).start()
+while not done.is_set():
+    max(1, 2, 3)
+print(time.monotonic_ns())')";
+  const AuditedRun first = RunAudited(1, command);
+  EXPECT_FALSE(absl::StrContains(first.output, "exit")) << first.output;
+  EXPECT_EQ(RunAudited(1, command).audit.full_digest(),
+            first.audit.full_digest());
+}
+
+TEST(GuestDeterminism, NeverPreemptsALoopThatMakesProgress) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  EXPECT_EQ(cluster.Shell(kN1, Program("compute")),
+            "sum: 18\nleft: 0\ncount: 200000000\ndone\n");
+  EXPECT_EQ(cluster.guests().stats().spin_loops, 0u);
+}
+
+TEST(GuestDeterminism, NamesTheThreadAndFunctionOfAnEndlessLoop) {
+  GuestCluster cluster(1, {{}},
+                       WithPrograms({.compute_limit = 100 * kMillisecond}));
+  EXPECT_EQ(cluster.Shell(kN1, Program("count")), "exit 137\n");
+  const std::vector<Unsupported> reported = cluster.guests().unsupported();
+  ASSERT_EQ(reported.size(), 1u);
+  for (const char* part :
+       {"n1, thread 2 \"guest_programs\"", "CountForever("}) {
+    EXPECT_TRUE(absl::StrContains(reported[0].what, part)) << reported[0].what;
+  }
+}
+
+TEST(GuestDeterminism, NamesTheProcessThatComputesMost) {
+  GuestCluster cluster(1, {{}, {.command = "exec sleep 1000"}});
+  cluster.RunFor(kSecond);
+  EXPECT_TRUE(absl::StartsWith(cluster.guests().DescribeBusiestProcess(),
+                               "n2 sleep (process 2) has computed for "));
+}
+
+TEST(GuestDeterminism, WhatCannotBeSimulatedIsNamed) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  EXPECT_EQ(cluster.Shell(kN1, Program("semaphore")), "semget: ENOSYS\ndone\n");
+  cluster.Shell(kN1, "mkdir d; ln -s /data/d link; mkdir link/e");
+  const std::vector<Unsupported> expected = {
+      {"guest_programs", "semget", 1},
+      {"mkdir", "a change of a name through an absolute symbolic link", 1}};
+  EXPECT_EQ(cluster.guests().unsupported(), expected);
+}
+
+TEST(GuestDeterminism, ProcFilesAreTheSameInEveryRun) {
+  const std::string command =
+      "sleep 1 | cat & cat /proc/[0-9]*/stat /proc/self/status /proc/self/maps "
+      "/proc/stat /proc/uptime /proc/sys/kernel/random/*id; "
+      "ls -l /proc/$!/fd/0";
+  const AuditedRun first = RunAudited(1, command);
+  EXPECT_FALSE(absl::StrContains(first.output, "exit")) << first.output;
+  EXPECT_EQ(RunAudited(1, command).output, first.output);
+}
+
+// ------------------------------------------------------------ compatibility
+
+TEST(GuestCompatibility, EverySystemCallHasARowAndEveryLimitANote) {
+  const CallTable table = MakeCallTable();
+  const auto is_explained = [](const Support& support) {
+    return support.level == Support::Level::kSupported || *support.note != '\0';
+  };
+  for (const long number : KnownCalls()) {
+    const std::optional<Support> support = table.SupportOf(number);
+    EXPECT_TRUE(support && is_explained(*support)) << CallName(number);
+  }
+  for (const CallTable::Feature& feature : table.features()) {
+    EXPECT_TRUE(is_explained(feature.support)) << feature.name;
+  }
+}
+
+TEST(GuestCompatibility, ThePageIsThatOfTheTable) {
+  const std::string path = SourcePath("sim/linux/compatibility.md");
+  const std::string page = CompatibilityPage(MakeCallTable());
+  if (std::getenv("WRINGER_UPDATE_GOLDEN") != nullptr) {
+    ASSERT_EQ(WriteText(path, page), absl::OkStatus());
+  }
+  EXPECT_EQ(ReadText(path), page);
+}
+
+TEST(GuestCompatibility, RecordsEveryRefusalButKeepsTheVerdict) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  cluster.Shell(kN1, Program("refusals"));
+  std::vector<std::string> refused;
+  for (const Refusal& refusal : cluster.guests().refusals(kN1)) {
+    EXPECT_EQ(refusal.program, "guest_programs");
+    refused.push_back(absl::StrCat(refusal.what, " ", refusal.error));
+    if (refused.size() == 8) break;
+  }
+  const std::vector<std::string> expected = {
+      "write to /var/lib 30",    "write to /proc/sys/vm/swappiness 13",
+      "/proc/PID/sched 2",       "io_uring_setup 38",
+      "IPv6 socket 97",          "ioctl 0x1234 25",
+      "message flag MSG_OOB 95", "socket option 9999 of level 6 92"};
+  EXPECT_EQ(refused, expected);
+  EXPECT_TRUE(cluster.guests().unsupported().empty());
+}
+
+TEST(GuestCompatibility, DirectIoMustBeAlignedAsOnExt4) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  const std::string output = cluster.Shell(kN1, Program("direct"));
+  if (output == "O_DIRECT: EINVAL\ndone\n") return;
+  EXPECT_EQ(output,
+            "O_DIRECT: 0\nshort: EINVAL\nwhole: 512\nat an odd offset: EINVAL\n"
+            "done\n");
+}
+
+TEST(GuestCompatibility, JoinsThePartsOfAMapping) {
+  const std::vector<Mapping> mappings = ParseMemoryMap(
+      "1000-2000 r-xp 00000000 fe:00 12   /usr/bin/a b\n"
+      "2000-3000 r-xp 00001000 fe:00 12   /usr/bin/a b\n"
+      "3000-4000 r-xp 00005000 fe:00 12   /usr/bin/a b\n"
+      "4000-5000 rw-p 00000000 00:00 0 \n"
+      "5000-6000 rw-p 00000000 00:00 0 \n"
+      "6000-7000 ---p 00000000 00:00 0 \n");
+  std::vector<std::string> rows;
+  for (const Mapping& mapping : mappings) {
+    rows.push_back(absl::StrCat(absl::Hex(mapping.low), "-",
+                                absl::Hex(mapping.high), " ",
+                                mapping.protection(), " ", mapping.path));
+  }
+  const std::vector<std::string> expected = {"1000-3000 5 /usr/bin/a b",
+                                             "3000-4000 5 /usr/bin/a b",
+                                             "4000-6000 3 ", "6000-7000 0 "};
+  EXPECT_EQ(rows, expected);
+}
+
+// ----------------------------------------------------------- failed starts
+
+std::string ExplainStartOf(const std::string& command) {
+  GuestCluster cluster(1, {{.command = command}});
+  cluster.Finish(cluster.guests().MainCommand(kN1));
+  cluster.guests().Kill(kN1);
+  return cluster.guests().ExplainFailedStart(kN1);
+}
+
+TEST(GuestFailedStart, ShowsTheHeadOfTheCrashTheSignalAndTheRefusals) {
+  const std::string text = ExplainStartOf(
+      "echo starting; cat /sys/missing; mkdir /var/lib; echo panic: no disk; "
+      "seq -f 'frame %g' 50; kill -ABRT $$");
+  for (const char* part : {"output:\n    panic: no disk\n    frame 1\n",
+                           "sh (process 2) died of signal 6",
+                           "/sys/missing: No such file or directory (cat)",
+                           "write to /var/lib: Read-only file system (mkdir)",
+                           "help: guests can write only to /data"}) {
+    EXPECT_TRUE(absl::StrContains(text, part)) << part << text;
+  }
+}
+
+TEST(GuestFailedStart, SaysWhatToDoAboutLibrariesAndRelativePaths) {
+  for (const auto& [command, advice] :
+       {std::pair("echo 'db: error while loading shared libraries: libx.so'",
+                  "help: a shared library is missing"),
+        std::pair("exec ./server", "help: ./server is relative to the node's"),
+        std::pair("exec /usr/bin/no-such-server", "is not installed")}) {
+    const std::string text = ExplainStartOf(command);
+    EXPECT_TRUE(absl::StrContains(text, advice)) << text;
+  }
+  // A server's own "not found" is not about a program.
+  EXPECT_FALSE(absl::StrContains(
+      ExplainStartOf("echo 'db: loading: snapshot: not found'"), "help:"));
+}
+
+TEST(GuestFailedStart, ForgetsTheEarlierStart) {
+  GuestCluster cluster(1, {{}});
+  cluster.Shell(kN1, "cat /sys/missing");
+  cluster.guests().Kill(kN1);
+  EXPECT_NE(cluster.guests().ExplainFailedStart(kN1), "");
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.guests().ExplainFailedStart(kN1), "");
+}
+
+TEST(GuestFailedStart, SaysWhyAProgramIsMissing) {
+  const std::string absent = ExplainStartOf("exec no-such-server");
+  EXPECT_TRUE(
+      absl::StrContains(absent, "help: no-such-server is not installed"))
+      << absent;
+
+  std::string folder = "/tmp/guest-XXXXXX";
+  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+  ASSERT_TRUE(WriteText(folder + "/server", "").ok());
+  const std::string hidden = ExplainStartOf("exec " + folder + "/server");
+  std::filesystem::remove_all(folder);
+  EXPECT_TRUE(absl::EndsWith(hidden, "Add \"" + folder + "\" to `folders`"))
+      << hidden;
+}
+
+// ------------------------------------------------------------- the machine
+
+TEST(GuestMachine, HasItsOwnNameUserAndClock) {
+  GuestCluster cluster(
+      1, {{.host_name = "db", .environment = {"A=b", "HOME=/data"}}, {}});
+  EXPECT_EQ(cluster.Shell(kN1, "uname -n; id -un; pwd; echo $A $HOME; nproc"),
+            "db\nguest\n/data\nb /data\n1\n");
+  EXPECT_EQ(cluster.Shell(kN2, "getent ahostsv4 db | head -n 1 | cut -c 1-8"),
+            "10.0.0.1\n");
+  EXPECT_EQ(cluster.Shell(kN1, "sleep 90; date +%FT%T; touch a; date -r a +%T"),
+            "2024-01-01T00:01:30\n00:01:30\n");
+  EXPECT_EQ(cluster.lines.back().at / kSecond, 90);
+  cluster.world().node(kN1)->StepWall(3600 * kSecond);
+  EXPECT_EQ(cluster.Shell(kN1, "date +%T"), "01:01:30\n");
+  // A clock that runs 25 % too fast shortens a sleep.
+  cluster.world().node(kN1)->SetDrift(250'000'000);
+  cluster.Shell(kN1, "sleep 10");
+  EXPECT_EQ(cluster.world().now() / kSecond, 98);
+}
+
+TEST(GuestMachine, CannotChangeTheHostAndLeavesNoProcess) {
+  {
+    GuestCluster cluster(1, {{.command = "sleep 1000 & sleep 1000"}},
+                         WithPrograms());
+    for (const std::string& path : {std::string("/usr/x"), std::string("/x"),
+                                    std::string("/etc/hosts"), kPrograms}) {
+      const std::string output = cluster.Shell(kN1, "echo >> " + path);
+      EXPECT_TRUE(absl::StrContains(output, "Read-only")) << output;
+    }
+    EXPECT_EQ(cluster.Shell(kN1, "cat /proc/self/sched /proc/kmsg 2>/tmp/e"),
+              "exit 1\n");
+  }
+  EXPECT_EQ(::waitpid(-1, nullptr, WNOHANG | __WALL), -1);
+}
+
+TEST(GuestMachine, DescribesItsOwnNetworkInterface) {
+  GuestCluster cluster(1, {{}, {}});
+  EXPECT_EQ(cluster.Shell(kN2, "hostname -I; cat /sys/class/net/eth0/address"),
+            "10.0.0.2 \n02:42:0a:00:00:02\n");
+}
+
+TEST(GuestMachine, HasItsOwnIdentityInEtc) {
+  GuestCluster cluster(1, {{}, {}});
+  const std::string command = "cat /etc/machine-id 2>/dev/null || hostname";
+  const std::string first = cluster.Shell(kN1, command);
+  EXPECT_NE(cluster.Shell(kN2, command), first);
+  cluster.guests().PowerLoss(kN1, {});
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, command), first);
+  EXPECT_EQ(cluster.Shell(kN1, "stat -c %U /usr /data"), "root\nguest\n");
+}
+
+TEST(GuestMachine, CpuTimeCountsSystemCallsButNotSleeping) {
+  GuestCluster cluster(1, {{}});
+  EXPECT_EQ(cluster.Shell(kN1, R"(python3 -S -c '
+import os, time
+start = time.process_time_ns()
+time.sleep(5)
+for _ in range(1000): os.getppid()
+print((time.process_time_ns() - start) // 1000000)')"),
+            "1\n");
+}
+
+TEST(GuestMachine, ProcessIdsAndTheBootIdSurviveAKillButNotAPowerLoss) {
+  GuestCluster cluster(1, {{}});
+  const auto boot_id = [&] {
+    return cluster.Shell(kN1, "exec cat /proc/sys/kernel/random/boot_id");
+  };
+  EXPECT_EQ(cluster.Shell(kN1, "echo $$"), "2\n");
+  const std::string first_boot = boot_id();
+  cluster.guests().Kill(kN1);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "echo $$"), "4\n");
+  EXPECT_EQ(boot_id(), first_boot);
+  cluster.guests().PowerLoss(kN1, {});
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "echo $$"), "2\n");
+  EXPECT_NE(boot_id(), first_boot);
+}
+
+TEST(GuestMachine, ResolvesNamesOnAHostWithoutEtcHosts) {
+  const std::string output = AsPlainUser([]() -> std::string {
+    const std::string user = absl::StrCat("0 ", ::geteuid(), " 1");
+    const std::string group = absl::StrCat("0 ", ::getegid(), " 1");
+    if (::unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0 ||
+        !WriteText("/proc/self/setgroups", "deny", 0).ok() ||
+        !WriteText("/proc/self/uid_map", user, 0).ok() ||
+        !WriteText("/proc/self/gid_map", group, 0).ok() ||
+        ::mount("none", "/etc", "tmpfs", 0, nullptr) != 0 ||
+        !WriteText("/etc/setting", "kept\n").ok()) {
+      return "cannot replace /etc";
+    }
+    GuestCluster cluster(1, {{}});
+    return cluster.Shell(
+        kN1, "getent ahostsv4 n1 | head -n 1 | cut -c 1-8; cat /etc/setting");
+  });
+  EXPECT_EQ(output, "10.0.0.1\nkept\n");
+}
+
+TEST(GuestMachine, EndsWithAKilledSupervisor) {
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  AsPlainUser([] {
+    GuestCluster cluster(1, {{.command = "sleep 1000 & sleep 1000"}});
+    cluster.RunFor(kSecond);
+    ::raise(SIGKILL);
+    return "";
+  });
+  // Process 1 of the node ends last, and is now our child.
+  int status = 0;
+  EXPECT_GT(::wait(&status), 0);
+  EXPECT_EQ(status, SIGKILL);
+  ::prctl(PR_SET_CHILD_SUBREAPER, 0);
+}
+
+TEST(GuestMachine, CheckSaysWhatToDoWithoutUserNamespaces) {
+  EXPECT_EQ(CheckMachine(), absl::OkStatus());
+  const std::string message = AsPlainUser([] {
+    // A user without a mapping in this namespace may make no further one.
+    ::unshare(CLONE_NEWUSER);
+    return std::string(CheckMachine().message());
+  });
+  EXPECT_TRUE(absl::StartsWith(message, "cannot make namespaces")) << message;
+  EXPECT_TRUE(absl::StrContains(message, "In Docker")) << message;
+}
+
+TEST(GuestMachine, RefusesBadOptions) {
+  for (const char* folder : {"/", "/proc/sys", "/no/such/folder"}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(
+        Guests::Create(nullptr, {}, {.host_folders = {folder}}).status()));
+  }
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      Guests::Create(nullptr, {{.host_name = "a b"}}, {}).status()));
+}
+
+// ----------------------------------------------------------------- commands
+
+TEST(GuestCommands, ExchangeLinesAndReportTheirExit) {
+  GuestCluster cluster(
+      1, {{.setup = "sleep 1",
+           .command = "while read a; do echo \"got $a\"; done; printf end >&2; "
+                      "exit 7"}});
+  Guests& guests = cluster.guests();
+  const CommandId main = guests.MainCommand(kN1);
+  guests.WriteLine(main, "one");
+  cluster.RunFor(5 * kSecond);
+  guests.WriteLine(main, "two");
+  guests.CloseInput(main);
+  EXPECT_EQ(cluster.Finish(main), "got one\ngot two\nend\nexit 7\n");
+  EXPECT_EQ(cluster.lines[0].at / kSecond, 1);
+  EXPECT_EQ(cluster.lines[1].at / kSecond, 5);
+  EXPECT_TRUE(cluster.lines[2].is_stderr);
+
+  const CommandId counter = guests.Run(kN1, "wc -c").value();
+  guests.WriteLine(counter, std::string(1'000'000, 'x'));
+  guests.CloseInput(counter);
+  EXPECT_EQ(cluster.Finish(counter), "1000001\n");
+}
+
+TEST(GuestCommands, TheSetupIsSyncedAndRunsAgainOnlyOnAnEmptyDisk) {
+  GuestCluster cluster(1, {{.setup = "date +%T >> a", .command = "cat a"}});
+  Guests& guests = cluster.guests();
+  EXPECT_EQ(cluster.Finish(guests.MainCommand(kN1)), "00:00:00\n");
+  guests.PowerLoss(kN1, {.keep_ppm = 0});
+  cluster.RunFor(kSecond);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Finish(guests.MainCommand(kN1)), "00:00:00\n");
+  guests.PowerOff(kN1, [](SimDisk& disk) { disk.Wipe(); });
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Finish(guests.MainCommand(kN1)), "00:00:01\n");
+}
+
+TEST(GuestCommands, AFailedSetupStartsNothing) {
+  GuestCluster cluster(1, {{.setup = "exit 3", .command = "echo runs"}});
+  cluster.RunFor(kSecond);
+  ASSERT_EQ(cluster.exits.size(), 1u);
+  EXPECT_EQ(cluster.exits.begin()->second.command.role, Command::Role::kSetup);
+  EXPECT_EQ(cluster.exits.begin()->second.code, 3);
+  EXPECT_TRUE(cluster.lines.empty());
+}
+
+TEST(GuestCommands, ReportsUncaughtCrashSignalsOfAllProcesses) {
+  std::vector<std::string> crashes;
+  GuestCluster cluster(
+      1, {{}, {}}, WithPrograms({.on_crash = [&](const ProcessCrash& crash) {
+        crashes.push_back(absl::StrCat(NodeName(crash.node), " ", crash.program,
+                                       "[", crash.pid, "] ", crash.signal));
+      }}));
+  // The shell survives its children. A caught SIGSEGV and SIGTERM are not
+  // crashes.
+  cluster.Shell(kN2,
+                "for s in SEGV ABRT BUS ILL FPE TERM KILL; do "
+                "sh -c \"kill -$s \\$\\$\"; done; "
+                "trap : SEGV; kill -SEGV $$");
+  const std::vector<std::string> expected = {
+      "n2 sh[3] 11", "n2 sh[4] 6", "n2 sh[5] 7", "n2 sh[6] 4", "n2 sh[7] 8"};
+  EXPECT_EQ(crashes, expected);
+
+  // One child of this program aborts in its second thread.
+  crashes.clear();
+  cluster.Shell(kN1, Program("processes"));
+  ASSERT_EQ(crashes.size(), 1u);
+  EXPECT_TRUE(absl::StartsWith(crashes[0], "n1 guest_programs["));
+  EXPECT_TRUE(absl::EndsWith(crashes[0], "] 6"));
+}
+
+// ------------------------------------------------------------------- faults
+
+TEST(GuestFaults, APausedNodeRunsNothing) {
+  GuestCluster cluster(1, {{.command = "sleep 2; date +%T"}});
+  cluster.RunFor(kSecond);
+  cluster.guests().Pause(kN1);
+  cluster.RunFor(9 * kSecond);
+  EXPECT_TRUE(cluster.lines.empty());
+  cluster.guests().Resume(kN1);
+  EXPECT_EQ(cluster.Finish(cluster.guests().MainCommand(kN1)), "00:00:10\n");
+}
+
+TEST(GuestFaults, AKillKeepsWhatAPowerLossTakes) {
+  GuestCluster cluster(1, {{}});
+  cluster.Shell(kN1, "echo a > synced; sync synced .; echo b > unsynced");
+  cluster.guests().Kill(kN1);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "cat *"), "a\nb\n");
+  EXPECT_GT(cluster.guests().PowerLoss(kN1, {.keep_ppm = 0}).bytes_lost, 0u);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "cat *"), "a\n");
+
+  // The disk writes old changes back by itself.
+  cluster.Shell(kN1, "echo c > waited; sleep 60");
+  cluster.guests().PowerLoss(kN1, {.keep_ppm = 0});
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "cat *"), "a\nc\n");
+}
+
+TEST(GuestFaults, SyncDiskMakesEarlierWritesDurable) {
+  GuestCluster cluster(1, {{}});
+  cluster.Shell(kN1, "echo a > before");
+  cluster.guests().SyncDisk(kN1);
+  cluster.Shell(kN1, "echo b > later");
+  cluster.guests().PowerLoss(kN1, {.keep_ppm = 0});
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, "cat *"), "a\n");
+}
+
+TEST(GuestFaults, AnAioWriteIsDurableOnlyOnceItHasCompleted) {
+  for (const std::string moment : {"submitted: 1", "durable: 4"}) {
+    GuestCluster cluster(1, {{}}, WithPrograms());
+    cluster.Shell(kN1, "echo old > log; sync");
+    ASSERT_TRUE(cluster.guests().Run(kN1, Program("aio-log")).ok());
+    while (cluster.lines.empty() || cluster.lines.back().text != moment) {
+      ASSERT_TRUE(cluster.world().RunOne());
+    }
+    cluster.guests().PowerLoss(kN1, {.keep_ppm = 0});
+    cluster.Start(kN1);
+    EXPECT_EQ(cluster.Shell(kN1, "cat log"),
+              moment == "durable: 4" ? "new\n" : "old\n");
+  }
+}
+
+TEST(GuestFaults, AnAioWriteReportsTheErrorsOfTheDisk) {
+  for (const DiskOp op : {DiskOp::kWrite, DiskOp::kSync}) {
+    GuestCluster cluster(1, {{}}, WithPrograms());
+    cluster.Shell(kN1, "echo old > log; sync");
+    IoFault fault;
+    fault.op = op;
+    cluster.disk(kN1).AddFault(fault);
+    EXPECT_EQ(cluster.Shell(kN1, Program("aio-log")),
+              "io_setup: 0\nsubmitted: 1\ndurable: EIO\nio_destroy: 0\ndone\n");
+  }
+}
+
+TEST(GuestFaults, APowerLossCanBeAimedAtASyncOrARename) {
+  for (const auto kind :
+       {DiskMoment::Kind::kSyncBegins, DiskMoment::Kind::kRenamed}) {
+    std::string path;
+    GuestCluster cluster(1, {{}},
+                         {.on_disk_moment = [&](const DiskMoment& moment) {
+                           if (moment.kind != kind) return;
+                           path = moment.path;
+                           cluster.guests().PowerLoss(kN1, {.keep_ppm = 0});
+                         }});
+    EXPECT_EQ(cluster.Shell(kN1, "echo x > a; sync a; mv a b; echo saved"),
+              "no exit\n");
+    cluster.Start(kN1);
+    const bool in_sync = kind == DiskMoment::Kind::kSyncBegins;
+    EXPECT_EQ(path, in_sync ? "/a" : "/b");
+    EXPECT_EQ(cluster.Shell(kN1, "ls"), in_sync ? "" : "a\n");
+  }
+}
+
+TEST(GuestFaults, TheDiskHasWhatTheFolderHad) {
+  GuestCluster cluster(1, {{}}, WithPrograms());
+  cluster.Shell(kN1, Program("files"));
+  const std::string list =
+      "find . -type f -printf '%p %m %n\\n' -exec cksum {} \\; | sort; ls -F";
+  const std::string before = cluster.Shell(kN1, list);
+  cluster.guests().Kill(kN1);
+  cluster.Start(kN1);
+  EXPECT_EQ(cluster.Shell(kN1, list), before);
+  EXPECT_TRUE(absl::StrContains(before, "./d/b 640 2")) << before;
+}
+
+TEST(GuestFaults, ErrorsOfTheDiskReachTheProgram) {
+  GuestCluster cluster(1, {{}});
+  SimDisk& disk = cluster.disk(kN1);
+  cluster.Shell(kN1, "echo abc > a; sync");
+  const auto fails_with = [&](const char* command, const char* error) {
+    const std::string output = cluster.Shell(kN1, command);
+    EXPECT_TRUE(absl::StrContains(output, error)) << command << ": " << output;
+  };
+  for (const auto& [op, command] :
+       {std::pair(DiskOp::kRead, "cat a"),
+        std::pair(DiskOp::kWrite, "/bin/echo x >> a"),
+        std::pair(DiskOp::kMetadata, "mv a b"),
+        std::pair(DiskOp::kSync, "echo x > c; sync c")}) {
+    IoFault fault;
+    fault.op = op;
+    const IoFaultId id = disk.AddFault(fault);
+    fails_with(command, "Input/output error");
+    disk.RemoveFault(id);
+  }
+  disk.SetFull();
+  fails_with("head -c 9000 /dev/zero >> c", "No space left");
+  fails_with("mkdir d", "No space left");
+  disk.SetNotFull();
+  EXPECT_EQ(cluster.Shell(kN1, "cat a"), "abc\n");
+  ASSERT_TRUE(disk.FlipBits("/a", 0, 1, IoFaultId(99)).effective);
+  EXPECT_EQ(cluster.Shell(kN1, "head a"), "`bc\n");
+
+  const Nanos until = cluster.world().now() + 20 * kSecond;
+  disk.StallUntil(until);
+  cluster.Shell(kN1, "echo x >> a; sync a");
+  EXPECT_GE(cluster.world().now(), until);
+  EXPECT_TRUE(cluster.guests().unsupported().empty());
+}
+
+}  // namespace
+}  // namespace wringer::sim::guest

@@ -1,0 +1,3 @@
+add_subdirectory(kv)
+add_subdirectory(library)
+add_subdirectory(maelstrom)

@@ -1,0 +1,356 @@
+// What a design may lose under any fault, and how many nodes it can lose.
+#include "sim/systems/kv/design/risk.h"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "sim/systems/kv/design/design.h"
+#include "sim/systems/kv/design/spare.h"
+#include "sim/systems/kv/scenario/kv_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+Scenario LwwQuorum() {
+  Scenario scenario;
+  Kv(scenario).replication.model = ReplicationModel::kQuorum;
+  Kv(scenario).replication.quorum.versions = VersionScheme::kLww;
+  Kv(scenario).replication.quorum.repair = RepairRule::kBlocking;
+  scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kQuorum;
+  return scenario;
+}
+
+// The scenarios have no faults: the risk is a fact about the design.
+TEST(Risk, UnsyncedWritesMayBeLostWithThePower) {
+  Scenario scenario;
+  Kv(scenario).replication.model = ReplicationModel::kSingle;
+  scenario.cluster.nodes = 1;
+  EXPECT_EQ(RiskText(RiskOf(scenario)),
+            "may lose acknowledged writes after the loss of a disk");
+  Kv(scenario).wal.sync = SyncPolicy::kInterval;
+  EXPECT_EQ(
+      RiskText(RiskOf(scenario)),
+      "may lose acknowledged writes after a power loss or the loss of a disk");
+}
+
+TEST(Risk, SqliteThatDoesNotSyncItsCommits) {
+  using storage::sqlite::Synchronous;
+  const std::string always =
+      "may return to older data if a disk drops a write without an error";
+  const std::string loses =
+      "may lose acknowledged writes after a power loss, and " + always;
+  Scenario raft;
+  Kv(raft).replication.model = ReplicationModel::kRaft;
+  Kv(raft).storage.engine = "sqlite";
+  EXPECT_EQ(RiskText(RiskOf(raft)), always);
+  Kv(raft).storage.sqlite.synchronous = Synchronous::kOff;
+  EXPECT_EQ(RiskText(RiskOf(raft)), loses);
+  Kv(raft).storage.sqlite.synchronous = Synchronous::kNormal;
+  EXPECT_EQ(RiskText(RiskOf(raft)), always) << "the log has what SQLite loses";
+
+  Scenario quorum = LwwQuorum();
+  Kv(quorum).replication.quorum.versions = VersionScheme::kAbd;
+  EXPECT_EQ(RiskText(RiskOf(quorum)), "");
+  Kv(quorum).storage = Kv(raft).storage;
+  EXPECT_EQ(RiskText(RiskOf(quorum)), loses);
+
+  Kv(raft).storage.sqlite.journal_mode =
+      storage::sqlite::JournalMode::kTruncate;
+  EXPECT_EQ(RiskText(RiskOf(raft)), loses);
+}
+
+TEST(Risk, OneNodeOfRaftIsOneDisk) {
+  Scenario scenario;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
+  EXPECT_EQ(RiskText(RiskOf(scenario)), "");
+  scenario.cluster.nodes = 1;
+  EXPECT_EQ(RiskText(RiskOf(scenario)),
+            "may lose acknowledged writes after the loss of a disk");
+}
+
+TEST(Risk, TransfersThatMayOverwriteEachOther) {
+  Scenario scenario;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
+  scenario.workload.levels.isolation = txn::Isolation::kReadCommitted;
+  EXPECT_EQ(RiskText(RiskOf(scenario)), "");
+  scenario.workload.mix.transfer = 1;
+  EXPECT_EQ(RiskText(RiskOf(scenario)),
+            "may lose acknowledged writes even without a fault");
+  scenario.workload.levels.isolation = txn::Isolation::kSnapshot;
+  EXPECT_EQ(RiskText(RiskOf(scenario)), "");
+}
+
+TEST(Risk, TransactionsThatReadWhatTheyDoNotWrite) {
+  Scenario scenario;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
+  scenario.workload.mix.pair = 1;
+  EXPECT_EQ(RiskText(RiskOf(scenario)), "");
+  scenario.workload.levels.isolation = txn::Isolation::kSnapshot;
+  EXPECT_NE(RiskText(RiskOf(scenario)).find("write skew"), std::string::npos);
+  scenario.workload.levels.isolation = txn::Isolation::kReadCommitted;
+  EXPECT_EQ(RiskText(RiskOf(scenario)),
+            "may lose acknowledged writes even without a fault");
+}
+
+TEST(Risk, APartitionMayOutlastTombstonesAndHints) {
+  const auto fears_partitions = [](const Scenario& s) {
+    return (RiskOf(s).loses >> std::uint32_t(FaultClass::kPartition) & 1) != 0;
+  };
+  Scenario scenario = LwwQuorum();
+  scenario.clocks.offset = {};
+  scenario.clocks.drift = {};
+  EXPECT_FALSE(fears_partitions(scenario));
+  scenario.workload.mix.del = 1;
+  EXPECT_TRUE(fears_partitions(scenario));
+  Kv(scenario).replication.quorum.gc_grace = 0;
+  EXPECT_FALSE(fears_partitions(scenario));
+}
+
+TEST(Risk, WritesInMemoryMayBeLostInACrash) {
+  Scenario scenario;
+  Kv(scenario).replication.model = ReplicationModel::kSingle;
+  scenario.cluster.nodes = 1;
+  scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kMem;
+  EXPECT_NE(MayViolate(scenario, {FaultKind::kCrash}) & kDur, 0);
+  scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kOs;
+  EXPECT_EQ(MayViolate(scenario, {FaultKind::kCrash}) & kDur, 0);
+}
+
+TEST(Risk, QuorumsThatDoNotOverlapAreAlwaysNamed) {
+  Scenario scenario = LwwQuorum();
+  Kv(scenario).replication.quorum.r = 2;
+  Kv(scenario).replication.quorum.w = 1;
+  const Risk weak = RiskOf(scenario);
+  EXPECT_NE(RiskText(weak).find("R + W <= N"), std::string::npos);
+  Kv(scenario).replication.quorum.w = 2;
+  const Risk overlaps = RiskOf(scenario);
+  EXPECT_EQ(RiskText(overlaps).find("R + W <= N"), std::string::npos);
+  EXPECT_EQ(overlaps.loses & ~weak.loses, 0u) << "it must be the safer one";
+  EXPECT_NE(overlaps.loses, weak.loses);
+}
+
+TEST(Risk, LevelsOfTheClientsCount) {
+  Scenario scenario;
+  scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kLocal;
+  EXPECT_EQ(
+      RiskText(RiskOf(scenario)),
+      "may lose acknowledged writes after any kind of fault, and may stop "
+      "writing while one node is down");
+  scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kDefault;
+  scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kLocal;
+  EXPECT_EQ(RiskText(RiskOf(scenario)),
+            "may return old values even without a fault, and may stop writing "
+            "while one node is down");
+}
+
+TEST(Spare, IsAskedFromTheDesign) {
+  Scenario scenario;
+  Kv(scenario).replication.model = ReplicationModel::kRaft;
+  EXPECT_EQ(NodesItCanLose(scenario), 1u);
+  scenario.cluster.nodes = 5;
+  EXPECT_EQ(NodesItCanLose(scenario), 2u);
+  Kv(scenario.cluster).groups = 4;
+  EXPECT_EQ(NodesItCanLose(scenario), 1u) << "a group has three copies";
+  Kv(scenario.cluster).groups = 1;
+  Kv(scenario).replication.model = ReplicationModel::kPrimaryBackup;
+  Kv(scenario).replication.primary_backup.ack = AckRule::kSync;
+  Kv(scenario).replication.primary_backup.degrade = DegradeRule::kBlock;
+  EXPECT_EQ(NodesItCanLose(scenario), 0u) << "writes wait for every node";
+  Kv(scenario).replication.model = ReplicationModel::kSingle;
+  EXPECT_EQ(NodesItCanLose(scenario), 0u);
+}
+
+// Every design that people choose between, and the sentence beside it.
+struct Row {
+  const char* name;
+  std::function<void(Scenario*)> set;
+  const char* text;
+};
+
+std::vector<Row> PrimaryBackups() {
+  const auto ack = [](AckRule rule) {
+    return
+        [rule](Scenario* s) { Kv(*s).replication.primary_backup.ack = rule; };
+  };
+  return {
+      {"sync", ack(AckRule::kSync), "may stop writing while one node is down"},
+      {"async", ack(AckRule::kAsync),
+       "may lose acknowledged writes after any kind of fault, and may stop "
+       "answering reads while one node is down"},
+      {"semi-sync that goes on alone",
+       [](Scenario* s) {
+         Kv(*s).replication.primary_backup.ack = AckRule::kSemiSync;
+         Kv(*s).replication.primary_backup.degrade = DegradeRule::kAsync;
+       },
+       "may lose acknowledged writes after any kind of fault, and may stop "
+       "answering reads while one node is down"},
+      {"semi-sync that goes on alone, and shows writes early",
+       [](Scenario* s) {
+         Kv(*s).replication.primary_backup.ack = AckRule::kSemiSync;
+         Kv(*s).replication.primary_backup.degrade = DegradeRule::kAsync;
+         Kv(*s).replication.primary_backup.visible = Visibility::kBeforeAck;
+       },
+       "may lose acknowledged writes after any kind of fault, and may stop "
+       "answering reads while one node is down"},
+      {"all replicas of a set that may shrink",
+       [](Scenario* s) {
+         Kv(*s).replication.primary_backup.degrade = DegradeRule::kShrink;
+         s->workload.levels.write.kind = WriteLevelSpec::Kind::kAll;
+       },
+       "may lose acknowledged writes after the loss of a disk or an order of "
+       "an operator"},
+      {"copies in the page cache",
+       [](Scenario* s) {
+         Kv(*s).replication.primary_backup.acked_by = AckedBy::kRemoteWrite;
+       },
+       "may lose acknowledged writes after a power loss or the loss of a disk, "
+       "and may stop writing while one node is down"},
+      {"reads at a primary that may be a former one",
+       [](Scenario* s) {
+         s->workload.levels.read.kind = ReadLevelSpec::Kind::kLeader;
+       },
+       "may return old values after a network partition or a wrong clock, and "
+       "may stop writing while one node is down"},
+  };
+}
+
+TEST(Risk, OfEachPrimaryBackup) {
+  for (const Row& row : PrimaryBackups()) {
+    Scenario scenario;
+    Kv(scenario).replication.model = ReplicationModel::kPrimaryBackup;
+    PrimaryBackupOptions& pb = Kv(scenario).replication.primary_backup;
+    pb.failover = FailoverRule::kFenced;
+    pb.degrade = DegradeRule::kBlock;
+    row.set(&scenario);
+    EXPECT_EQ(RiskText(RiskOf(scenario)), row.text) << row.name;
+  }
+}
+
+TEST(Risk, APrimaryWithoutFailoverMustStayUp) {
+  Scenario scenario;
+  PrimaryBackupOptions& pb = Kv(scenario).replication.primary_backup;
+  pb.ack = AckRule::kSemiSync;
+  EXPECT_FALSE(RiskOf(scenario).one_stops);
+  for (const auto rule : {FailoverRule::kNone, FailoverRule::kScripted}) {
+    pb.failover = rule;
+    EXPECT_TRUE(RiskOf(scenario).one_stops);
+  }
+}
+
+// Expects that `worse` is riskier than `*last` and says why. Then `worse`
+// replaces `*last`.
+void ExpectWorse(const Scenario& worse, const char* why, Scenario* last) {
+  const std::vector<Risk> risks = RisksOf({*last, worse});
+  EXPECT_EQ(risks[0].loses & ~risks[1].loses, 0u) << why;
+  EXPECT_TRUE(risks[0].weaknesses.empty()) << why;
+  EXPECT_TRUE(risks[0].loses != risks[1].loses ||
+              risks[0].ranks < risks[1].ranks)
+      << why;
+  EXPECT_NE(RiskText(risks[1]).find(why), std::string::npos) << why;
+  *last = worse;
+}
+
+TEST(Risk, GrowsForAQuorumThatMayAlreadyLoseWrites) {
+  Scenario s = LwwQuorum();
+  QuorumOptions& quorum = Kv(s).replication.quorum;
+  quorum.r = 3;
+  quorum.versions = VersionScheme::kKeep;
+  s.workload.mix.del = 1;
+  Scenario last = s;
+  quorum.versions = VersionScheme::kLww;
+  ExpectWorse(s, "the clocks decide", &last);
+  quorum.w = 1;
+  ExpectWorse(s, "only one node", &last);
+  quorum.sloppy = true;
+  ExpectWorse(s, "counts hints", &last);
+  quorum.hint_ttl = quorum.gc_grace = kSecond;
+  ExpectWorse(s, "drops them after 1s, and forgets deletions after 1s", &last);
+  Kv(s).wal.sync = SyncPolicy::kInterval;
+  ExpectWorse(s, "only every 2ms", &last);
+  Kv(s).wal.delay = 3 * kMillisecond;
+  ExpectWorse(s, "only every 3ms", &last);
+  Kv(s).wal.sync = SyncPolicy::kNone;
+  ExpectWorse(s, "a power loss", &last);
+}
+
+TEST(Risk, GrowsForAPrimaryThatMayAlreadyLoseWrites) {
+  Scenario s;
+  PrimaryBackupOptions& pb = Kv(s).replication.primary_backup;
+  pb.ack = AckRule::kSemiSync;
+  pb.degrade = DegradeRule::kAsync;
+  Scenario last = s;
+  pb.degrade_after = 100 * kMillisecond;
+  ExpectWorse(s, "after 100ms", &last);
+  pb.acked_by = AckedBy::kRemoteWrite;
+  ExpectWorse(s, "have not synced", &last);
+  pb.ack = AckRule::kAsync;
+  ExpectWorse(s, "only one node", &last);
+  pb.failover = FailoverRule::kUnfenced;
+  ExpectWorse(s, "two primaries", &last);
+  s.workload.levels.write.kind = WriteLevelSpec::Kind::kOs;
+  ExpectWorse(s, "before it syncs", &last);
+  s.workload.levels.write.kind = WriteLevelSpec::Kind::kMem;
+  ExpectWorse(s, "memory of a process", &last);
+  s.workload.mix.lock = 1;
+  s.workload.fencing = false;
+  ExpectWorse(s, "former holder", &last);
+}
+
+// A fault in the plan must not change the answer: it is about all faults.
+TEST(Risk, DoesNotDependOnTheFaultsOfTheScenario) {
+  for (const ReplicationModel model : AllModels()) {
+    Scenario scenario;
+    Kv(scenario).replication.model = model;
+    DesignOf(model).Fit(&scenario);
+    const Risk calm = RiskOf(scenario);
+    FaultSpec fault;
+    fault.id = "power";
+    fault.kind = FaultKind::kPowerLoss;
+    scenario.faults.timeline = {fault};
+    EXPECT_EQ(RiskOf(scenario).loses, calm.loses);
+    EXPECT_EQ(RiskOf(scenario).stale, calm.stale);
+  }
+}
+
+// What the table of expectations allows for a fault is part of the risk, so
+// that advice never promises more than the verdict of a run.
+TEST(Risk, HoldsEveryLossThatAVerdictWaives) {
+  for (const ReplicationModel model : AllModels()) {
+    Scenario scenario;
+    Kv(scenario).replication.model = model;
+    DesignOf(model).Fit(&scenario);
+    for (std::size_t i = 0; i < kFaultKindCount; ++i) {
+      const auto kind = FaultKind(i);
+      if ((MayViolate(scenario, {kind}) & kDur) == 0) continue;
+      const std::uint32_t none = 1u << std::uint32_t(FaultClass::kNone);
+      const std::uint32_t bit = 1u << std::uint32_t(InfoOf(kind).breaks);
+      EXPECT_NE(RiskOf(scenario).loses & (bit | none), 0u) << InfoOf(kind).name;
+    }
+  }
+}
+
+TEST(Spare, AQuorumLosesAsManyNodesAsItsSizesAllow) {
+  Scenario scenario = LwwQuorum();
+  QuorumOptions& quorum = Kv(scenario).replication.quorum;
+  scenario.cluster.nodes = 5;
+  quorum.n = 5;
+  quorum.w = quorum.r = 3;
+  EXPECT_EQ(NodesItCanLose(scenario), 2u);
+  quorum.w = 5;
+  quorum.r = 1;
+  EXPECT_EQ(NodesItCanLose(scenario), 0u) << "a write asks all five";
+  quorum.w = 1;
+  quorum.r = 2;
+  EXPECT_EQ(NodesItCanLose(scenario), 4u);
+  quorum.n = 3;
+  quorum.w = 2;
+  quorum.sloppy = true;
+  EXPECT_EQ(NodesItCanLose(scenario), 3u) << "any two nodes take a write";
+  quorum.versions = VersionScheme::kKeep;
+  EXPECT_EQ(NodesItCanLose(scenario), 1u) << "a write reads from two owners";
+}
+
+}  // namespace
+}  // namespace wringer::sim

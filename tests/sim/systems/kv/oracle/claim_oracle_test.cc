@@ -1,0 +1,127 @@
+#include "sim/systems/kv/oracle/log/claim_oracle.h"
+
+#include <map>
+#include <string>
+
+#include "gtest/gtest.h"
+#include "tests/sim/systems/kv/oracle/oracle_testing.h"
+
+namespace wringer::sim {
+namespace {
+
+using wire::WriteLevelKind;
+
+class ClaimOracleTest : public testing::Test, public FakeProbe {
+ protected:
+  ClaimOracleTest() : world_({.seed = 1}), log_(&world_) {}
+
+  std::optional<replica::ReplicaView> Look(NodeId id) const override {
+    const auto at = durable_.find(id);
+    if (at == durable_.end()) return std::nullopt;
+    replica::ReplicaView view;
+    view.id = id;
+    view.durable.log = {Term(1), at->second};
+    return view;
+  }
+
+  void Promises(NodeId node, std::uint64_t upto) {
+    const replication::Promise promise{{Term(1), LogIndex(upto)}, {}, {}};
+    oracle_.OnPromise({.node = node,
+                       .incarnation = Incarnation(1),
+                       .to = kN1,
+                       .promise = &promise});
+  }
+  void Answers(std::uint64_t index, WriteLevelKind given,
+               std::uint32_t copies = 0) {
+    oracle_.OnWriteAnswered({.node = kN1,
+                             .key = "k",
+                             .version = {},
+                             .position = {Term(1), LogIndex(index)},
+                             .asked = {},
+                             .given = {given, copies}});
+    oracle_.AfterEvent({});
+  }
+  std::string Rule() const {
+    return log_.findings().empty() ? "" : log_.findings()[0].rule;
+  }
+
+  World world_;
+  FindingLog log_;
+  std::map<NodeId, LogIndex> durable_;  // of the replicas that are up
+  ClaimOracle oracle_{{kN1, kN2, kN3}, {.all = 3}, this, &log_};
+};
+
+TEST_F(ClaimOracleTest, AWriteMustReachTheLevelThatItAskedFor) {
+  durable_ = {{kN1, LogIndex(5)}, {kN2, LogIndex(5)}};
+  ClaimOracle strict({kN1, kN2, kN3}, {.all = 3, .as_asked = true}, this,
+                     &log_);
+  strict.OnWriteAnswered({.node = kN1,
+                          .key = "k",
+                          .version = {},
+                          .position = {Term(1), LogIndex(5)},
+                          .asked = {WriteLevelKind::kAll, 0},
+                          .given = {WriteLevelKind::kCopies, 2}});
+  strict.AfterEvent({});
+  EXPECT_EQ(Rule(), "claim");
+}
+
+TEST_F(ClaimOracleTest, ANumberOfCopiesIsChecked) {
+  Promises(kN1, 5);
+  Promises(kN2, 7);
+  Answers(5, WriteLevelKind::kCopies, 2);
+  EXPECT_EQ(Rule(), "");
+  Answers(6, WriteLevelKind::kCopies, 2);
+  EXPECT_EQ(Rule(), "claim");
+  EXPECT_EQ(oracle_.checked(), 2u);
+}
+
+TEST_F(ClaimOracleTest, AllMeansTheReplicasInSync) {
+  Promises(kN1, 6);
+  Promises(kN2, 5);
+  const replication::ClusterView view{
+      Epoch(2), kN1, {kN1, kN2, kN3}, {kN1, kN2}};
+  oracle_.OnView({.node = kN1, .incarnation = Incarnation(1), .view = &view});
+  Answers(5, WriteLevelKind::kAll);
+  EXPECT_EQ(Rule(), "");
+  Answers(6, WriteLevelKind::kAll);
+  EXPECT_EQ(Rule(), "claim");
+}
+
+TEST_F(ClaimOracleTest, DurableCopiesCountWithoutAPromise) {
+  Promises(kN1, 6);
+  durable_[kN3] = LogIndex(6);
+  Answers(6, WriteLevelKind::kCopies, 2);
+  EXPECT_EQ(Rule(), "");
+}
+
+TEST_F(ClaimOracleTest, ACopyThatWasLostSinceCounts) {
+  replica::ReplicaView view;
+  view.id = kN2;
+  view.durable.log = {Term(1), LogIndex(6)};
+  oracle_.OnServing(view);
+  Promises(kN1, 6);
+  durable_[kN2] = LogIndex(0);  // for example after a wipe
+  Answers(6, WriteLevelKind::kCopies, 2);
+  EXPECT_EQ(Rule(), "");
+}
+
+TEST_F(ClaimOracleTest, ASnapshotCountsAsACopyAndOtherNodesDoNot) {
+  Promises(kN1, 6);
+  Promises(NodeId(9), 6);
+  Answers(6, WriteLevelKind::kCopies, 2);
+  EXPECT_EQ(Rule(), "claim");
+  oracle_.OnInstalled({.node = kN3,
+                       .incarnation = Incarnation(1),
+                       .position = {Term(1), LogIndex(6)}});
+  Answers(6, WriteLevelKind::kCopies, 2);
+  EXPECT_EQ(log_.total(), 1u);
+}
+
+TEST_F(ClaimOracleTest, AWriteThatClaimsNoOtherCopyNeedsNone) {
+  Answers(6, WriteLevelKind::kLocal);
+  EXPECT_EQ(Rule(), "");
+  EXPECT_EQ(oracle_.checked(), 0u);
+}
+
+}  // namespace
+}  // namespace wringer::sim

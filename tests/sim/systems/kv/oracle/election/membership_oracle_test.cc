@@ -1,0 +1,150 @@
+#include "sim/systems/kv/oracle/election/membership_oracle.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/replication/log_view.h"
+#include "engine/replication/raft/membership.h"
+#include "gtest/gtest.h"
+#include "tests/sim/systems/kv/oracle/oracle_testing.h"
+
+namespace wringer::sim {
+namespace {
+
+using NodeList = std::vector<NodeId>;
+
+constexpr NodeId kFirst{1};
+
+class MembershipOracleTest : public testing::Test, public FakeProbe {
+ protected:
+  MembershipOracleTest() : world_({.seed = 1}), log_(&world_) {
+    status_.role = replication::Role::kFollower;
+    Count(all_);
+  }
+
+  replication::ElectionView ElectionOf(NodeId) const override {
+    replication::ElectionView election;
+    election.log = &held_;
+    return election;
+  }
+
+  void Append(std::uint64_t term, std::uint64_t index, const NodeList& voters,
+              const NodeList& former = {}) {
+    replication::raft::Membership members;
+    members.voters = {voters, former};
+    std::string payload;
+    replication::raft::EncodeMembership(members, &payload);
+    const replication::LogEntry entry{Term(term), LogIndex(index),
+                                      replication::EntryKind::kConfig, payload};
+    const std::vector<replication::LogEntry> entries{entry};
+    oracle_.OnAppended(
+        {.node = kFirst, .incarnation = {}, .before = {}, .entries = &entries});
+    held_.Append(entry);
+  }
+  void Execute(std::uint64_t term, std::uint64_t index) {
+    replica::EntryApplied applied;
+    applied.position = {Term(term), LogIndex(index)};
+    applied.kind = replication::EntryKind::kConfig;
+    oracle_.OnApplied(applied);
+  }
+  void Count(NodeList now, NodeList next = {}) {
+    status_.voters = std::move(now);
+    status_.voters_next = std::move(next);
+    ++status_.voters_version;
+  }
+  std::string Found() {
+    status_.last = held_.last();
+    oracle_.AfterEvent(kFirst, &status_);
+    return log_.findings().empty() ? "" : log_.findings().back().text;
+  }
+
+  const NodeList all_{NodeId(1), NodeId(2), NodeId(3)};
+  const NodeList two_{NodeId(1), NodeId(2)};
+  World world_;
+  FindingLog log_;
+  replication::LogView held_;
+  replication::Status status_;
+  MembershipOracle oracle_{all_, this, &log_};
+};
+
+TEST_F(MembershipOracleTest, AChangeIsInForceWhenItIsAppended) {
+  EXPECT_EQ(Found(), "");
+  Append(1, 1, two_);
+  Count(two_);
+  EXPECT_EQ(Found(), "");
+  EXPECT_EQ(oracle_.checked(), 2u);
+}
+
+TEST_F(MembershipOracleTest, AChangeThatIsIgnoredIsFound) {
+  Append(1, 1, two_);
+  EXPECT_EQ(Found(), "counts the votes of n1 n2 n3, and by its log n1 n2 vote");
+}
+
+TEST_F(MembershipOracleTest, AChangeThatOutlivesItsEntryIsFound) {
+  Append(1, 1, two_);
+  Count(two_);
+  EXPECT_EQ(Found(), "");
+  held_.TruncateAfter(LogIndex(0));
+  EXPECT_EQ(Found(), "counts the votes of n1 n2, and by its log n1 n2 n3 vote");
+}
+
+TEST_F(MembershipOracleTest, AJointChangeHasBothSets) {
+  Append(1, 1, two_, all_);
+  Count(all_, two_);
+  EXPECT_EQ(Found(), "");
+}
+
+TEST_F(MembershipOracleTest, BehindASnapshotExecutedChangesCount) {
+  Append(1, 1, two_);
+  Execute(1, 1);
+  held_.DropPrefix({Term(1), LogIndex(5)});
+  EXPECT_EQ(Found(), "counts the votes of n1 n2 n3, and by its log n1 n2 vote");
+}
+
+TEST_F(MembershipOracleTest, ANewLeaderCommitsBeforeItChangesTheMembers) {
+  Append(1, 1, all_);
+  status_.role = replication::Role::kLeader;
+  status_.term = Term(2);
+  status_.commit = LogIndex(1);
+  Append(2, 2, two_);
+  Count(two_);
+  EXPECT_EQ(Found(),
+            "changed the members at entry 2 before it had committed an entry "
+            "of its own term");
+}
+
+TEST_F(MembershipOracleTest, ALeaderMakesOneChangeAtATime) {
+  Append(1, 1, all_);
+  status_.role = replication::Role::kLeader;
+  status_.term = Term(1);
+  status_.commit = LogIndex(1);
+  Append(1, 2, two_);
+  Count(two_);
+  EXPECT_EQ(Found(), "");
+  Append(1, 3, all_);
+  Count(all_);
+  EXPECT_EQ(Found(),
+            "changed the members at entry 3 before it had committed the "
+            "previous change");
+}
+
+TEST_F(MembershipOracleTest, AVoterMustNotDeleteItsReplica) {
+  oracle_.OnDeleted({.node = NodeId(3), .group = GroupId(2)});
+  EXPECT_EQ(log_.findings().size(), 1u);
+}
+
+// The first leader has put n3 back, but that entry was cut off.
+TEST_F(MembershipOracleTest, AFormerVoterMay) {
+  Append(1, 1, two_);
+  Execute(1, 1);
+  Append(1, 2, all_);
+  Count(all_);
+  status_.commit = LogIndex(9);
+  EXPECT_EQ(Found(), "");
+  oracle_.OnDeleted({.node = NodeId(3), .group = GroupId(2)});
+  EXPECT_EQ(log_.findings().size(), 0u);
+}
+
+}  // namespace
+}  // namespace wringer::sim

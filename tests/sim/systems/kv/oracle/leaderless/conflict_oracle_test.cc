@@ -1,0 +1,179 @@
+#include "sim/systems/kv/oracle/leaderless/conflict_oracle.h"
+
+#include <string>
+
+#include "engine/replication/dotted.h"
+#include "gtest/gtest.h"
+#include "tests/sim/systems/kv/oracle/oracle_testing.h"
+
+namespace wringer::sim {
+namespace {
+
+using replication::Versioned;
+
+Versioned Written(std::uint64_t time, NodeId by, const std::string& value) {
+  return {{time, by, OpId(time)}, false, value};
+}
+
+class ConflictOracleTest : public testing::Test {
+ protected:
+  void Holds(NodeId node, const Versioned& value) {
+    oracle_.OnStoreChanged({.node = node,
+                            .space = replication::StoreSpace::kData,
+                            .owner = {},
+                            .key = "k",
+                            .held = &value});
+  }
+  void Removes(NodeId node) {
+    oracle_.OnStoreChanged({.node = node,
+                            .space = replication::StoreSpace::kData,
+                            .owner = {},
+                            .key = "k",
+                            .held = nullptr});
+  }
+  void Answers(const Versioned& value) {
+    oracle_.OnWriteAnswered({.node = value.version.node,
+                             .key = "k",
+                             .version = value.version,
+                             .position = {},
+                             .asked = {},
+                             .given = {}});
+  }
+
+  WriteConflicts Count(const ConflictOracle::CalledAt& called = {}) const {
+    return oracle_.Count(called);
+  }
+
+  World world_{{.seed = 1}};
+  ConflictOracle oracle_{&world_};
+};
+
+TEST_F(ConflictOracleTest, AWriteThatKnewTheOneBeforeCostsNothing) {
+  const Versioned a = Written(1, kN1, "a");
+  const Versioned b = Written(2, kN2, "b");
+  Holds(kN1, a);
+  Answers(a);
+  Holds(kN2, a);
+  Holds(kN2, b);
+  Answers(b);
+  Holds(kN1, b);
+  EXPECT_EQ(Count().answered, 2u);
+  EXPECT_EQ(Count().lost, 0u);
+}
+
+TEST_F(ConflictOracleTest, AWriteThatDidNotKnowTheOtherCostsIt) {
+  const Versioned a = Written(1, kN1, "a");
+  const Versioned b = Written(2, kN2, "b");
+  Holds(kN1, a);
+  Answers(a);
+  Holds(kN2, b);
+  Answers(b);
+  EXPECT_EQ(Count().lost, 0u);  // n1 still has it
+  Holds(kN1, b);
+  EXPECT_EQ(Count().lost, 1u);
+}
+
+TEST_F(ConflictOracleTest, WritesInTurnCostNothingIfANodeWritesTwice) {
+  std::uint64_t time = 0;
+  for (const NodeId node : {kN2, kN1, kN1}) {
+    const Versioned value = Written(++time, node, "x");
+    Holds(kN1, value);
+    Holds(kN2, value);
+    Answers(value);
+  }
+  EXPECT_EQ(Count().lost, 0u);
+}
+
+TEST_F(ConflictOracleTest, AWriteStaysLostIfItsNodeWritesAgain) {
+  const Versioned b = Written(2, kN2, "b");
+  const Versioned c = Written(3, kN1, "c");
+  Holds(kN1, Written(1, kN1, "a"));
+  Answers(Written(1, kN1, "a"));
+  for (const Versioned& value : {b, c}) {
+    Holds(kN2, value);
+    Holds(kN1, value);
+    Answers(value);
+  }
+  EXPECT_EQ(Count().lost, 1u);
+}
+
+TEST_F(ConflictOracleTest, ConcurrentValuesThatAreKeptCostNothing) {
+  const Versioned a = WriteOver({}, Written(1, kN1, "a"), false);
+  const Versioned b = WriteOver({}, Written(2, kN2, "b"), false);
+  Holds(kN1, a);
+  Answers(a);
+  Holds(kN2, b);
+  Answers(b);
+  Holds(kN1, Join(a, b));
+  Holds(kN2, Join(a, b));
+  EXPECT_EQ(Count().lost, 0u);
+  EXPECT_EQ(Count().dropped, 0u);
+}
+
+// The next write of n1 seems to know all earlier ones of n1.
+TEST_F(ConflictOracleTest, ADroppedValueIsLostAlthoughItsNodeWritesAgain) {
+  const Versioned a = WriteOver({}, Written(1, kN1, "a"), false);
+  const Versioned b = WriteOver({}, Written(2, kN2, "b"), false);
+  Holds(kN1, a);
+  Answers(a);
+  Holds(kN2, b);
+  Holds(kN1, b);
+  Holds(kN1, WriteOver(b, Written(3, kN1, "c"), false));
+  EXPECT_EQ(Count().lost, 1u);
+  EXPECT_EQ(Count().dropped, 1u);
+}
+
+TEST_F(ConflictOracleTest, WhatAPowerLossTookWasNotDropped) {
+  Holds(kN1, WriteOver({}, Written(1, kN1, "a"), false));
+  oracle_.OnBoot(kN1, Incarnation(2));
+  Holds(kN1, WriteOver({}, Written(2, kN2, "b"), false));
+  EXPECT_EQ(Count().dropped, 0u);
+}
+
+TEST_F(ConflictOracleTest, AValueThatWasReplacedMustNotComeBack) {
+  const Versioned a = WriteOver({}, Written(1, kN1, "a"), false);
+  Holds(kN2, a);
+  const Versioned b = WriteOver(a, Written(2, kN2, "b"), false);
+  Holds(kN2, b);
+  Answers(b);
+  // n2 held `a` in event 0, and the write of `b` was called in event 5.
+  EXPECT_EQ(Count({{OpId(2), 5}}).revived, 0u);
+  // As if the write of `b` had not known `a`.
+  const Versioned alone = WriteOver({}, Written(2, kN2, "b"), false);
+  Holds(kN2, Join(a, alone));
+  EXPECT_EQ(Count({{OpId(2), 5}}).revived, 1u);
+  EXPECT_EQ(Count({{OpId(2), 0}}).revived, 0u);  // they were concurrent
+}
+
+TEST_F(ConflictOracleTest, AValueMayComeBackAfterItsDeletionWasRemoved) {
+  const Versioned a = WriteOver({}, Written(1, kN1, "a"), false);
+  Holds(kN2, a);
+  Versioned none = Written(2, kN2, "");
+  none.tombstone = true;
+  const Versioned deletion = WriteOver(a, none, false);
+  Holds(kN2, deletion);
+  Answers(deletion);
+  Holds(kN2, Join(a, WriteOver({}, none, false)));
+  EXPECT_EQ(Count({{OpId(2), 5}}).revived, 1u);
+  Holds(kN2, deletion);
+  Removes(kN2);
+  Holds(kN2, a);  // from a node that was away
+  EXPECT_EQ(Count({{OpId(2), 5}}).revived, 0u);
+}
+
+TEST_F(ConflictOracleTest, CountersAreJoinedFromAllStores) {
+  const auto counts = [&](NodeId node, const Versioned& value) {
+    oracle_.OnStoreChanged({.node = node,
+                            .space = replication::StoreSpace::kData,
+                            .owner = {},
+                            .key = "counter/0",
+                            .held = &value});
+  };
+  counts(kN1, WriteOver({}, Written(1, kN1, "2"), true));
+  counts(kN2, WriteOver({}, Written(2, kN2, "3"), true));
+  EXPECT_EQ(oracle_.Merged().at("counter/0"), "5");
+  EXPECT_EQ(Count().answered, 0u);
+}
+
+}  // namespace
+}  // namespace wringer::sim

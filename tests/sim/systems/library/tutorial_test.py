@@ -1,0 +1,94 @@
+"""The examples of sim/systems/library/README.md, used as the tutorial says.
+
+    tutorial_test.py FOLDER_OF_THE_PROGRAMS SOURCE_DIR
+"""
+import glob
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+
+PROGRAMS = os.path.abspath(sys.argv[1])
+SOURCE = os.path.abspath(sys.argv[2])
+
+
+def free_address():
+    with socket.socket() as one:
+        one.bind(("127.0.0.1", 0))
+        return f"127.0.0.1:{one.getsockname()[1]}"
+
+
+class Tutorial(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = folder.name
+
+    def call(self, code, program, *words):
+        done = subprocess.run([os.path.join(PROGRAMS, program), *words], cwd=self.folder,
+                              env=dict(os.environ, NO_COLOR="1", LANG="C.UTF-8"),
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def find_and_follow(self, program, violation, words):
+        said = self.call(1, program, "sweep", "--swarm", "--seeds", "1..40", "--junit", "junit.xml")
+        self.assertIn(violation, said)
+        capsule = glob.glob(self.folder + "/results/latest/findings/*/capsule.toml")[0]
+        self.assertTrue(os.path.exists(os.path.join(os.path.dirname(capsule), "report.html")))
+        with open(self.folder + "/junit.xml", encoding="utf-8") as file:
+            self.assertIn("<failure", file.read())
+        self.assertIn(violation, self.call(1, program, "replay", capsule))
+        self.assertIn(words, self.call(0, program, "explain", capsule))
+        self.call(0, program, "verify", capsule)
+        self.call(0, program, "shrink", capsule, "--no-probe", "--for", "20min", "-o", "small.toml")
+        self.assertIn(violation, self.call(1, program, "run", "small.toml"))
+        self.call(0, program + "_fixed", "sweep", "--swarm", "--seeds", "1..40")
+
+    def test_the_missing_sync(self):
+        self.find_and_follow("two_phase_commit", "safety/always", "aborts")
+
+    def test_the_read_that_does_not_write_back(self):
+        self.find_and_follow("register", "safety/", "Rule broken")
+
+    def test_a_setting_changes_only_its_own_value_in_the_swarm(self):
+        said = self.call(0, "register_fixed", "scenario", "dump", "--swarm", "--seed", "3")
+        changed = self.call(0, "register_fixed", "scenario", "dump", "--swarm", "--seed", "3",
+                            "--set", "faults.random.slow-disk.weight=0")
+        self.assertIn("network-1", said)
+        self.assertIn("network-1", changed)
+
+    def test_the_page_names_the_users_program(self):
+        self.call(0, "register_fixed", "run", "--swarm", "--seed", "3", "--html", "page.html")
+        with open(self.folder + "/page.html", encoding="utf-8") as file:
+            self.assertIn("<code>register_fixed run scenario.toml", file.read())
+
+    def test_the_scenario_of_the_tutorial(self):
+        with open(SOURCE + "/sim/systems/library/README.md", encoding="utf-8") as file:
+            scenario = file.read().split("```toml\n")[1].split("```")[0]
+        with open(self.folder + "/outage.toml", "w", encoding="utf-8") as file:
+            file.write(scenario)
+        self.assertIn("all decide alike", self.call(1, "two_phase_commit", "sweep", "outage.toml", "--seeds", "1..20"))
+        self.call(0, "two_phase_commit_fixed", "sweep", "outage.toml", "--seeds", "1..20")
+
+    def test_the_same_code_runs_for_real(self):
+        addresses = [free_address() for _ in range(2)]
+        servers = [subprocess.Popen([PROGRAMS + "/register_fixed", "serve", name, name, *addresses, "--client"],
+                                    cwd=self.folder, stderr=subprocess.PIPE, text=True)
+                   for name in ("n1", "n2")]
+        try:
+            self.assertTrue(any(line.startswith("n1 stores v") for line in servers[0].stderr))
+        finally:
+            for server in servers:
+                server.kill()
+                server.communicate()
+        self.assertGreater(os.path.getsize(self.folder + "/n1/versions"), 0)
+
+    def test_a_public_address_needs_a_secret(self):
+        self.assertIn("WRINGER_SECRET", self.call(2, "register", "serve", "n1", "n1", "192.0.2.1:7001"))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

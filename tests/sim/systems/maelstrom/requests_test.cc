@@ -1,0 +1,175 @@
+// What the clients ask: the generated load and its requests.
+#include <gtest/gtest.h>
+
+#include <map>
+#include <set>
+
+#include "sim/systems/maelstrom/protocol/workloads.h"
+
+namespace wringer::sim::maelstrom {
+namespace {
+
+// Three nodes and six clients make about 1,000 requests on four keys.
+Scenario LoadOf(Workload workload) {
+  Scenario scenario;
+  scenario.cluster.nodes = 3;
+  scenario.workload.clients = 6;
+  scenario.workload.keys.count = 4;
+  scenario.run.length = 10 * kSecond;
+  scenario.own.As<Exercise>().workload = workload;
+  scenario.own.As<Exercise>().gap = 10 * kMillisecond;
+  return scenario;
+}
+
+std::vector<ScriptedOp> PlanLoad(const Scenario& scenario, std::uint64_t seed) {
+  LoadGenerator generator(&scenario, seed);
+  std::vector<ScriptedOp> ops;
+  while (const auto op = generator.Next()) {
+    if (op->at >= scenario.run.length) break;
+    ops.push_back(*op);
+  }
+  return ops;
+}
+
+Json Made(const RequestMaker& maker, const ScriptedOp& op) {
+  return JsonOf("{" + maker.Members(op) + "}");
+}
+
+std::vector<Json> AllRequests(const Scenario& scenario) {
+  const RequestMaker maker(&scenario);
+  std::vector<Json> requests;
+  for (const ScriptedOp& op : PlanLoad(scenario, 1)) {
+    requests.push_back(Made(maker, op));
+  }
+  return requests;
+}
+
+TEST(MaelstromRequests, TheSeedDecidesTheLoad) {
+  Scenario scenario = LoadOf(Workload::kLinKv);
+  const std::vector<ScriptedOp> load = PlanLoad(scenario, 1);
+  EXPECT_EQ(load, PlanLoad(scenario, 1));
+  EXPECT_NE(load, PlanLoad(scenario, 2));
+  EXPECT_GT(load.size(), 900u);
+  EXPECT_LT(load.size(), 1100u);
+  EXPECT_LT(load.back().at, scenario.run.length);
+  scenario.workload.script = {load[7], load[3]};
+  EXPECT_EQ(PlanLoad(scenario, 2), (std::vector{load[3], load[7]}));
+}
+
+TEST(MaelstromRequests, EachWorkloadUsesAllItsTypes) {
+  using Types = std::set<std::string>;
+  const std::map<Workload, Types> wanted = {
+      {Workload::kEcho, {"echo"}},
+      {Workload::kUniqueIds, {"generate"}},
+      {Workload::kBroadcast, {"broadcast", "read"}},
+      {Workload::kGSet, {"add", "read"}},
+      {Workload::kGCounter, {"add", "read"}},
+      {Workload::kPnCounter, {"add", "read"}},
+      {Workload::kKafka,
+       {"send", "poll", "commit_offsets", "list_committed_offsets"}},
+      {Workload::kLinKv, {"read", "write", "cas"}},
+      {Workload::kTxnRwRegister, {"txn"}},
+      {Workload::kTxnListAppend, {"txn"}}};
+  for (const auto& [workload, types] : wanted) {
+    Types used;
+    for (const Json& request : AllRequests(LoadOf(workload))) {
+      used.emplace(TextMember(request, "type"));
+    }
+    EXPECT_EQ(used, types);
+  }
+}
+
+TEST(MaelstromRequests, OnlyAPnCounterShrinks) {
+  for (const Workload workload : {Workload::kGCounter, Workload::kPnCounter}) {
+    bool shrinks = false;
+    for (const Json& request : AllRequests(LoadOf(workload))) {
+      shrinks |= IntegerMember(request, "delta").value_or(0) < 0;
+    }
+    EXPECT_EQ(shrinks, workload == Workload::kPnCounter);
+  }
+}
+
+TEST(MaelstromRequests, AppendsAreUniqueAndListsStayShort) {
+  std::set<std::int64_t> values;
+  std::map<std::int64_t, int> lengths;
+  for (const Json& request : AllRequests(LoadOf(Workload::kTxnListAppend))) {
+    const std::vector<Json>& steps = Member(request, "txn").items;
+    EXPECT_LE(steps.size(), 4u);
+    for (const Json& step : steps) {
+      if (step.items[0].text == "r") continue;
+      EXPECT_TRUE(values.insert(*IntegerOf(step.items[2])).second);
+      EXPECT_LE(++lengths[*IntegerOf(step.items[1])], 32);
+    }
+  }
+  EXPECT_GT(values.size(), 500u);
+}
+
+// The keys that a request overwrites without reading them.
+std::vector<std::int64_t> BlindWrites(const Json& request) {
+  std::vector<std::int64_t> keys;
+  if (TextMember(request, "type") == "write")
+    keys.push_back(*IntegerMember(request, "key"));
+  for (const Json& step : Member(request, "txn").items) {
+    if (step.items[0].text == "w") keys.push_back(*IntegerOf(step.items[1]));
+  }
+  return keys;
+}
+
+TEST(MaelstromRequests, EvidenceOfALostWriteSurvivesUntilTheFinalReads) {
+  for (const Workload workload : {Workload::kLinKv, Workload::kTxnRwRegister}) {
+    const Scenario scenario = LoadOf(workload);
+    const RequestMaker maker(&scenario);
+    LoadGenerator generator(&scenario, 1);
+    std::map<std::int64_t, int> writes_of_load;
+    for (auto op = generator.Next(); op->at < 2 * scenario.run.length;
+         op = generator.Next()) {
+      for (const std::int64_t key : BlindWrites(Made(maker, *op))) {
+        if (op->at < scenario.run.length) {
+          ++writes_of_load[key];
+        } else {
+          EXPECT_FALSE(writes_of_load.contains(key)) << key;
+        }
+      }
+    }
+    int left_alone = 0;
+    for (const auto& [key, writes] : writes_of_load) left_alone += writes <= 2;
+    EXPECT_GT(left_alone, 30);
+  }
+}
+
+TEST(MaelstromRequests, ACasExpectsTheLastValueSeen) {
+  const Scenario scenario = LoadOf(Workload::kLinKv);
+  RequestMaker maker(&scenario);
+  const ScriptedOp read{.id = 1, .kind = ScriptKind::kGet};
+  const ScriptedOp cas{.id = 2, .kind = ScriptKind::kCas};
+  maker.Learn(read, Made(maker, read), JsonOf(R"({"value":7})"));
+  EXPECT_EQ(maker.Members(cas), R"("type":"cas","key":0,"from":7,"to":2)");
+  maker.Learn(cas, Made(maker, cas), JsonOf("{}"));
+  EXPECT_EQ(IntegerMember(Made(maker, cas), "from"), 2);
+}
+
+TEST(MaelstromRequests, AConsumerGoesOnWhereItStopped) {
+  const Scenario scenario = LoadOf(Workload::kKafka);
+  RequestMaker maker(&scenario);
+  const auto offsets = [&maker](ScriptKind kind, std::uint32_t client) {
+    return JsonText(
+        Member(Made(maker, {.client = client, .kind = kind}), "offsets"));
+  };
+  const auto learn = [&maker](ScriptKind kind, Slice reply) {
+    const ScriptedOp op{.kind = kind};
+    return maker.Learn(op, Made(maker, op), JsonOf(reply));
+  };
+  EXPECT_EQ(offsets(ScriptKind::kCas, 1), "{}");
+  EXPECT_TRUE(learn(ScriptKind::kGet, R"({"msgs":{"0":[[3,1],[8,2]]}})"));
+  EXPECT_EQ(offsets(ScriptKind::kGet, 1), R"({"0":9})");
+  EXPECT_EQ(offsets(ScriptKind::kCas, 1), R"({"0":8})");
+  EXPECT_EQ(offsets(ScriptKind::kGet, 2), R"({"0":0})");
+  EXPECT_FALSE(learn(ScriptKind::kGet, R"({"msgs":{}})"));
+  learn(ScriptKind::kScan, R"({"offsets":{"0":3}})");
+  EXPECT_EQ(offsets(ScriptKind::kGet, 1), R"({"0":3})");
+  maker.Rewind();
+  EXPECT_EQ(offsets(ScriptKind::kGet, 1), R"({"0":0})");
+}
+
+}  // namespace
+}  // namespace wringer::sim::maelstrom
