@@ -87,7 +87,10 @@ CheckResult CheckCounter(const CallsOfType& calls) {
       proof.Say(
           "With some of the adds that got no answer, the sum may be "
           "between ",
-          low, " and ", high, ".");
+          low, " and ", high,
+          read > low && read < high
+              ? absl::StrCat(", but no choice of them gives ", read, ".")
+              : ".");
     }
     proof.Show(call).Breaks(
         "after the faults, every node counts each add exactly once", &result);

@@ -285,8 +285,8 @@ class CollectionChecker {
     }
     CheckElementsRead(added, *last, found, &reported);
     FindStaleReads(reported);
-    result_.summary = absl::StrCat(added.size(), " elements added, ",
-                                   found.size(), " in the last read");
+    result_.summary = absl::StrCat(added.size(), " adds attempted, ",
+                                   found.size(), " elements in the last read");
     if (found.empty()) SetUntested("nothing was added before a read", &result_);
     return absl::OkStatus();
   }

@@ -14,6 +14,14 @@ bool IsGuarded(Slice key) { return key.find("/guarded") != Slice::npos; }
 
 }  // namespace
 
+bool UsesLocks(const History& history) {
+  for (KeyId key = 0; key < history.key_count(); ++key) {
+    const Slice name = history.key_name(key);
+    if (IsGuarded(name) || name.find("/lock") != Slice::npos) return true;
+  }
+  return false;
+}
+
 CheckResult CheckFencing(const History& history) {
   CheckResult result{.name = "a lock has one user at a time", .id = "fencing"};
   result.method = "tokens";

@@ -15,6 +15,9 @@ namespace wringer::reports {
 
 CheckResult CheckFencing(const History& history);
 
+// False if the history has no key of a lock, so that there is nothing to check.
+bool UsesLocks(const History& history);
+
 }  // namespace wringer::reports
 
 #endif  // WR_REPORTS_TRANSACTIONS_FENCING_H_

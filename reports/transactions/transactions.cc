@@ -544,11 +544,12 @@ void AddTransactionChecks(const History& history, std::optional<TxnLevel> level,
   results->push_back(
       CheckTransactions(history, level.value_or(TxnLevel::kStrict)));
   results->back().guaranteed = level.has_value();
+  const std::size_t first = results->size();
   results->push_back(CheckSums(history));
-  results->push_back(CheckFencing(history));
+  if (UsesLocks(history)) results->push_back(CheckFencing(history));
   // At levels below kSnapshot, a transaction may overwrite a change that it has
-  // not seen. So the last two checks can fail a run only from kSnapshot on.
-  for (std::size_t i = results->size() - 2; i < results->size(); ++i) {
+  // not seen. So these checks can fail a run only from kSnapshot on.
+  for (std::size_t i = first; i < results->size(); ++i) {
     (*results)[i].guaranteed = level && Implies(*level, TxnLevel::kSnapshot);
   }
 }

@@ -27,7 +27,7 @@ void AddQuantity(CLI::App* app, const char* name, settings::Dimension dimension,
 }
 
 std::string CheckSeed(const std::string& text) {
-  if (ParseSeed(text)) return "";
+  if (sim::ParseSeed(text)) return "";
   return "\"" + text + "\" is not a seed: give a number up to 2^64-1, or 0x...";
 }
 
@@ -40,8 +40,9 @@ std::string EnvironmentValue(const char* name) {
 std::string ReadSeedRange(const std::string& text, SweepOptions* sweep) {
   const std::size_t dots = text.find("..");
   const bool range = dots != std::string::npos;
-  const auto first = range ? ParseSeed(text.substr(0, dots)) : std::uint64_t{1};
-  const auto last = ParseSeed(range ? text.substr(dots + 2) : text);
+  const auto first =
+      range ? sim::ParseSeed(text.substr(0, dots)) : std::uint64_t{1};
+  const auto last = sim::ParseSeed(range ? text.substr(dots + 2) : text);
   if (!first || !last || *first > *last) {
     return absl::StrCat("\"", text,
                         "\" is not a range of seeds: give A..B, or how many");
@@ -159,7 +160,7 @@ void AddMutants(CLI::App* app, std::vector<std::string>* settings) {
       ->allow_extra_args(false);
 }
 
-void AddParts(CLI::App* app, PartFlags* flags) {
+void AddParts(CLI::App* app, sim::PartFlags* flags) {
   app->add_option("--runner", flags->runner,
                   "Who starts the parts: local (one after another), slurm, or "
                   "parallel (GNU parallel)")
@@ -176,7 +177,7 @@ void AddParts(CLI::App* app, PartFlags* flags) {
   }
 }
 
-void AddSwarm(CLI::App* app, SwarmFlags* flags) {
+void AddSwarm(CLI::App* app, sim::SwarmFlags* flags) {
   CLI::Option* swarm =
       app->add_flag("--swarm", flags->on,
                     "Draw the design, the load and the faults from the seed");
@@ -208,7 +209,7 @@ CLI::Option* AddFeature(CLI::App* app, std::string* feature) {
 void AddSeed(CLI::App* app, std::optional<std::uint64_t>* seed,
              const char* about) {
   AddParsed(app, "--seed", about, [seed](const std::string& text) {
-    *seed = ParseSeed(text);
+    *seed = sim::ParseSeed(text);
     return CheckSeed(text);
   });
 }
@@ -267,7 +268,7 @@ int CommandLine::Run() const {
   const CLI::Option* asked = app->get_option_no_throw("--seed");
   const std::string seed = EnvironmentValue("WRINGER_SEED");
   if ((asked == nullptr || asked->empty()) && !seed.empty() &&
-      !ParseSeed(seed)) {
+      !sim::ParseSeed(seed)) {
     return Complain(absl::StrCat("WRINGER_SEED: ", CheckSeed(seed)));
   }
   return actions_.at(app->get_name())();

@@ -37,10 +37,10 @@ void AddSettings(CLI::App* app, std::vector<std::string>* settings);
 void AddMutants(CLI::App* app, std::vector<std::string>* settings);
 
 // --runner, --parts, --sshlogin, --part.
-void AddParts(CLI::App* app, PartFlags* flags);
+void AddParts(CLI::App* app, sim::PartFlags* flags);
 
 // --swarm, --beyond, --replication, --feature.
-void AddSwarm(CLI::App* app, SwarmFlags* flags);
+void AddSwarm(CLI::App* app, sim::SwarmFlags* flags);
 CLI::Option* AddFeature(CLI::App* app, std::string* feature);
 
 // --seed S.

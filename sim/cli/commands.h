@@ -33,8 +33,8 @@ struct RunFiles {
 };
 
 struct RunOptionsCli {
-  std::string scenario;  // empty: --swarm draws everything
-  SwarmFlags swarm;      // `run` and `explain` use it
+  std::string scenario;   // empty: --swarm draws everything
+  sim::SwarmFlags swarm;  // `run` and `explain` use it
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;     // --set KEY=VALUE
   std::vector<std::string> log;          // --log n2,replication
@@ -57,14 +57,14 @@ struct RunOptionsCli {
 
 struct VerifyOptions {
   std::string scenario;  // empty: --swarm draws everything
-  SwarmFlags swarm;
+  sim::SwarmFlags swarm;
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
 };
 
 struct SweepOptions {
   std::vector<std::string> scenarios;
-  SwarmFlags swarm;
+  sim::SwarmFlags swarm;
   std::uint64_t first_seed = 1;
   // Unset: the sweep ends with --for or --runs, or else after 100 seeds.
   std::optional<std::uint64_t> last_seed;
@@ -78,7 +78,7 @@ struct SweepOptions {
   std::vector<std::string> settings;
   bool seeds_from_commit = false;
   bool guided = false;  // choose seeds by the coverage of earlier runs
-  PartFlags parts;
+  sim::PartFlags parts;
   std::string resume;    // continue the campaign of this results directory
   bool force = false;    // --resume even if the build is different
   std::string baseline;  // findings to compare with: a directory or a file
@@ -131,7 +131,7 @@ struct BisectOptions {
 
 struct ShrinkOptionsCli {
   std::string scenario;  // or a capsule; empty: --swarm draws everything
-  SwarmFlags swarm;
+  sim::SwarmFlags swarm;
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
   std::optional<std::int64_t> real_ns;  // --for
@@ -159,7 +159,7 @@ struct ScenarioOptions {
   std::vector<std::string> paths;
   std::vector<std::string> tags;  // list: only scenarios with all of them
   std::string html;               // list: writes an index as a page
-  SwarmFlags swarm;               // dump only
+  sim::SwarmFlags swarm;          // dump only
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
 };

@@ -12,7 +12,8 @@
 
 namespace wringer::cli {
 
-int CompareDesigns(const CommonOptions& common, const CompareOptions& options);
+int CompareDesigns(const CommonOptions& common,
+                   const sim::CompareOptions& options);
 
 }  // namespace wringer::cli
 

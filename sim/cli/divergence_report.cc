@@ -20,8 +20,8 @@ bool Record(const sim::Scenario& scenario, std::uint64_t seed,
 }
 
 std::string WindowText(sim::EventWindow window) {
-  return absl::StrCat("equal up to event ", CountText(window.after),
-                      ", different by event ", CountText(window.last));
+  return absl::StrCat("equal up to event ", sim::CountText(window.after),
+                      ", different by event ", sim::CountText(window.last));
 }
 
 }  // namespace

@@ -64,8 +64,8 @@ std::string ReadmeText(const sim::Scenario& capsule,
   const sim::CapsuleSpec& spec = *capsule.capsule;
   std::string out = absl::StrCat(
       spec.violation, ": ", spec.summary, "\n\n", "scenario  ", capsule.name,
-      "\nseed      ", SeedText(result.seed), "\nbuild     ", spec.build,
-      "\ndigest    ", DigestText(result.digest), "\n\n");
+      "\nseed      ", sim::SeedText(result.seed), "\nbuild     ", spec.build,
+      "\ndigest    ", sim::DigestText(result.digest), "\n\n");
   if (const auto* finding = FindingOf(verdict, FailureOf(verdict))) {
     absl::StrAppend(
         &out,
@@ -74,11 +74,11 @@ std::string ReadmeText(const sim::Scenario& capsule,
         "\n");
   }
   absl::StrAppend(&out,
-                  CausesText(saved.causes, saved.why,
-                             {.color = false, .ascii = true, .width = 80}),
+                  sim::CausesText(saved.causes, saved.why,
+                                  {.color = false, .ascii = true, .width = 80}),
                   "\n");
   for (const char* command : {"replay", "explain", "shrink"}) {
-    absl::StrAppend(&out, ProgramName(), " ", command, " ",
+    absl::StrAppend(&out, sim::ProgramName(), " ", command, " ",
                     ShellQuoted(saved.capsule), "\n");
   }
   return out;
@@ -137,21 +137,21 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   SavedFinding saved;
   saved.capsule = (place / kCapsule).string();
   const sim::Scenario capsule = sim::MakeCapsule(
-      scenario, result, sim::CapsuleVerdictOf(run), BuildLine());
-  WR_RETURN_IF_ERROR(WriteFile(saved.capsule, sim::DumpScenario(capsule)));
-  WR_RETURN_IF_ERROR(WriteFile((place / "history.jsonl").string(),
-                               reports::WriteJsonl(result.history)));
+      scenario, result, sim::CapsuleVerdictOf(run), sim::BuildLine());
+  WR_RETURN_IF_ERROR(sim::WriteFile(saved.capsule, sim::DumpScenario(capsule)));
+  WR_RETURN_IF_ERROR(sim::WriteFile((place / "history.jsonl").string(),
+                                    reports::WriteJsonl(result.history)));
   const Nanos seen = SeenAt(result, verdict, failure);
   const Nanos at = seen < 0 ? result.load_ended : seen;
   TraceText trace(at - kTraceBefore, at + kTraceAfter);
-  Reporter reporter(PrintedRun{
-      .scenario = scenario,
-      .result = result,
-      .verdict = verdict,
-      .path = capsule.name,
-      .replay =
-          absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule)),
-      .causes = &causes});
+  sim::Reporter reporter(
+      sim::PrintedRun{.scenario = scenario,
+                      .result = result,
+                      .verdict = verdict,
+                      .path = capsule.name,
+                      .replay = absl::StrCat(sim::ProgramName(), " replay ",
+                                             ShellQuoted(saved.capsule)),
+                      .causes = &causes});
   sim::RunOptions options;
   options.seed = result.seed;
   if (const sim::RunsOnHost* host = sim::HostSystemOf(scenario)) {
@@ -167,15 +167,17 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   saved.verified =
       again.digest == result.digest &&
       FailureOf(Judge(capsule, again)).fingerprint == failure.fingerprint;
-  WR_RETURN_IF_ERROR(WriteFile((place / "trace.txt").string(), trace.Take()));
+  WR_RETURN_IF_ERROR(
+      sim::WriteFile((place / "trace.txt").string(), trace.Take()));
   const reports::RunReport report =
       reporter.Finish(again.digest == result.digest);
   saved.causes = report.causes;
   saved.why = report.why;
+  WR_RETURN_IF_ERROR(sim::WriteFile((place / "report.html").string(),
+                                    reports::RunPage(report)));
   WR_RETURN_IF_ERROR(
-      WriteFile((place / "report.html").string(), reports::RunPage(report)));
-  WR_RETURN_IF_ERROR(WriteFile((place / "README.txt").string(),
-                               ReadmeText(capsule, result, verdict, saved)));
+      sim::WriteFile((place / "README.txt").string(),
+                     ReadmeText(capsule, result, verdict, saved)));
   return saved;
 }
 
@@ -193,15 +195,17 @@ absl::Status KeepRun(const CommonOptions& common, const sim::JudgedRun& run,
                      std::string* replay, std::string* said) {
   WR_ASSIGN_OR_RETURN(
       const std::string folder,
-      sim::MakeDatedFolder(common.out, absl::StrCat("run-", Build().commit)));
+      sim::MakeDatedFolder(common.out,
+                           absl::StrCat("run-", sim::Build().commit)));
   const std::string place = absl::StrCat(
       folder, "/findings/", FindingName(run.verdict, FailureOf(run.verdict)));
-  WR_RETURN_IF_ERROR(MakeFolder(place));
+  WR_RETURN_IF_ERROR(sim::MakeFolder(place));
   WR_ASSIGN_OR_RETURN(const SavedFinding saved,
                       SaveFindingIn(place, run, causes));
-  *replay = absl::StrCat(ProgramName(), " replay ", ShellQuoted(saved.capsule));
+  *replay =
+      absl::StrCat(sim::ProgramName(), " replay ", ShellQuoted(saved.capsule));
   *said = absl::StrCat(
-      CausesText(saved.causes, saved.why, style), "\nSaved    ", place,
+      sim::CausesText(saved.causes, saved.why, style), "\nSaved    ", place,
       "/     (report.html, capsule, history, trace",
       sim::HostSystemOf(run.scenario) != nullptr ? ", logs, disks)\n" : ")\n",
       ReplayText(run.scenario, run.result.seed, saved.verified, style));

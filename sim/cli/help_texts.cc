@@ -81,20 +81,21 @@ class GroupingFormatter final : public CLI::Formatter {
 
 // ---- the man page ----
 
-constexpr std::pair<ExitCode, Slice> kExitCodes[] = {
-    {kHeld, "The command succeeded, and every check held."},
-    {kFinding, "A run failed a check, or the engine crashed."},
-    {kUsage, "The command line or the scenario is wrong. Nothing ran."},
-    {kNotDeterministic,
+constexpr std::pair<sim::ExitCode, Slice> kExitCodes[] = {
+    {sim::kHeld, "The command succeeded, and every check held."},
+    {sim::kFinding, "A run failed a check, or the engine crashed."},
+    {sim::kUsage, "The command line or the scenario is wrong. Nothing ran."},
+    {sim::kNotDeterministic,
      "Two runs of one seed differ, or a file is from another build."},
-    {kInconclusive, "There is no verdict, for example because time ran out."},
-    {kToolFailed, "Wringer itself failed, for example to write a file."},
-    {kSelfTestFailed,
+    {sim::kInconclusive,
+     "There is no verdict, for example because time ran out."},
+    {sim::kToolFailed, "Wringer itself failed, for example to write a file."},
+    {sim::kSelfTestFailed,
      "A self-test failed: a fault has no effect, or never fires."},
-    {kCutShort,
+    {sim::kCutShort,
      "crashcheck --run found no failure, but a limit cut its search short."},
-    {kCannotJudge, "git bisect must skip this revision."},
-    {kInterrupted, "The command was interrupted."},
+    {sim::kCannotJudge, "git bisect must skip this revision."},
+    {sim::kInterrupted, "The command was interrupted."},
 };
 
 // Escapes `text` for troff, so that no line is read as a troff command.
@@ -231,7 +232,7 @@ int PrintHelp(const CLI::App& top, const HelpOptions& options) {
     }
     Out((*command)->help(top.get_name()));
   }
-  return kHeld;
+  return sim::kHeld;
 }
 
 }  // namespace

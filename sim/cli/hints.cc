@@ -102,7 +102,7 @@ int ComplainOf(const CLI::App& top, const std::vector<std::string>& words,
           OptionHint(top, *app, word));
     }
   }
-  return Complain(error.what(), absl::StrCat("see ", ProgramName(), " ",
+  return Complain(error.what(), absl::StrCat("see ", sim::ProgramName(), " ",
                                              app->get_name(), " --help"));
 }
 

@@ -20,7 +20,7 @@ namespace wringer::cli {
 std::optional<sim::Scenario> LoadOrComplain(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings) {
-  sim::ParseResult result = Load(path, settings);
+  sim::ParseResult result = sim::Load(path, settings);
   PrintDiagnostics(common, result.diagnostics);
   return std::move(result.scenario);
 }
@@ -31,7 +31,7 @@ std::uint64_t ChooseSeed(const std::optional<std::uint64_t>& asked,
   if (scenario.capsule && scenario.seed) return *scenario.seed;
   const char* given = std::getenv("WRINGER_SEED");
   if (given != nullptr) {
-    if (const auto seed = ParseSeed(given)) return *seed;
+    if (const auto seed = sim::ParseSeed(given)) return *seed;
   }
   if (scenario.seed) return *scenario.seed;
   // This is the only real randomness in a simulated run. The commands print the
@@ -58,7 +58,7 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
   // Do not open `path` itself, so that an existing file is kept until the new
   // content is ready. ENOENT is accepted, because `path` may be a link to a
   // file that does not exist yet.
-  const std::string target = FirstTargetOf(path);
+  const std::string target = sim::FirstTargetOf(path);
   const bool writable =
       target == path ? ::access(path.c_str(), W_OK) == 0 || errno == ENOENT
                      : std::ofstream(target).is_open();

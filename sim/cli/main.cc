@@ -48,7 +48,7 @@ template <typename Options, typename Function>
 auto OfFinding(Function run) {
   return [run](const CommonOptions& common, Options options) -> int {
     const auto capsule = CapsuleNamed(common, options.scenario);
-    if (!capsule) return kUsage;
+    if (!capsule) return sim::kUsage;
     options.scenario = *capsule;
     return run(common, options);
   };
@@ -203,11 +203,11 @@ int Finish(int code, bool json) {
 }  // namespace
 
 int Main(int argc, char** argv, const Extras& extras) {
-  SetProgramName(argc > 0 ? argv[0] : "wringer");
+  sim::SetProgramName(argc > 0 ? argv[0] : "wringer");
   CLI::App top("Breaks distributed systems in a simulated world, repeatably.");
-  top.name(ProgramName());
+  top.name(sim::ProgramName());
   top.require_subcommand(1);
-  top.set_version_flag("--version", BuildLine());
+  top.set_version_flag("--version", sim::BuildLine());
   CommandLine line(&top);
   AddRun(&line);
   AddReplay(&line, extras);
@@ -225,7 +225,7 @@ int Main(int argc, char** argv, const Extras& extras) {
     top.parse(std::vector<std::string>(words.rbegin(), words.rend()));
   } catch (const CLI::Success& done) {  // --help, --version
     std::ostringstream text;
-    const int code = top.exit(done, text, text) == 0 ? kHeld : kUsage;
+    const int code = top.exit(done, text, text) == 0 ? sim::kHeld : sim::kUsage;
     Out(text.str());
     return CodeAfterOutput(code);
   } catch (const CLI::ParseError& error) {
@@ -241,8 +241,9 @@ int MainOfOneSystem(int argc, char** argv) {
     sweep->remove_option(sweep->get_option("--guided"));
     top->description("Tests this system in a simulated world with faults.");
     top->footer(absl::StrCat(
-        "To begin:\n  ", ProgramName(), " sweep --swarm --seeds 1..300\n\n",
-        "To run a server for real:\n  ", ProgramName(),
+        "To begin:\n  ", sim::ProgramName(),
+        " sweep --swarm --seeds 1..300\n\n", "To run a server for real:\n  ",
+        sim::ProgramName(),
         " serve n1 FOLDER ADDRESS-OF-n1 ADDRESS-OF-n2 ... [--client]"));
   };
   return Main(argc, argv, extras);

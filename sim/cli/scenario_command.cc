@@ -33,7 +33,7 @@ int CheckFilesJson(const ScenarioOptions& options) {
   json.Object().Field("format", "wringer-scenario-check-1");
   json.Key("files").Array();
   for (const std::string& path : options.paths) {
-    const sim::ParseResult result = Load(path, options.settings);
+    const sim::ParseResult result = sim::Load(path, options.settings);
     json.Object().Field("path", path).Field("ok", result.ok());
     json.Key("diagnostics");
     WriteDiagnostics(result.diagnostics, &json);
@@ -42,19 +42,19 @@ int CheckFilesJson(const ScenarioOptions& options) {
   }
   json.End().Field("passed", !bad).End();
   Out(out + "\n");
-  return bad ? kUsage : kHeld;
+  return bad ? sim::kUsage : sim::kHeld;
 }
 
 int CheckFiles(const CommonOptions& common, const ScenarioOptions& options) {
   if (common.json) return CheckFilesJson(options);
   bool bad = false;
   for (const std::string& path : options.paths) {
-    const sim::ParseResult result = Load(path, options.settings);
+    const sim::ParseResult result = sim::Load(path, options.settings);
     PrintDiagnostics(common, result.diagnostics);
     if (result.ok() && !common.quiet) Out(absl::StrCat(path, ": ok\n"));
     bad |= !result.ok();
   }
-  return bad ? kUsage : kHeld;
+  return bad ? sim::kUsage : sim::kHeld;
 }
 
 // An argument names the system whose own keys are wanted.
@@ -68,13 +68,13 @@ int Reference(const ScenarioOptions& options) {
     }
     Out(sim::ReferenceOf(*system));
   }
-  return kHeld;
+  return sim::kHeld;
 }
 
 int Dump(const CommonOptions& common, const ScenarioOptions& options) {
   for (const std::string& path : options.paths) {
     auto scenario = LoadOrComplain(common, path, options.settings);
-    if (!scenario) return kUsage;
+    if (!scenario) return sim::kUsage;
     if (!options.seed) {
       Out(sim::DumpScenario(*scenario));
       continue;
@@ -82,7 +82,7 @@ int Dump(const CommonOptions& common, const ScenarioOptions& options) {
     // A seed determines all random faults, so write them out one by one.
     Out(sim::DumpScenario(sim::WithPlannedFaults(*scenario, *options.seed)));
   }
-  return kHeld;
+  return sim::kHeld;
 }
 
 // Prints the scenario that the swarm draws from the seed, with every fault
@@ -97,11 +97,11 @@ int DumpSwarm(const CommonOptions& common, const ScenarioOptions& options) {
   }
   const auto base = LoadSwarmBase(
       common, options.paths.empty() ? "" : options.paths[0], options.settings);
-  if (!base) return kUsage;
-  const sim::Scenario scenario =
-      ScenarioOfSeed(options.swarm, *base, options.settings, *options.seed);
+  if (!base) return sim::kUsage;
+  const sim::Scenario scenario = sim::ScenarioOfSeed(
+      options.swarm, *base, options.settings, *options.seed);
   Out(sim::DumpScenario(sim::WithPlannedFaults(scenario, *options.seed)));
-  return kHeld;
+  return sim::kHeld;
 }
 
 // Keeps the scenarios that have all of `tags`. Returns the number of scenarios
@@ -154,7 +154,7 @@ int ListJson(const std::vector<sim::ScenarioEntry>& entries) {
   }
   json.End().End();
   Out(out + "\n");
-  return bad ? kUsage : kHeld;
+  return bad ? sim::kUsage : sim::kHeld;
 }
 
 std::vector<reports::GalleryItem> GalleryOf(
@@ -171,7 +171,7 @@ std::vector<reports::GalleryItem> GalleryOf(
          .about = entry.about,
          .tags = entry.tags,
          .shows = entry.violation.value_or(""),
-         .command = absl::StrCat(ProgramName(), " run ", entry.path),
+         .command = absl::StrCat(sim::ProgramName(), " run ", entry.path),
          .page = has_page ? own : ""});
   }
   return items;
@@ -197,7 +197,7 @@ int List(const CommonOptions& common, const ScenarioOptions& options) {
                     absl::StrCat("known: ", TagsText(tags)));
   }
   if (!options.html.empty()) {
-    const absl::Status written = WriteFile(
+    const absl::Status written = sim::WriteFile(
         options.html, reports::GalleryPage(GalleryOf(*entries, options.html)));
     if (!written.ok()) return FailTool(written);
   }
@@ -222,25 +222,25 @@ int List(const CommonOptions& common, const ScenarioOptions& options) {
     Out(absl::StrCat("\n--tag NAME shows one topic:\n  ", TagsText(tags),
                      "\n"));
   }
-  return bad ? kUsage : kHeld;
+  return bad ? sim::kUsage : sim::kHeld;
 }
 
 int Format(const ScenarioOptions& options) {
   for (const std::string& path : options.paths) {
-    const auto text = ReadFile(path);
+    const auto text = sim::ReadFile(path);
     if (!text.ok()) return Complain(text.status().message());
     const auto formatted = sim::FormatScenario(*text);
     if (!formatted.ok()) {
-      return Complain(
-          formatted.status().message(),
-          absl::StrCat("run `", ProgramName(), " scenario check ", path, "`"));
+      return Complain(formatted.status().message(),
+                      absl::StrCat("run `", sim::ProgramName(),
+                                   " scenario check ", path, "`"));
     }
     if (*formatted == *text) continue;
-    const absl::Status written = WriteFile(path, *formatted);
+    const absl::Status written = sim::WriteFile(path, *formatted);
     if (!written.ok()) return Complain(written.message());
     Out(absl::StrCat(path, ": formatted\n"));
   }
-  return kHeld;
+  return sim::kHeld;
 }
 
 }  // namespace
@@ -269,7 +269,7 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
   if (options.verb == "fmt") return Format(options);
   if (options.verb == "schema") {
     Out(sim::ScenarioJsonSchema());
-    return kHeld;
+    return sim::kHeld;
   }
   if (options.verb == "reference") return Reference(options);
   const std::vector<Slice> verbs = {"check", "dump",   "list",

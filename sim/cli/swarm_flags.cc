@@ -17,14 +17,14 @@ namespace wringer::cli {
 std::optional<sim::Scenario> LoadSwarmBase(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings) {
-  sim::ParseResult base = LoadSwarm(path, settings);
+  sim::ParseResult base = sim::LoadSwarm(path, settings);
   PrintDiagnostics(common, base.diagnostics);
   return std::move(base.scenario);
 }
 
 std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
                                    const std::string& path,
-                                   const SwarmFlags& swarm,
+                                   const sim::SwarmFlags& swarm,
                                    const std::vector<std::string>& settings,
                                    const std::optional<std::uint64_t>& seed) {
   if (path.empty() && !swarm.on) {
@@ -37,10 +37,11 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
   if (!scenario) return std::nullopt;
   ChosenRun run;
   run.seed = ChooseSeed(seed, *scenario);
-  run.scenario = ScenarioOfSeed(swarm, *scenario, settings, run.seed);
-  run.subject = path.empty() ? kSwarmPath : path;
+  run.scenario = sim::ScenarioOfSeed(swarm, *scenario, settings, run.seed);
+  run.subject = path.empty() ? sim::kSwarmPath : path;
   if (!swarm.on) return run;
-  for (const std::string& setting : ChangedBySwarm(settings, run.scenario)) {
+  for (const std::string& setting :
+       sim::ChangedBySwarm(settings, run.scenario)) {
     Err(absl::StrCat("warning: `--set ", setting,
                      "` does not hold in this run: the swarm changed it to fit "
                      "the drawn design\n"));
@@ -48,12 +49,12 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
   return run;
 }
 
-std::string RunLine(Slice command, const SwarmFlags& swarm,
+std::string RunLine(Slice command, const sim::SwarmFlags& swarm,
                     const std::string& path, std::uint64_t seed,
                     const std::vector<std::string>& settings) {
-  return absl::StrCat(ProgramName(), " ", command, SwarmWords(swarm),
+  return absl::StrCat(sim::ProgramName(), " ", command, sim::SwarmWords(swarm),
                       path.empty() ? "" : " " + ShellQuoted(path), " --seed ",
-                      SeedText(seed), SetFlags(settings));
+                      sim::SeedText(seed), sim::SetFlags(settings));
 }
 
 std::string AgainLine(Slice command, const RunOptionsCli& options,

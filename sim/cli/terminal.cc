@@ -137,8 +137,9 @@ void OutHead(const CommonOptions& common, Slice subject, std::uint64_t seed,
   const auto width = ::isatty(1) == 0
                          ? std::numeric_limits<std::size_t>::max()
                          : static_cast<std::size_t>(StyleFor(common, 1).width);
-  const std::string build = BuildLine();
-  const std::string run = absl::StrCat(subject, "   seed ", SeedText(seed));
+  const std::string build = sim::BuildLine();
+  const std::string run =
+      absl::StrCat(subject, "   seed ", sim::SeedText(seed));
   const bool fits = build.size() + 3 + run.size() <= width;
   Out(absl::StrCat(build, fits ? "   " : "\n  ", run, "\n"));
   if (design.empty()) return;
@@ -154,7 +155,7 @@ int CodeAfterOutput(int code) {
   Complain(
       absl::StrCat("cannot write to stdout: ", std::strerror(OutError())),
       "the output is incomplete; free some space, or write to another place");
-  return kToolFailed;
+  return sim::kToolFailed;
 }
 
 void Err(Slice text) {
@@ -175,7 +176,7 @@ int Complain(Slice message, Slice help) {
   RememberError(std::move(error));
   Err(absl::StrCat("error: ", message, "\n"));
   if (!help.empty()) Err(absl::StrCat("  = help: ", help, "\n"));
-  return kUsage;
+  return sim::kUsage;
 }
 
 volatile std::sig_atomic_t interrupted = 0;
@@ -188,7 +189,7 @@ void CatchInterrupts() {
 
 int FailTool(const absl::Status& status) {
   Complain(status.message());
-  return kToolFailed;
+  return sim::kToolFailed;
 }
 
 void PrintDiagnostics(const CommonOptions& common,

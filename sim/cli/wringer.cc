@@ -213,7 +213,7 @@ void AddCrashcheck(CommandLine* line) {
 }
 
 void AddCompare(CommandLine* line) {
-  const auto options = std::make_shared<CompareOptions>();
+  const auto options = std::make_shared<sim::CompareOptions>();
   CLI::App* app =
       line->Add("compare", "Compare designs under equal workloads and faults",
                 CompareDesigns, options);
@@ -346,8 +346,8 @@ void AddCheck(CommandLine* line) {
 }
 
 void AddExamples(CLI::App* top) {
-  top->footer(absl::StrCat("To begin:\n  ", ProgramName(), " init\n  ",
-                           ProgramName(), " first.toml"));
+  top->footer(absl::StrCat("To begin:\n  ", sim::ProgramName(), " init\n  ",
+                           sim::ProgramName(), " first.toml"));
   for (CLI::App* app : top->get_subcommands({})) {
     const std::string more = app->get_footer();
     app->footer(absl::StrCat(more, more.empty() ? "" : "\n\n",

@@ -104,6 +104,10 @@ CallsByStream GroupCalls(const CallsView& view, Nanos since,
     if (view.loses_writes && stream.request < Request::kGet) {
       calls.AllowForLoss();
     }
+    // A transaction uses several groups. The stream of group 0 still sees it.
+    if (stream.request == Request::kTransaction && stream.group != 0) {
+      calls.IgnoreSingleCalls();
+    }
   }
   return streams;
 }
@@ -161,7 +165,7 @@ bool StreamCalls::IsOutage(const Interval& time) const {
   if (10 * calls.ok > calls.all) return false;
   const Nanos step = time.length() / kSteps;
   // Few clients that wait for long timeouts make few calls.
-  bool always_waiting = !lossy_;
+  bool always_waiting = !lossy_ && calls.all >= min_waiting_;
   for (Nanos at = time.from_ns; at + step <= time.to_ns; at += step) {
     always_waiting &= Pending({at, at + step}).all > 0;
   }

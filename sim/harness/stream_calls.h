@@ -26,6 +26,9 @@ class StreamCalls {
   void Sort();
   // From now on, a few unanswered calls are no outage, however long they wait.
   void AllowForLoss() { lossy_ = true; }
+  // From now on, a single call that waits is no outage, because it may wait for
+  // something that does not belong to this stream.
+  void IgnoreSingleCalls() { min_waiting_ = 2; }
 
   bool AllAnswered() const { return answers_.size() == calls_.size(); }
   // True if more than half of the calls made in `time` have been answered.
@@ -52,6 +55,7 @@ class StreamCalls {
   bool IsOutage(const reports::Interval& time) const;
 
   bool lossy_ = false;
+  std::uint64_t min_waiting_ = 1;
   // Times, ascending.
   std::vector<Nanos> calls_;
   std::vector<Nanos> completed_calls_;

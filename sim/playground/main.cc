@@ -59,13 +59,13 @@ std::string ReadInput() {
 
 int Complain(const std::string& message) {
   std::fputs(message.c_str(), stderr);
-  return kUsage;
+  return sim::kUsage;
 }
 
 std::string CommandOf(const Request& request) {
   std::string line = absl::StrCat("wringer run ", ShellQuoted(request.name),
-                                  " --seed ", SeedText(request.seed));
-  line += SetFlags(request.settings);
+                                  " --seed ", sim::SeedText(request.seed));
+  line += sim::SetFlags(request.settings);
   if (!request.expect) absl::StrAppend(&line, " --no-expect");
   return line;
 }
@@ -81,7 +81,7 @@ std::string FaultOf(const std::vector<std::string>& settings) {
   return "";
 }
 
-std::string PageOf(const Request& request, PrintedRun run) {
+std::string PageOf(const Request& request, sim::PrintedRun run) {
   sim::Causes causes;
   if (const auto incident = IncidentOf(run.judged())) {
     // The user waits for the page after each change, so the budget is small.
@@ -89,7 +89,7 @@ std::string PageOf(const Request& request, PrintedRun run) {
                         {.events = 2'000'000, .other_seeds = 0});
   }
   run.causes = &causes;
-  reports::RunReport report = RunReportOf(run, FaultOf(request.settings));
+  reports::RunReport report = sim::RunReportOf(run, FaultOf(request.settings));
   if (!request.expect) {
     absl::StrReplaceAll({{", as the scenario expects", ""}}, &report.head);
   }
@@ -97,11 +97,12 @@ std::string PageOf(const Request& request, PrintedRun run) {
                       reports::RunPage(report));
 }
 
-std::string Answer(const Request& request, const PrintedRun& run) {
+std::string Answer(const Request& request, const sim::PrintedRun& run) {
   const std::string& format = request.format;
   const reports::Style style{.color = false, .ascii = false, .width = 80};
-  if (format == "text") return RunText(run, style) + RunEnding(run, style);
-  if (format == "json") return RunJson(run) + "\n";
+  if (format == "text")
+    return sim::RunText(run, style) + sim::RunEnding(run, style);
+  if (format == "json") return sim::RunJson(run) + "\n";
   if (format == "page") return PageOf(request, run);
   return reports::DigestText(run.result.digest) + "\n";
 }
@@ -144,17 +145,17 @@ int Answer(const Request& request) {
   const sim::Verdict verdict = request.format == "page" && !request.expect
                                    ? JudgeForPage(*result, &*parsed.scenario)
                                    : sim::Judge(*parsed.scenario, *result);
-  const PrintedRun run{*parsed.scenario, *result, verdict, request.name,
-                       options.replay_line};
+  const sim::PrintedRun run{*parsed.scenario, *result, verdict, request.name,
+                            options.replay_line};
   const std::string answer =
       scene ? playground::SceneJson(run, recorder.Take(result->load_began))
             : Answer(request, run);
   std::fwrite(answer.data(), 1, answer.size(), stdout);
-  return ExitCodeOf(verdict);
+  return sim::ExitCodeOf(verdict);
 }
 
 int AnswerWords(const std::vector<std::string>& words) {
-  const auto seed = words.size() < 3 ? std::nullopt : ParseSeed(words[2]);
+  const auto seed = words.size() < 3 ? std::nullopt : sim::ParseSeed(words[2]);
   if (!seed) {
     return Complain(
         "usage: playground_program FORMAT NAME SEED [--no-expect] "
@@ -175,11 +176,11 @@ int AnswerWords(const std::vector<std::string>& words) {
 extern "C" [[clang::export_name("answer")]] int WringerAnswer() {
   std::size_t count = 0;
   std::size_t size = 0;
-  if (__wasi_args_sizes_get(&count, &size) != 0) return wringer::cli::kUsage;
+  if (__wasi_args_sizes_get(&count, &size) != 0) return wringer::sim::kUsage;
   std::vector<std::uint8_t*> words(count);
   std::vector<std::uint8_t> text(size);
   if (__wasi_args_get(words.data(), text.data()) != 0) {
-    return wringer::cli::kUsage;
+    return wringer::sim::kUsage;
   }
   std::vector<std::string> read;
   for (const std::uint8_t* word : words) {

@@ -10,10 +10,10 @@
 #include "sim/campaign/sweep/files.h"
 #include "sim/harness/system/system.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
-using Axis = sim::MatrixSpec::Axis;
+using Axis = MatrixSpec::Axis;
 
 // A comparison of more designs would be too large to read.
 constexpr std::size_t kCellsMost = 200;
@@ -67,7 +67,7 @@ std::string WordOf(const std::string& key, const std::string& label) {
 }
 
 absl::StatusOr<std::vector<Axis>> AxesOf(const CompareOptions& options,
-                                         const sim::Scenario& base) {
+                                         const Scenario& base) {
   std::vector<Axis> axes;
   for (const std::string& text : options.axes) {
     WR_ASSIGN_OR_RETURN(Axis axis, ParseAxis(text));
@@ -94,7 +94,7 @@ absl::StatusOr<std::vector<Axis>> AxesOf(const CompareOptions& options,
 }
 
 // The first error that explains why the combination is invalid.
-std::string FirstError(const sim::ParseResult& result) {
+std::string FirstError(const ParseResult& result) {
   for (const settings::Diagnostic& diagnostic : result.diagnostics) {
     if (diagnostic.severity != settings::Severity::kError) continue;
     return diagnostic.help.empty()
@@ -139,7 +139,7 @@ class MatrixMaker {
       cell.settings.push_back(
           absl::StrCat(axes_[i].key, "=", TypedValue(cell.values[i])));
     }
-    sim::ParseResult read = Load(options_.scenario, cell.settings);
+    ParseResult read = Load(options_.scenario, cell.settings);
     if (!read.ok()) {
       matrix_.left_out.push_back(absl::StrCat(
           NameOfCell(matrix_.axes, cell.labels), ": ", FirstError(read)));
@@ -170,10 +170,9 @@ class MatrixMaker {
 // Returns kInvalidArgument if a value of an axis is invalid: no design can run
 // with it, and a scenario with only this setting is invalid, too.
 absl::Status CheckValues(const std::vector<Axis>& axes,
-                         const DesignMatrix& matrix,
-                         const sim::Scenario& base) {
+                         const DesignMatrix& matrix, const Scenario& base) {
   // The scenarios of other systems have keys that are required.
-  if (!sim::TraitsOf(base).transparent) return absl::OkStatus();
+  if (!TraitsOf(base).transparent) return absl::OkStatus();
   for (std::size_t i = 0; i < axes.size(); ++i) {
     for (const std::string& value : axes[i].values) {
       const bool runs = absl::c_any_of(
@@ -182,9 +181,9 @@ absl::Status CheckValues(const std::vector<Axis>& axes,
       if (runs) continue;
       const std::string setting =
           absl::StrCat(axes[i].key, "=", TypedValue(value));
-      const sim::ParseResult alone =
-          sim::ParseScenario("format = 1\nname = \"one value\"\n", "--axis",
-                             {.settings = {setting}});
+      const ParseResult alone =
+          ParseScenario("format = 1\nname = \"one value\"\n", "--axis",
+                        {.settings = {setting}});
       if (alone.ok()) continue;
       return absl::InvalidArgumentError(
           absl::StrCat(setting, ": ", FirstError(alone)));
@@ -243,7 +242,7 @@ absl::StatusOr<Axis> ParseAxis(const std::string& text) {
 }
 
 absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
-                                         const sim::Scenario& base) {
+                                         const Scenario& base) {
   WR_ASSIGN_OR_RETURN(const std::vector<Axis> axes, AxesOf(options, base));
   DesignMatrix matrix = MatrixMaker(options, axes).Make();
   WR_RETURN_IF_ERROR(CheckValues(axes, matrix, base));
@@ -273,4 +272,4 @@ std::string NameOfCell(const std::vector<std::string>& axes,
   return absl::StrJoin(words, ", ");
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

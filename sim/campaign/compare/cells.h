@@ -11,13 +11,13 @@
 #include "sim/campaign/sweep/options.h"
 #include "sim/scenario/scenario.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 struct DesignCell {
   std::vector<std::string> values;    // one value per axis, as TOML
   std::vector<std::string> labels;    // "lsm", "8 MiB", "yes"
   std::vector<std::string> settings;  // all --set options of this cell
-  sim::Scenario scenario;
+  Scenario scenario;
 };
 
 struct DesignMatrix {
@@ -33,19 +33,19 @@ struct DesignMatrix {
 // Parses "storage.engine=btree,lsm" and converts the values to TOML. Commas
 // within brackets and quotes do not separate values. Returns kInvalidArgument
 // if `text` is malformed.
-absl::StatusOr<sim::MatrixSpec::Axis> ParseAxis(const std::string& text);
+absl::StatusOr<MatrixSpec::Axis> ParseAxis(const std::string& text);
 
 // `base` is the scenario with --set applied. Returns kInvalidArgument if an
 // axis is invalid or given twice, or if there is no axis, no valid cell, more
 // than 200 cells, or no cell that matches the baseline. The message says what
 // to change.
 absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
-                                         const sim::Scenario& base);
+                                         const Scenario& base);
 
 // "lsm, raft, nodes 5".
 std::string NameOfCell(const std::vector<std::string>& axes,
                        const std::vector<std::string>& labels);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_COMPARE_CELLS_H_

@@ -19,7 +19,7 @@
 #include "sim/verdict/safety_rules.h"
 #include "sim/verdict/streams.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::CheckResult;
@@ -48,7 +48,7 @@ GuaranteeState StateOf(reports::CheckStatus status) {
   return GuaranteeState::kUntested;
 }
 
-void FillGuarantees(const sim::Scenario& scenario, const sim::RunResult& result,
+void FillGuarantees(const Scenario& scenario, const RunResult& result,
                     ComparedRun* run) {
   for (const CheckResult& check : MeasureGuarantees(scenario, result)) {
     const auto place = reports::FindGuarantee(check.id);
@@ -77,12 +77,12 @@ std::int64_t PerOperation(std::uint64_t amount, std::uint64_t of,
   return static_cast<std::int64_t>(amount * scale / of);
 }
 
-void MeasureCosts(const sim::RunMetrics& metrics, ComparedRun* run) {
+void MeasureCosts(const RunMetrics& metrics, ComparedRun* run) {
   constexpr std::uint64_t kThousand = 1'000;
   const auto set = [run](Measure measure, std::int64_t value) {
     run->values[std::size_t(measure)] = value;
   };
-  const sim::LoadWork& load = metrics.load;
+  const LoadWork& load = metrics.load;
   set(Measure::kMessages,
       PerOperation(load.messages, load.operations, kThousand));
   set(Measure::kNetwork, PerOperation(load.message_bytes, load.operations, 1));
@@ -98,8 +98,7 @@ void MeasureCosts(const sim::RunMetrics& metrics, ComparedRun* run) {
 }
 
 // True if the last role of a target of the fault, before it, was leader.
-bool HitsLeader(const reports::History& history,
-                const sim::LedgerEntry& entry) {
+bool HitsLeader(const reports::History& history, const LedgerEntry& entry) {
   return absl::c_any_of(entry.nodes, [&](NodeId node) {
     const std::string name = NodeName(node);
     bool leads = false;
@@ -112,16 +111,16 @@ bool HitsLeader(const reports::History& history,
   });
 }
 
-void CountFaults(const sim::RunResult& result, ComparedRun* run) {
+void CountFaults(const RunResult& result, ComparedRun* run) {
   std::string hits;
-  for (const sim::LedgerEntry& entry : result.ledger.entries()) {
+  for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.fired) {
       run->kinds_fired |= BitOf(entry.fault.kind);
       run->hit_leader = run->hit_leader || HitsLeader(result.history, entry);
     }
     ++run->faults_planned;
     run->faults_effective +=
-        entry.verdict() == sim::FaultVerdict::kEffective ? 1u : 0u;
+        entry.verdict() == FaultVerdict::kEffective ? 1u : 0u;
     absl::StrAppend(&hits, entry.fault.id, " ", entry.target, " ",
                     entry.fired_at, "\n");
   }
@@ -130,8 +129,8 @@ void CountFaults(const sim::RunResult& result, ComparedRun* run) {
 
 // The scenario as far as it says what its user needs. The other entries of
 // [expect] describe one design.
-sim::Scenario WithNeedsOnly(sim::Scenario scenario) {
-  sim::ExpectSpec& expect = scenario.expect;
+Scenario WithNeedsOnly(Scenario scenario) {
+  ExpectSpec& expect = scenario.expect;
   expect.violation.reset();
   expect.also.clear();
   expect.marks.clear();
@@ -139,33 +138,33 @@ sim::Scenario WithNeedsOnly(sim::Scenario scenario) {
   return scenario;
 }
 
-std::string TextOf(const sim::JudgedRun& run, const sim::Violation& violation) {
+std::string TextOf(const JudgedRun& run, const Violation& violation) {
   return absl::StrCat(violation.id, ": ", SummaryOf(run, violation));
 }
 
 // Returns a failure that rules out any design: a guarantee of the design itself
 // is broken, or the run exceeded its limits. Returns "" if there is none.
 // `run`: judged without [expect].
-std::string DefectOf(const sim::JudgedRun& run) {
-  for (const sim::Violation& broken : run.verdict.violations) {
-    const sim::Rule rule = broken.result.rule;
+std::string DefectOf(const JudgedRun& run) {
+  for (const Violation& broken : run.verdict.violations) {
+    const Rule rule = broken.result.rule;
     // The first three are in ComparedRun::dead. A lock without fencing tokens
     // is the guarantee "fencing" of the comparison.
     const bool no_bug =
-        rule == sim::Rule::kSurvives || rule == sim::Rule::kServes ||
-        rule == sim::Rule::kCarriesLoad ||
-        (rule == sim::Rule::kFencing && !run.scenario.workload.fencing) ||
+        rule == Rule::kSurvives || rule == Rule::kServes ||
+        rule == Rule::kCarriesLoad ||
+        (rule == Rule::kFencing && !run.scenario.workload.fencing) ||
         broken.id == "safety/late-convergence";
     // We do not know what another system guarantees, so we only measure it.
     const bool measured =
-        IsOfCheck(broken.result) && !sim::TraitsOf(run.scenario).transparent;
+        IsOfCheck(broken.result) && !TraitsOf(run.scenario).transparent;
     if (!broken.waived && !no_bug && !measured) return TextOf(run, broken);
   }
-  if (run.result.end == sim::RunEnd::kEventLimit) {
+  if (run.result.end == RunEnd::kEventLimit) {
     return "the run passed its limit of events";
   }
   const std::vector<NodeId>& refusing = run.result.refusing;
-  if (!refusing.empty() && !sim::TraitsOf(run.scenario).syncs_its_store) {
+  if (!refusing.empty() && !TraitsOf(run.scenario).syncs_its_store) {
     return absl::StrCat(NodeName(refusing[0]),
                         " stopped for good: its storage engine never syncs");
   }
@@ -174,25 +173,24 @@ std::string DefectOf(const sim::JudgedRun& run) {
 
 // Notes a guarantee or limit of [expect] that the run broke, or else one that
 // it could not decide.
-void NoteUnmet(const sim::JudgedRun& run, ComparedRun* compared) {
-  for (const sim::Violation& broken : run.verdict.violations) {
-    const bool limit =
-        Info(broken.result.rule).kind == sim::RuleKind::kExpectation;
+void NoteUnmet(const JudgedRun& run, ComparedRun* compared) {
+  for (const Violation& broken : run.verdict.violations) {
+    const bool limit = Info(broken.result.rule).kind == RuleKind::kExpectation;
     const bool told = !compared->defect.empty() || !compared->dead.empty();
     if (broken.waived || (told && !limit)) continue;
     compared->unmet = limit ? SummaryOf(run, broken) : TextOf(run, broken);
     return;
   }
-  for (const sim::RuleResult& result : run.verdict.rules) {
-    if (result.status != sim::RuleStatus::kUndecided || result.waiver) continue;
+  for (const RuleResult& result : run.verdict.rules) {
+    if (result.status != RuleStatus::kUndecided || result.waiver) continue;
     if (IsOfCheck(result)) {
       const CheckResult& check = run.verdict.checks[result.evidence];
       compared->unmet =
           absl::StrCat(check.name, ": undecided, ", check.summary);
       return;
     }
-    if (Info(result.rule).kind == sim::RuleKind::kExpectation ||
-        result.rule == sim::Rule::kFaultsAreSeen) {
+    if (Info(result.rule).kind == RuleKind::kExpectation ||
+        result.rule == Rule::kFaultsAreSeen) {
       const reports::VerdictLine line = ServiceLevelLine(run, result);
       compared->unmet = absl::StrCat(line.name, ": ", line.text);
       compared->unmeasured =
@@ -204,14 +202,14 @@ void NoteUnmet(const sim::JudgedRun& run, ComparedRun* compared) {
 
 // Uses the judge of `wringer run`: first without [expect], so that all designs
 // have the same rules, and then with the user's needs.
-void FillVerdicts(const sim::Scenario& scenario, const sim::RunResult& result,
+void FillVerdicts(const Scenario& scenario, const RunResult& result,
                   ComparedRun* run) {
-  sim::Scenario plain = scenario;
+  Scenario plain = scenario;
   plain.expect = {};
-  const sim::Verdict by_design = Judge(plain, result);
+  const Verdict by_design = Judge(plain, result);
   run->defect = DefectOf({plain, result, by_design});
-  run->dead = sim::WhyNotRecovered({plain, result, by_design});
-  const sim::Scenario needs = WithNeedsOnly(scenario);
+  run->dead = WhyNotRecovered({plain, result, by_design});
+  const Scenario needs = WithNeedsOnly(scenario);
   if (needs.expect == plain.expect) return;
   NoteUnmet({needs, result, Judge(needs, result)}, run);
 }
@@ -219,8 +217,8 @@ void FillVerdicts(const sim::Scenario& scenario, const sim::RunResult& result,
 // True if a client's timeout may have set the length of the outage: the outage
 // is about as long as `timeout`, and a retry after that timeout ended it. Then
 // the cluster may have recovered earlier.
-bool ClientDecides(const sim::RunResult& result,
-                   const reports::Interval& outage, Nanos timeout) {
+bool ClientDecides(const RunResult& result, const reports::Interval& outage,
+                   Nanos timeout) {
   if (outage.length() < timeout / 2 || outage.length() > 2 * timeout) {
     return false;
   }
@@ -247,7 +245,7 @@ reports::Interval LongestWaitAfter(const reports::Service& service,
 
 // Measures availability after start-up. With several groups, takes the worst
 // value.
-void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
+void MeasureStreams(const Streams& streams, const RunResult& result,
                     Nanos timeout, ComparedRun* run) {
   const Nanos steady_from =
       reports::SteadyState(result.history, {0, streams.end()}).from_ns;
@@ -264,8 +262,7 @@ void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
     const std::int64_t share =
         service.Available(asked).value_or(service.TimeServed(asked));
     served = served == kNoValue ? share : std::min(served, share);
-    run->ends_in_outage |=
-        !stream.reads && sim::OutageUntil(service, streams.end());
+    run->ends_in_outage |= !stream.reads && OutageUntil(service, streams.end());
     const reports::Interval wait = LongestWaitAfter(service, steady_from);
     if (wait.length() <= outage) continue;
     outage = wait.length();
@@ -277,14 +274,14 @@ void MeasureStreams(const sim::Streams& streams, const sim::RunResult& result,
 
 // A permanent fault may cause an outage that ends after the load. Its whole
 // length counts.
-void MeasureOutages(const sim::Scenario& scenario, const sim::RunResult& result,
+void MeasureOutages(const Scenario& scenario, const RunResult& result,
                     ComparedRun* run) {
   const Nanos timeout = scenario.workload.timeout;
-  MeasureStreams(sim::Streams(result), result, timeout, run);
+  MeasureStreams(Streams(result), result, timeout, run);
   if (result.liveness.healed <= result.load_ended) return;
   ComparedRun whole;
   whole.values.fill(kNoValue);
-  MeasureStreams(sim::Streams(result, result.liveness.healed), result, timeout,
+  MeasureStreams(Streams(result, result.liveness.healed), result, timeout,
                  &whole);
   for (const Measure outage : {Measure::kWriteOutage, Measure::kReadOutage}) {
     run->values[std::size_t(outage)] = whole.values[std::size_t(outage)];
@@ -295,14 +292,14 @@ void MeasureOutages(const sim::Scenario& scenario, const sim::RunResult& result,
 
 }  // namespace
 
-ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
+ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
                           fiber::StackReserve* stacks) {
   ComparedRun run{.seed = seed};
   run.values.fill(kNoValue);
-  sim::RunOptions options;
+  RunOptions options;
   options.seed = seed;
   options.stacks = stacks;
-  const auto result = sim::Run(scenario, options);
+  const auto result = Run(scenario, options);
   if (!result.ok()) {
     run.defect = std::string(result.status().message());
     return run;
@@ -311,9 +308,9 @@ ComparedRun MeasureDesign(const sim::Scenario& scenario, std::uint64_t seed,
   FillVerdicts(scenario, *result, &run);
   FillGuarantees(scenario, *result, &run);
   MeasureOutages(scenario, *result, &run);
-  reports::MeasureHistory(
-      result->history, /*from_ns=*/0, result->load_ended,
-      sim::TopologyOf(scenario) != nullptr ? sim::kRegions : 0, &run.values);
+  reports::MeasureHistory(result->history, /*from_ns=*/0, result->load_ended,
+                          TopologyOf(scenario) != nullptr ? kRegions : 0,
+                          &run.values);
   MeasureCosts(result->metrics, &run);
   if (const auto& lost = result->metrics.lost_to_conflicts) {
     run.values[std::size_t(Measure::kConflicts)] =
@@ -389,4 +386,4 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   return run;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

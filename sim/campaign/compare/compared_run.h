@@ -11,13 +11,12 @@
 #include "sim/harness/run.h"
 #include "sim/scenario/scenario.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // Checks the same guarantees for every design, whether the design guarantees
 // them or not. For example, reads at a weak level are also checked for
 // linearizability.
-reports::ComparedRun MeasureDesign(const sim::Scenario& scenario,
-                                   std::uint64_t seed,
+reports::ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
                                    fiber::StackReserve* stacks);
 
 // Encodes all numbers of the run in decimal, separated by spaces, and then its
@@ -26,6 +25,6 @@ reports::ComparedRun MeasureDesign(const sim::Scenario& scenario,
 std::string EncodeComparedRun(const reports::ComparedRun& run);
 absl::StatusOr<reports::ComparedRun> DecodeComparedRun(const std::string& text);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_COMPARE_COMPARED_RUN_H_

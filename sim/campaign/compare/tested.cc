@@ -15,17 +15,17 @@
 #include "sim/scenario/schema/schema.h"
 #include "sim/verdict/rules/guarantees.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 // The value of a key, as in a scenario file but without quotes.
-std::string ValueAt(const sim::Scenario& scenario, Slice path) {
-  const sim::Table* table = &sim::SystemOf(scenario).table();
+std::string ValueAt(const Scenario& scenario, Slice path) {
+  const Table* table = &SystemOf(scenario).table();
   const void* object = &scenario;
   for (const Slice key : absl::StrSplit(path, '.')) {
-    const sim::Field* field = table->Find(key);
+    const Field* field = table->Find(key);
     if (field == nullptr || object == nullptr) return "";
-    if (field->form == sim::Field::Form::kTable) {
+    if (field->form == Field::Form::kTable) {
       object = field->find(object);
       table = &field->table();
       continue;
@@ -59,33 +59,33 @@ std::string MixText(const std::vector<DesignCell>& cells) {
 }
 
 // "1-2 84ms, 1-3 158ms, 2-3 226ms".
-std::string RoundTrips(const sim::Topology& regions) {
-  return absl::StrCat("1-2 ", sim::DurationText(regions.round_trip[0]),
-                      ", 1-3 ", sim::DurationText(regions.round_trip[1]),
-                      ", 2-3 ", sim::DurationText(regions.round_trip[2]));
+std::string RoundTrips(const Topology& regions) {
+  return absl::StrCat("1-2 ", DurationText(regions.round_trip[0]), ", 1-3 ",
+                      DurationText(regions.round_trip[1]), ", 2-3 ",
+                      DurationText(regions.round_trip[2]));
 }
 
-using Kinds = std::map<sim::FaultKind, std::size_t>;
+using Kinds = std::map<FaultKind, std::size_t>;
 
 // "1 crash, 2 power-loss".
 std::string FaultsText(const Kinds& kinds, bool random) {
   std::vector<std::string> parts;
   for (const auto& [kind, count] : kinds) {
-    parts.push_back(absl::StrCat(count, " ", sim::NameOf(kind)));
+    parts.push_back(absl::StrCat(count, " ", NameOf(kind)));
   }
   if (random) parts.push_back("random ones");
   return parts.empty() ? "none" : absl::StrJoin(parts, ", ");
 }
 
 // True if `expect` has entries that a comparison ignores.
-bool IsPartlyIgnored(const sim::ExpectSpec& expect) {
+bool IsPartlyIgnored(const ExpectSpec& expect) {
   return expect.violation || !expect.marks.empty() || !expect.survives ||
          expect.lost_acks > 0u;
 }
 
 // True if a healthy node was late in some run.
 bool HadStall(std::uint64_t kinds_fired) {
-  using enum sim::FaultKind;
+  using enum FaultKind;
   return (kinds_fired & (BitOf(kPause) | BitOf(kSlowDisk))) != 0;
 }
 
@@ -112,18 +112,18 @@ std::string UntestedTimeout(const DesignMatrix& matrix,
 }
 
 std::string NotTried(std::uint64_t kinds_fired) {
-  using enum sim::FaultKind;
+  using enum FaultKind;
   std::vector<std::string> missing;
-  for (const std::vector<sim::FaultKind>& named :
+  for (const std::vector<FaultKind>& named :
        {std::vector{kCrash},
         {kPowerLoss},
         {kPartition},
         {kClockStep, kClockDrift, kClockFreeze},
         {kWipe}}) {
-    const bool tried = absl::c_any_of(named, [&](sim::FaultKind kind) {
+    const bool tried = absl::c_any_of(named, [&](FaultKind kind) {
       return (kinds_fired & BitOf(kind)) != 0;
     });
-    if (!tried) missing.push_back(sim::TextOf(sim::InfoOf(named[0]).breaks));
+    if (!tried) missing.push_back(TextOf(InfoOf(named[0]).breaks));
   }
   if (!HadStall(kinds_fired)) missing.push_back("a pause or a slow disk");
   return absl::StrJoin(missing, ", ");
@@ -146,8 +146,8 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
                                        std::uint64_t kinds_fired) {
   const auto value = [&](Slice path) { return CommonValue(cells, path); };
   Kinds kinds;
-  for (const sim::FaultSpec& fault : cells[0].scenario.faults.timeline) {
-    if (fault.kind != sim::FaultKind::kHeal) ++kinds[fault.kind];
+  for (const FaultSpec& fault : cells[0].scenario.faults.timeline) {
+    if (fault.kind != FaultKind::kHeal) ++kinds[fault.kind];
   }
   const bool random = cells[0].scenario.faults.random.has_value();
   const bool same = absl::c_all_of(cells, [&](const DesignCell& cell) {
@@ -173,7 +173,7 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
       absl::StrCat(same ? "Faults planned for each run: "
                         : "Faults of the first column (the others differ): ",
                    FaultsText(kinds, random), ".")};
-  if (const sim::Topology* regions = sim::TopologyOf(cells[0].scenario)) {
+  if (const Topology* regions = TopologyOf(cells[0].scenario)) {
     lines.push_back(absl::StrCat("Regions 1, 2 and 3: ", regions->places,
                                  ". Median round trips: ", RoundTrips(*regions),
                                  " (Azure, April 2024)."));
@@ -190,4 +190,4 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
   return lines;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

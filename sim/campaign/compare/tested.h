@@ -10,7 +10,7 @@
 #include "engine/base/slice.h"
 #include "sim/campaign/compare/cells.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // `key` is the name of a scenario setting, such as "workload.clients". Returns
 // true if the setting describes what the database must cope with: the work of
@@ -20,7 +20,7 @@ namespace wringer::cli {
 bool IsLoad(Slice key);
 
 // The bit of `kind` in ComparedRun::kinds_fired.
-inline std::uint64_t BitOf(sim::FaultKind kind) {
+inline std::uint64_t BitOf(FaultKind kind) {
   return std::uint64_t{1} << static_cast<int>(kind);
 }
 
@@ -42,6 +42,6 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
 std::string UntestedTimeout(const DesignMatrix& matrix,
                             std::uint64_t kinds_fired);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_COMPARE_TESTED_H_

@@ -7,11 +7,8 @@
 #include "absl/strings/match.h"
 #include "engine/base/marks.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
-
-using sim::RunRecord;
-using sim::RunVerdict;
 
 struct Home {
   Slice prefix;
@@ -162,4 +159,4 @@ Slice StageName(const MutantScore& score) {
   return score.reached > 0 ? "reached" : "not reached";
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

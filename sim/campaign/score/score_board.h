@@ -23,10 +23,9 @@
 #include <vector>
 
 #include "engine/base/run_context.h"
-#include "reports/render/style.h"
 #include "sim/campaign/run_record.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // The replication model that contains the mutant; "" if all models do.
 std::string ModelOf(Mutant mutant);
@@ -63,9 +62,8 @@ class ScoreBoard {
 
   const std::vector<Mutant>& mutants() const { return mutants_; }
   const std::string& feature() const { return feature_; }
-  void AddClean(const std::string& model, std::uint64_t seed,
-                sim::RunRecord record);
-  void Add(std::size_t mutant, std::uint64_t seed, sim::RunRecord record);
+  void AddClean(const std::string& model, std::uint64_t seed, RunRecord record);
+  void Add(std::size_t mutant, std::uint64_t seed, RunRecord record);
 
   // Whether a seed fails with the mutant and passes without it.
   bool Detected(std::size_t mutant) const { return detected_.contains(mutant); }
@@ -76,32 +74,25 @@ class ScoreBoard {
   // These return the number of clean runs, the clean runs that failed, and the
   // number of clean runs that have no verdict or tested nothing.
   std::uint64_t clean_runs() const;
-  std::vector<sim::RunRecord> FalseAlarms() const;
+  std::vector<RunRecord> FalseAlarms() const;
   std::uint64_t clean_inconclusive() const;
 
  private:
-  const sim::RunRecord* Clean(std::size_t mutant, std::uint64_t seed) const;
+  const RunRecord* Clean(std::size_t mutant, std::uint64_t seed) const;
   bool Detects(std::size_t mutant, std::uint64_t seed,
-               const sim::RunRecord& record) const;
+               const RunRecord& record) const;
   void NoteDetection(std::size_t mutant, std::uint64_t seed);
 
   std::vector<Mutant> mutants_;
   std::string feature_;
   std::set<std::size_t> detected_;
-  std::map<std::string, std::map<std::uint64_t, sim::RunRecord>> clean_;
-  std::map<std::size_t, std::map<std::uint64_t, sim::RunRecord>> runs_;
+  std::map<std::string, std::map<std::uint64_t, RunRecord>> clean_;
+  std::map<std::size_t, std::map<std::uint64_t, RunRecord>> runs_;
 };
 
 // "not reached", "reached", "infected", "detected".
 Slice StageName(const MutantScore& score);
-// `settings` are those of --set.
-std::string ScoreText(const ScoreBoard& board,
-                      const std::vector<std::string>& settings,
-                      const reports::Style& style);
-// `passed` is true if the command succeeds. `complete` is true if every mutant
-// was detected or had its maximum number of runs.
-std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_SCORE_SCORE_BOARD_H_

@@ -6,7 +6,7 @@
 #include "sim/campaign/sweep/files.h"
 #include "sim/explain/report/program.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 std::string BuildId() {
   static const std::string id = [] {
@@ -21,4 +21,4 @@ std::string BuildId() {
   return id;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -9,66 +9,64 @@
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_folder.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
-sim::ParseResult LoadBase(const std::string& path,
-                          const sim::ParseOptions& options) {
+ParseResult LoadBase(const std::string& path, const ParseOptions& options) {
   if (!path.empty() && path != kSwarmPath) {
-    return WithoutPasswords(sim::LoadScenario(path, options));
+    return WithoutPasswords(LoadScenario(path, options));
   }
-  return sim::ParseScenario("format = 1\nname = \"swarm\"\n", kSwarmPath,
-                            options);
+  return ParseScenario("format = 1\nname = \"swarm\"\n", kSwarmPath, options);
 }
 
 // Applies each setting separately and ignores invalid ones, because a setting
 // may name a fault that this seed did not draw.
-void Apply(const std::vector<std::string>& settings, sim::Scenario* scenario) {
-  sim::ParseOptions options;
+void Apply(const std::vector<std::string>& settings, Scenario* scenario) {
+  ParseOptions options;
   options.across = false;
   for (const std::string& setting : settings) {
     options.settings = {setting};
-    sim::ParseResult result =
-        sim::ParseScenario(sim::DumpScenario(*scenario), kSwarmPath, options);
+    ParseResult result =
+        ParseScenario(DumpScenario(*scenario), kSwarmPath, options);
     if (result.ok()) *scenario = std::move(*result.scenario);
   }
 }
 
 }  // namespace
 
-sim::ParseResult LoadSwarm(const std::string& path,
-                           const std::vector<std::string>& settings) {
-  sim::ParseOptions options;
-  sim::ParseResult base = LoadBase(path, options);
+ParseResult LoadSwarm(const std::string& path,
+                      const std::vector<std::string>& settings) {
+  ParseOptions options;
+  ParseResult base = LoadBase(path, options);
   if (!base.ok() || settings.empty()) return base;
   options.settings = settings;
   options.across = false;
-  sim::ParseResult set = LoadBase(path, options);
+  ParseResult set = LoadBase(path, options);
   return set.ok() ? base : set;
 }
 
-sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
-                             const std::vector<std::string>& settings,
-                             std::uint64_t seed) {
+Scenario ScenarioOfSeed(const SwarmFlags& flags, const Scenario& base,
+                        const std::vector<std::string>& settings,
+                        std::uint64_t seed) {
   if (!flags.on) return base;
-  sim::SwarmChoice options{flags.beyond, flags.model, flags.feature};
+  SwarmChoice options{flags.beyond, flags.model, flags.feature};
   if (!settings.empty()) {
-    options.adjust = [&settings](sim::Scenario* s) { Apply(settings, s); };
+    options.adjust = [&settings](Scenario* s) { Apply(settings, s); };
   }
-  return sim::SystemOf(base).DrawSwarm(base, seed, options);
+  return SystemOf(base).DrawSwarm(base, seed, options);
 }
 
 std::vector<std::string> ChangedBySwarm(
-    const std::vector<std::string>& settings, const sim::Scenario& drawn) {
+    const std::vector<std::string>& settings, const Scenario& drawn) {
   // The swarm has kept a setting if applying that setting again changes
   // nothing. The later settings are applied too, because they may replace its
   // value.
   std::vector<std::string> changed;
-  sim::Scenario without = drawn;
+  Scenario without = drawn;
   for (auto setting = settings.end(); setting != settings.begin();) {
-    sim::Scenario with = drawn;
+    Scenario with = drawn;
     Apply({--setting, settings.end()}, &with);
-    if (sim::DumpScenario(with) != sim::DumpScenario(without)) {
+    if (DumpScenario(with) != DumpScenario(without)) {
       changed.insert(changed.begin(), *setting);
     }
     without = std::move(with);
@@ -114,4 +112,4 @@ bool ReadRunWords(const std::vector<std::string>& words, SwarmFlags* flags,
   return true;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -9,15 +9,15 @@
 #include "sim/campaign/sweep/options.h"
 #include "sim/scenario/file/scenario_file.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // Stands for the path of the scenario if --swarm is used without a file.
 inline constexpr char kSwarmPath[] = "swarm";
 
 // The base scenario of the swarm: the file at `path`, or the defaults if `path`
 // is "" or kSwarmPath.
-sim::ParseResult LoadSwarm(const std::string& path,
-                           const std::vector<std::string>& settings);
+ParseResult LoadSwarm(const std::string& path,
+                      const std::vector<std::string>& settings);
 
 // Returns the scenario to run with `seed`. `settings` are the values that the
 // user gave with --set.
@@ -27,14 +27,14 @@ sim::ParseResult LoadSwarm(const std::string& path,
 // workload and faults. The settings then replace the random values. The swarm
 // may still change a setting that does not fit the drawn design (see
 // ChangedBySwarm).
-sim::Scenario ScenarioOfSeed(const SwarmFlags& flags, const sim::Scenario& base,
-                             const std::vector<std::string>& settings,
-                             std::uint64_t seed);
+Scenario ScenarioOfSeed(const SwarmFlags& flags, const Scenario& base,
+                        const std::vector<std::string>& settings,
+                        std::uint64_t seed);
 
 // Returns those of `settings` that do not hold in the scenario `drawn`, because
 // the swarm changed them to fit the rest of the design.
 std::vector<std::string> ChangedBySwarm(
-    const std::vector<std::string>& settings, const sim::Scenario& drawn);
+    const std::vector<std::string>& settings, const Scenario& drawn);
 
 // The swarm flags for a command line that the user may paste, such as " --swarm
 // --replication raft". Returns "" without --swarm.
@@ -49,6 +49,6 @@ std::vector<std::string> RunWords(const SwarmFlags& flags,
 bool ReadRunWords(const std::vector<std::string>& words, SwarmFlags* flags,
                   std::vector<std::string>* settings);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_SWEEP_DRAWN_RUN_H_

@@ -12,7 +12,7 @@
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_folder.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 std::string FirstTargetOf(const std::string& path) {
   std::error_code error;
@@ -23,15 +23,15 @@ std::string FirstTargetOf(const std::string& path) {
   return replace ? absl::StrCat(path, ".", ::getpid(), ".tmp") : path;
 }
 
-sim::ParseResult WithoutPasswords(sim::ParseResult result) {
+ParseResult WithoutPasswords(ParseResult result) {
   if (result.scenario)
-    sim::SystemOf(*result.scenario).RemoveSecrets(&*result.scenario);
+    SystemOf(*result.scenario).RemoveSecrets(&*result.scenario);
   return result;
 }
 
-sim::ParseResult Load(const std::string& path,
-                      const std::vector<std::string>& settings) {
-  return WithoutPasswords(sim::LoadScenario(path, {.settings = settings}));
+ParseResult Load(const std::string& path,
+                 const std::vector<std::string>& settings) {
+  return WithoutPasswords(LoadScenario(path, {.settings = settings}));
 }
 
 std::filesystem::path OwnPath() {
@@ -40,7 +40,7 @@ std::filesystem::path OwnPath() {
 }
 
 absl::StatusOr<std::string> ReadFile(const std::string& path) {
-  return sim::ReadWholeFile(path);
+  return ReadWholeFile(path);
 }
 
 absl::Status MakeFolder(const std::string& path) {
@@ -70,4 +70,4 @@ absl::Status WriteFile(const std::string& path, Slice text) {
   return absl::UnavailableError(absl::StrCat("cannot write \"", path, "\""));
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

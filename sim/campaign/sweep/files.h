@@ -9,19 +9,19 @@
 #include "absl/status/statusor.h"
 #include "sim/scenario/file/scenario_file.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // Commands copy the scenario into their results, so it must have no passwords.
-sim::ParseResult WithoutPasswords(sim::ParseResult result);
+ParseResult WithoutPasswords(ParseResult result);
 
 // Reads a scenario and applies WithoutPasswords.
-sim::ParseResult Load(const std::string& path,
-                      const std::vector<std::string>& settings);
+ParseResult Load(const std::string& path,
+                 const std::vector<std::string>& settings);
 
 // The executable of this process; empty if it is not known.
 std::filesystem::path OwnPath();
 
-// Reads a whole file; fails like sim::ReadWholeFile.
+// Reads a whole file; fails like ReadWholeFile.
 absl::StatusOr<std::string> ReadFile(const std::string& path);
 
 // Creates the folder and its parents. Fails with kUnavailable.
@@ -33,6 +33,6 @@ absl::Status MakeFolder(const std::string& path);
 std::string FirstTargetOf(const std::string& path);
 absl::Status WriteFile(const std::string& path, Slice text);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_SWEEP_FILES_H_

@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/slice.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 bool IsOnPath(const std::string& program) {
   const char* path = std::getenv("PATH");
@@ -30,4 +30,4 @@ std::string FirstLineOf(const std::vector<std::string>& words) {
   return ended.ok() ? ended.out.substr(0, ended.out.find('\n')) : "";
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

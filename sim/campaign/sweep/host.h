@@ -7,7 +7,7 @@
 
 #include "engine/posix/subprocess.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 using posix::Ended;
 using posix::RunProgram;
@@ -21,6 +21,6 @@ int Cores();
 // The first line of a program's output, or "" if it failed.
 std::string FirstLineOf(const std::vector<std::string>& words);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_SWEEP_HOST_H_

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // For commands that can draw their scenario from the seed.
 struct SwarmFlags {
@@ -44,6 +44,6 @@ struct CompareOptions {
   std::string resume;  // reuse the runs of this results directory
 };
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_SWEEP_OPTIONS_H_

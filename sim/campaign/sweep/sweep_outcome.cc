@@ -9,12 +9,12 @@
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
-bool Possible(const sim::SeedPlan& plan, Slice mark) {
-  return absl::c_any_of(plan.scenarios(), [&](const sim::PlannedScenario& s) {
-    const sim::System& system = sim::SystemOf(s.scenario);
+bool Possible(const SeedPlan& plan, Slice mark) {
+  return absl::c_any_of(plan.scenarios(), [&](const PlannedScenario& s) {
+    const System& system = SystemOf(s.scenario);
     return s.path == kSwarmPath ? system.HasKey("expect.marks")
                                 : system.CanReach(s.scenario, mark);
   });
@@ -22,22 +22,22 @@ bool Possible(const sim::SeedPlan& plan, Slice mark) {
 
 }  // namespace
 
-std::size_t SweepOutcome::Count(sim::KindStatus status) const {
+std::size_t SweepOutcome::Count(KindStatus status) const {
   return static_cast<std::size_t>(absl::c_count_if(
-      kinds, [&](const sim::ComparedKind& k) { return k.status == status; }));
+      kinds, [&](const ComparedKind& k) { return k.status == status; }));
 }
 
 std::size_t SweepOutcome::NeverRan() const {
   const auto& scenarios = plan->scenarios();
   return static_cast<std::size_t>(
-      absl::c_count_if(scenarios, [&](const sim::PlannedScenario& s) {
+      absl::c_count_if(scenarios, [&](const PlannedScenario& s) {
         return tally->scenarios.count(s.path) == 0;
       }));
 }
 
 std::size_t SweepOutcome::Blamed() const {
-  const std::size_t fresh = Count(sim::KindStatus::kNew);
-  return baseline_asked ? fresh : fresh + Count(sim::KindStatus::kOngoing);
+  const std::size_t fresh = Count(KindStatus::kNew);
+  return baseline_asked ? fresh : fresh + Count(KindStatus::kOngoing);
 }
 
 bool SweepOutcome::SettingNeverHeld() const {
@@ -56,22 +56,21 @@ ExitCode SweepOutcome::exit_code() const {
   if (NeverRan() > 0 || tally->inconclusive > 0) return kInconclusive;
   if (!untested.empty() || !unreached.empty()) return kInconclusive;
   if (unfinished || SettingNeverHeld()) return kInconclusive;
-  const auto tested = [this](sim::Rule rule) {
+  const auto tested = [this](Rule rule) {
     return tally->checks.contains(std::string(Info(rule).id));
   };
-  return tally->operations > 0 || tested(sim::Rule::kAlways) ||
-                 tested(sim::Rule::kInTheEnd)
+  return tally->operations > 0 || tested(Rule::kAlways) ||
+                 tested(Rule::kInTheEnd)
              ? kHeld
              : kInconclusive;
 }
 
-std::vector<std::string> MarksMissed(const sim::SeedPlan& plan,
-                                     const sim::Tally& tally) {
+std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally) {
   std::vector<std::string> missed = tally.NeverChecked();
   std::erase_if(missed, [](const std::string& check) {
-    return !absl::StartsWith(check, sim::kSometimesPrefix);
+    return !absl::StartsWith(check, kSometimesPrefix);
   });
-  for (const sim::PlannedScenario& planned : plan.scenarios()) {
+  for (const PlannedScenario& planned : plan.scenarios()) {
     const auto ran = tally.scenarios.find(planned.path);
     if (planned.pinned || ran == tally.scenarios.end()) continue;
     if (ran->second.inconclusive == ran->second.runs) continue;
@@ -84,8 +83,8 @@ std::vector<std::string> MarksMissed(const sim::SeedPlan& plan,
   return missed;
 }
 
-std::vector<std::string> MarksNotReached(const sim::SeedPlan& plan,
-                                         const sim::Tally& tally,
+std::vector<std::string> MarksNotReached(const SeedPlan& plan,
+                                         const Tally& tally,
                                          std::size_t* possible) {
   *possible = 0;
   std::vector<std::string> missing;
@@ -98,4 +97,4 @@ std::vector<std::string> MarksNotReached(const sim::SeedPlan& plan,
   return missing;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -14,17 +14,17 @@
 #include "sim/campaign/tally.h"
 #include "sim/explain/report/exit_code.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 struct SweepOutcome {
-  const sim::SeedPlan* plan = nullptr;
-  const sim::Tally* tally = nullptr;
+  const SeedPlan* plan = nullptr;
+  const Tally* tally = nullptr;
   std::uint64_t resumed = 0;
   std::uint64_t torn = 0;
   // Runs without a record; see Campaign::lost.
-  std::vector<sim::PlannedRun> lost;
+  std::vector<PlannedRun> lost;
   // Parts of the campaign that did not finish their runs.
-  std::vector<sim::Part> missing;
+  std::vector<Part> missing;
   std::int64_t real_ns = 0;  // elapsed real time of this process
   int workers = 1;
   bool interrupted = false;
@@ -38,7 +38,7 @@ struct SweepOutcome {
   // True if the user gave the baseline. Then the failure buckets in the
   // baseline do not fail this sweep.
   bool baseline_asked = false;
-  std::vector<sim::ComparedKind> kinds;
+  std::vector<ComparedKind> kinds;
   // Replay commands, by ComparedKind::Id(). If further scenarios fail in the
   // same way, their key is that id, a space and the scenario's path.
   std::map<std::string, std::string> replays;
@@ -66,7 +66,7 @@ struct SweepOutcome {
   std::map<std::string, std::uint64_t> changed_settings;
   std::uint64_t sampled = 0;
 
-  std::size_t Count(sim::KindStatus status) const;
+  std::size_t Count(KindStatus status) const;
   // The number of planned scenarios that did not run at all.
   std::size_t NeverRan() const;
   // The number of kinds that make the sweep fail.
@@ -87,15 +87,14 @@ inline constexpr std::uint64_t kFiredOften = 20;
 // Returns the marks that a scenario expects but none of its runs reached, as
 // "PATH: mark". Ignores scenarios that have a fixed seed, did not run, or had
 // only inconclusive runs.
-std::vector<std::string> MarksMissed(const sim::SeedPlan& plan,
-                                     const sim::Tally& tally);
+std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally);
 // Returns the marks that no run reached. Ignores the marks of replication
 // models that the plan does not use. Sets `*possible` to the number of marks
 // that are not ignored.
-std::vector<std::string> MarksNotReached(const sim::SeedPlan& plan,
-                                         const sim::Tally& tally,
+std::vector<std::string> MarksNotReached(const SeedPlan& plan,
+                                         const Tally& tally,
                                          std::size_t* possible);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_SWEEP_SWEEP_OUTCOME_H_

@@ -41,14 +41,15 @@ std::string BuildOf(const BisectOptions& options) {
   return options.build.empty() ? kBuild : options.build;
 }
 
-Ended Git(const std::string& folder, std::vector<std::string> words) {
+sim::Ended Git(const std::string& folder, std::vector<std::string> words) {
   words.insert(words.begin(), {"git", "-C", folder});
-  return RunProgram({.words = std::move(words), .folder = "", .capture = true});
+  return sim::RunProgram(
+      {.words = std::move(words), .folder = "", .capture = true});
 }
 
 // The revision checked out in a folder, as "1a2b3c4 subject".
 std::string CommitLine(const std::string& folder) {
-  const Ended log = Git(folder, {"log", "-1", "--format=%h %s"});
+  const sim::Ended log = Git(folder, {"log", "-1", "--format=%h %s"});
   return log.ok() ? log.out.substr(0, log.out.find('\n')) : "?";
 }
 
@@ -78,31 +79,31 @@ std::vector<std::string> RunWords(const BisectOptions& options) {
   if (words[0][0] != '/') words[0] = absl::StrCat("./", words[0]);
   if (options.seed) {
     words.push_back("--seed");
-    words.push_back(SeedText(*options.seed));
+    words.push_back(sim::SeedText(*options.seed));
   }
-  AppendSetFlags(options.settings, &words);
+  sim::AppendSetFlags(options.settings, &words);
   return words;
 }
 
 int Skip(const std::string& why) {
   Err(absl::StrCat("wringer:   ", why, "; skipped\n"));
-  return kCannotJudge;
+  return sim::kCannotJudge;
 }
 
 std::string ExpectedViolation(const BisectOptions& options) {
-  const sim::ParseResult file = Load(options.scenario, options.settings);
+  const sim::ParseResult file = sim::Load(options.scenario, options.settings);
   return file.ok() ? file.scenario->expect.violation.value_or("") : "";
 }
 
 // Turns the result of `wringer run` into kHeld, kFinding or kCannotJudge. Skips
 // a revision that shows a violation other than the wanted one, because that is
 // a different bug.
-int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
+int JudgeAnswer(const BisectOptions& options, const sim::Ended& ended) {
   // A crash of the engine is a finding, too: 134 is abort, 139 a segmentation
   // fault. A kill from outside, for example for lack of memory, is not.
   const bool died = ended.code >= 128 && ended.code != 128 + SIGKILL &&
                     ended.code != 128 + SIGTERM;
-  if (ended.code != kHeld && ended.code != kFinding && !died) {
+  if (ended.code != sim::kHeld && ended.code != sim::kFinding && !died) {
     return Skip(absl::StrCat("ended with ", ended.code, ": no verdict"));
   }
   const std::string expected = ExpectedViolation(options);
@@ -119,11 +120,11 @@ int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
     }
     Err(absl::StrCat("wringer:   ", shown || died ? "shows " : "does not show ",
                      expected, "\n"));
-    return shown || died ? kFinding : kHeld;
+    return shown || died ? sim::kFinding : sim::kHeld;
   }
-  if (ended.code == kHeld) {
+  if (ended.code == sim::kHeld) {
     Err("wringer:   holds\n");
-    return kHeld;
+    return sim::kHeld;
   }
   if (!expected.empty() && !shown) ids.emplace_back(sim::kNotSeen);
   if (died) ids = {"engine/crash"};
@@ -135,7 +136,7 @@ int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
   }
   Err(absl::StrCat("wringer:   fails: ", absl::StrJoin(ids, ", "), "\n"));
   if (!ids.empty()) Out(ids[0] + "\n");
-  return kFinding;
+  return sim::kFinding;
 }
 
 // Builds and judges the revision in the current folder: kHeld, kFinding or
@@ -143,14 +144,14 @@ int JudgeAnswer(const BisectOptions& options, const Ended& ended) {
 int Step(const BisectOptions& options) {
   Err(absl::StrCat("wringer: ", CommitLine("."), "\n"));
   // stdout is reserved for the violation, so the build writes to stderr.
-  const Ended built =
-      RunProgram({.words = {"sh", "-c", "exec >&2; " + BuildOf(options)},
-                  .folder = "",
-                  .capture = false});
+  const sim::Ended built =
+      sim::RunProgram({.words = {"sh", "-c", "exec >&2; " + BuildOf(options)},
+                       .folder = "",
+                       .capture = false});
   if (!built.ok()) return Skip("does not build");
-  return JudgeAnswer(
-      options,
-      RunProgram({.words = RunWords(options), .folder = "", .capture = true}));
+  return JudgeAnswer(options, sim::RunProgram({.words = RunWords(options),
+                                               .folder = "",
+                                               .capture = true}));
 }
 
 // A temporary git worktree and a copy of the scenario. The destructor removes
@@ -183,7 +184,7 @@ class Workshop {
 
 // "abc1234 Subject" of the first bad commit, or "" if git gave none.
 std::string FirstBad(const std::string& tree) {
-  const Ended log = Git(tree, {"bisect", "log"});
+  const sim::Ended log = Git(tree, {"bisect", "log"});
   for (const Slice line : absl::StrSplit(log.out, '\n')) {
     constexpr Slice kFirst = "# first bad commit: [";
     if (line.substr(0, kFirst.size()) != kFirst) continue;
@@ -196,7 +197,7 @@ std::string FirstBad(const std::string& tree) {
 
 // The commit that a revision names, or "".
 std::string CommitOf(const std::string& revision) {
-  const Ended ended =
+  const sim::Ended ended =
       Git(".", {"rev-parse", "--verify", "--quiet", revision + "^{commit}"});
   return ended.ok() ? ended.out.substr(0, ended.out.find('\n')) : "";
 }
@@ -208,11 +209,11 @@ class Search {
       : common_(common), options_(std::move(options)) {}
 
   int Run() {
-    if (const int code = Prepare(); code != kHeld) return code;
+    if (const int code = Prepare(); code != sim::kHeld) return code;
     // Test the good and the bad revision first, to report a wrong choice early.
-    if (const int code = TryEnd(true); code != kHeld) return code;
-    if (const int code = TryEnd(false); code != kHeld) return code;
-    Ended told =
+    if (const int code = TryEnd(true); code != sim::kHeld) return code;
+    if (const int code = TryEnd(false); code != sim::kHeld) return code;
+    sim::Ended told =
         Git(workshop_.tree(), {"bisect", "start", options_.bad, options_.good});
     if (!told.ok()) {
       return Complain("git cannot bisect between these revisions",
@@ -223,10 +224,10 @@ class Search {
                        "\n"));
       const int code = Try(nullptr);
       if (interrupted != 0) return Interrupted();
-      const char* word = code == kHeld          ? "good"
-                         : code == kFinding     ? "bad"
-                         : code == kCannotJudge ? "skip"
-                                                : nullptr;
+      const char* word = code == sim::kHeld          ? "good"
+                         : code == sim::kFinding     ? "bad"
+                         : code == sim::kCannotJudge ? "skip"
+                                                     : nullptr;
       if (word == nullptr) return FailTool(code);
       told = Git(workshop_.tree(), {"bisect", word});
     }
@@ -238,11 +239,12 @@ class Search {
     if (!workshop_.Open(options_.bad)) {
       Complain("cannot make a worktree of " + options_.bad,
                "see git worktree list");
-      return kToolFailed;
+      return sim::kToolFailed;
     }
-    const auto text = ReadFile(options_.scenario);
+    const auto text = sim::ReadFile(options_.scenario);
     if (!text.ok()) return Complain(text.status().message());
-    if (!WriteFile(workshop_.scenario(), *text).ok()) return kToolFailed;
+    if (!sim::WriteFile(workshop_.scenario(), *text).ok())
+      return sim::kToolFailed;
     options_.scenario = workshop_.scenario();
     // On Ctrl-C, the child processes end by themselves, and this process
     // removes the worktree.
@@ -250,24 +252,29 @@ class Search {
     action.sa_handler = OnInterrupt;
     ::sigaction(SIGINT, &action, nullptr);
     ::sigaction(SIGTERM, &action, nullptr);
-    return kHeld;
+    return sim::kHeld;
   }
 
   // Judges the revision that is checked out, in a separate process. Sets
   // `*shown` to the violation that this process prints.
   int Try(std::string* shown) {
     std::vector<std::string> words = {
-        OwnPath().string(), "bisect",
-        options_.scenario,  "--step",
-        "--build",          BuildOf(options_),
-        "--tool",           options_.tool.empty() ? kTool : options_.tool,
-        "--seed",           SeedText(*options_.seed)};
-    AppendSetFlags(options_.settings, &words);
+        sim::OwnPath().string(),
+        "bisect",
+        options_.scenario,
+        "--step",
+        "--build",
+        BuildOf(options_),
+        "--tool",
+        options_.tool.empty() ? kTool : options_.tool,
+        "--seed",
+        sim::SeedText(*options_.seed)};
+    sim::AppendSetFlags(options_.settings, &words);
     if (!options_.violation.empty()) {
       words.push_back("--violation");
       words.push_back(options_.violation);
     }
-    const Ended ended = RunProgram(
+    const sim::Ended ended = sim::RunProgram(
         {.words = words, .folder = workshop_.tree(), .capture = true});
     if (shown != nullptr) *shown = ended.out.substr(0, ended.out.find('\n'));
     return ended.code;
@@ -277,16 +284,16 @@ class Search {
     const std::string& revision = bad ? options_.bad : options_.good;
     Err(absl::StrCat("wringer: trying the ", bad ? "bad" : "good",
                      " end, which should ", bad ? "fail\n" : "hold\n"));
-    const Ended out =
+    const sim::Ended out =
         Git(workshop_.tree(), {"checkout", "--quiet", "--detach", revision});
     if (!out.ok()) return FailTool(out.code);
     std::string shown;
     const int code = Try(&shown);
     if (interrupted != 0) return Interrupted();
     if (bad && options_.violation.empty()) options_.violation = shown;
-    if (code == (bad ? kFinding : kHeld)) return kHeld;
+    if (code == (bad ? sim::kFinding : sim::kHeld)) return sim::kHeld;
     const std::string expected = ExpectedViolation(options_);
-    if (code == kHeld && !expected.empty() &&
+    if (code == sim::kHeld && !expected.empty() &&
         (options_.violation.empty() || options_.violation == expected)) {
       return Complain(
           absl::StrCat(revision, " does not show ", expected,
@@ -295,23 +302,23 @@ class Search {
               "to find the commit that made it disappear, add --violation ",
               sim::kNotSeen));
     }
-    Complain(absl::StrCat(revision, code == kCannotJudge
+    Complain(absl::StrCat(revision, code == sim::kCannotJudge
                                         ? " cannot judge the scenario"
                                     : bad ? " does not fail"
                                           : " fails already"),
              "give other revisions or a --seed");
-    return code == kCannotJudge ? kCannotJudge : kUsage;
+    return code == sim::kCannotJudge ? sim::kCannotJudge : sim::kUsage;
   }
 
   static int FailTool(int code) {
     Complain(absl::StrCat("a step ended with ", code),
              "see its output above; there is no result");
-    return kToolFailed;
+    return sim::kToolFailed;
   }
 
   static int Interrupted() {
     Err("wringer: interrupted; the worktree was removed\n");
-    return kInterrupted;
+    return sim::kInterrupted;
   }
 
   // `told` is the last output of git. If only skipped revisions are left, that
@@ -349,7 +356,7 @@ class Search {
           "bad. It could be any of\n");
       for (const std::string& commit : left) Out("  " + commit + "\n");
     }
-    return first.empty() ? kInconclusive : kHeld;
+    return first.empty() ? sim::kInconclusive : sim::kHeld;
   }
 
   const CommonOptions& common_;
@@ -367,7 +374,7 @@ int Bisect(const CommonOptions& common, const BisectOptions& options) {
   }
   const auto scenario =
       LoadOrComplain(common, options.scenario, options.settings);
-  if (!scenario) return kUsage;
+  if (!scenario) return sim::kUsage;
   const bool seeded =
       options.seed || scenario->seed || std::getenv("WRINGER_SEED") != nullptr;
   if (!seeded) {

@@ -45,7 +45,7 @@ std::string ListJson(const Corpus& corpus) {
   json.End().Key("seeds").Array();
   for (const CorpusSeed& seed : corpus.seeds) {
     json.Object().Field("scenario", SourceOf(seed));
-    json.Field("seed", SeedText(seed.seed));
+    json.Field("seed", sim::SeedText(seed.seed));
     json.Field("violation", seed.why).End();
   }
   json.End().End();
@@ -54,10 +54,10 @@ std::string ListJson(const Corpus& corpus) {
 
 int List(const CommonOptions& common, const CorpusOptions& options) {
   const auto corpus = LoadCorpus(common, options);
-  if (!corpus) return kUsage;
+  if (!corpus) return sim::kUsage;
   if (common.json) {
     Out(ListJson(*corpus));
-    return kHeld;
+    return sim::kHeld;
   }
   for (const sim::PlannedScenario& planned : corpus->regressions) {
     const auto& regression = planned.scenario.regression;
@@ -71,13 +71,13 @@ int List(const CommonOptions& common, const CorpusOptions& options) {
     Out("\n");
   }
   for (const CorpusSeed& seed : corpus->seeds) {
-    Out(absl::StrCat("  ", SourceOf(seed), " seed ", SeedText(seed.seed), "   ",
-                     seed.why, "\n"));
+    Out(absl::StrCat("  ", SourceOf(seed), " seed ", sim::SeedText(seed.seed),
+                     "   ", seed.why, "\n"));
   }
   Out(absl::StrCat(corpus->regressions.size(), " regressions in ",
                    options.folder, ", ", corpus->seeds.size(), " seeds in ",
                    options.seeds_file, "\n"));
-  return kHeld;
+  return sim::kHeld;
 }
 
 void SayAdded(const CommonOptions& common, const std::string& place,
@@ -98,21 +98,21 @@ int AddSeed(const CommonOptions& common, const CorpusOptions& options,
   if (record.verdict != RunVerdict::kFailed) {
     const bool passed = record.verdict == RunVerdict::kPassed;
     return Complain(absl::StrCat(file, passed ? " passes" : " has no verdict",
-                                 " with seed ", SeedText(*options.seed),
+                                 " with seed ", sim::SeedText(*options.seed),
                                  passed ? "" : ": ", record.summary),
                     "only a seed that fails can be added");
   }
   auto corpus = LoadCorpus(common, options);
-  if (!corpus) return kUsage;
+  if (!corpus) return sim::kUsage;
   corpus->seeds.push_back({file, *options.seed, record.violation, {}});
   const absl::Status written =
       WriteSeeds(options.seeds_file, std::move(corpus->seeds));
   if (!written.ok()) return FailTool(written);
-  SayAdded(
-      common, options.seeds_file, record.violation,
-      absl::StrCat("kept seed ", SeedText(*options.seed), " of ", file, " for ",
-                   record.violation, " in ", options.seeds_file, "\n"));
-  return kHeld;
+  SayAdded(common, options.seeds_file, record.violation,
+           absl::StrCat("kept seed ", sim::SeedText(*options.seed), " of ",
+                        file, " for ", record.violation, " in ",
+                        options.seeds_file, "\n"));
+  return sim::kHeld;
 }
 
 // Returns the violation that the file names, or else the violation of `record`,
@@ -153,11 +153,11 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
     Complain(absl::StrCat(file, " still shows ", violation),
              "fix the bug first; if the design allows this, it is no "
              "regression");
-    return kFinding;
+    return sim::kFinding;
   }
   // Copy the file unchanged if it already is a regression and has no passwords.
   // `scenario` has no passwords, so a file that has some differs from it.
-  const auto own = ReadFile(file);
+  const auto own = sim::ReadFile(file);
   if (!own.ok()) return Complain(own.status().message());
   std::string text = *own;
   sim::Scenario wanted = scenario;
@@ -182,13 +182,13 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   if (now.verdict == RunVerdict::kInconclusive && !options.force) {
     Complain(absl::StrCat(file, " proves nothing: ", now.summary),
              "a regression must test something; add it anyway with --force");
-    return kInconclusive;
+    return sim::kInconclusive;
   }
   if (now.verdict != RunVerdict::kPassed && !options.force) {
     Complain(
         absl::StrCat(file, " still fails: ", now.violation, ", ", now.summary),
         "fix the bug first, or add it anyway with --force");
-    return kFinding;
+    return sim::kFinding;
   }
   const std::string name =
       options.name.empty() ? fs::path(file).stem().string() : options.name;
@@ -199,12 +199,12 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
                     "give another --name");
   }
   fs::create_directories(options.folder, error);
-  const absl::Status written = WriteFile(target, text);
+  const absl::Status written = sim::WriteFile(target, text);
   if (!written.ok()) return FailTool(written);
   SayAdded(common, target, violation,
            absl::StrCat("kept ", target, ": ", violation,
                         " must not come back; ctest runs it\n"));
-  return kHeld;
+  return sim::kHeld;
 }
 
 int Add(const CommonOptions& common, const CorpusOptions& options) {
@@ -216,13 +216,13 @@ int Add(const CommonOptions& common, const CorpusOptions& options) {
   }
   for (const std::string& file : options.files) {
     const auto scenario = LoadOrComplain(common, file, {});
-    if (!scenario) return kUsage;
+    if (!scenario) return sim::kUsage;
     const int code = options.seed
                          ? AddSeed(common, options, file, *scenario)
                          : AddRegression(common, options, file, *scenario);
-    if (code != kHeld) return code;
+    if (code != sim::kHeld) return code;
   }
-  return kHeld;
+  return sim::kHeld;
 }
 
 // The result of one regression. `run` is null if the regression was not run.
@@ -264,7 +264,7 @@ std::string VerifiedJson(const std::vector<Verified>& all, std::size_t showing,
                          std::size_t seeds, int code) {
   std::string out;
   JsonWriter json(&out);
-  Open(json).Field("passed", code == kHeld).Key("regressions").Array();
+  Open(json).Field("passed", code == sim::kHeld).Key("regressions").Array();
   for (const Verified& one : all) {
     json.Object().Field("path", one.path).Field("passed", one.held());
     json.Field("inconclusive", !one.held() && !one.failed());
@@ -284,7 +284,7 @@ bool SourcesLoad(const Corpus& corpus) {
     if (corpus.sources.count(SourceOf(seed)) > 0) continue;
     std::error_code error;
     const bool gone = !fs::exists(seed.scenario, error) && !error;
-    if (gone && seed.scenario != kSwarmPath) continue;
+    if (gone && seed.scenario != sim::kSwarmPath) continue;
     Complain(absl::StrCat("cannot load ", SourceOf(seed),
                           ", so its seeds cannot run"),
              "correct the scenario or its flags, or delete the lines of its "
@@ -296,7 +296,7 @@ bool SourcesLoad(const Corpus& corpus) {
 
 int Verify(const CommonOptions& common, const CorpusOptions& options) {
   const auto corpus = LoadCorpus(common, options);
-  if (!corpus || !SourcesLoad(*corpus)) return kUsage;
+  if (!corpus || !SourcesLoad(*corpus)) return sim::kUsage;
   const auto runs = RunCorpus(*corpus, /*seeds_only=*/false);
   if (!runs.ok()) return FailTool(runs.status());
   std::vector<Verified> all;
@@ -320,9 +320,9 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
   // folder, it must contain a regression.
   const bool named = options.folder != CorpusOptions().folder;
   const bool idle = runs->empty() || (named && corpus->regressions.empty());
-  const int code = failed > 0         ? kFinding
-                   : idle || open > 0 ? kInconclusive
-                                      : kHeld;
+  const int code = failed > 0         ? sim::kFinding
+                   : idle || open > 0 ? sim::kInconclusive
+                                      : sim::kHeld;
   if (common.json) {
     Out(VerifiedJson(all, showing, corpus->seeds.size(), code));
     return code;
@@ -353,8 +353,8 @@ bool SourcesExist(const Corpus& corpus) {
 
 int Prune(const CommonOptions& common, const CorpusOptions& options) {
   auto corpus = LoadCorpus(common, options);
-  if (!corpus || !SourcesLoad(*corpus)) return kUsage;
-  if (!options.force && !SourcesExist(*corpus)) return kUsage;
+  if (!corpus || !SourcesLoad(*corpus)) return sim::kUsage;
+  if (!options.force && !SourcesExist(*corpus)) return sim::kUsage;
   const auto runs = RunCorpus(*corpus, /*seeds_only=*/true);
   if (!runs.ok()) return FailTool(runs.status());
   const std::size_t before = corpus->seeds.size();
@@ -370,7 +370,7 @@ int Prune(const CommonOptions& common, const CorpusOptions& options) {
                                 run->second.verdict != RunVerdict::kPassed;
     if (keep) return false;
     dropped.push_back(absl::StrCat(
-        SourceOf(seed), " seed ", SeedText(seed.seed), ": ",
+        SourceOf(seed), " seed ", sim::SeedText(seed.seed), ": ",
         run == runs->end() ? "its scenario is gone" : "no longer shows ",
         run == runs->end() ? "" : seed.why));
     return true;
@@ -389,14 +389,14 @@ int Prune(const CommonOptions& common, const CorpusOptions& options) {
         .Field("left", std::uint64_t{before - gone})
         .End();
     Out(out + "\n");
-    return kHeld;
+    return sim::kHeld;
   }
   for (const std::string& one : dropped) {
     Out(absl::StrCat("  dropped ", one, "\n"));
   }
   Out(absl::StrCat(gone, " of ", before,
                    " seeds dropped; regressions are never pruned\n"));
-  return kHeld;
+  return sim::kHeld;
 }
 
 }  // namespace

@@ -56,8 +56,8 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
       Complain(
           absl::StrCat(entry.path, " expects ", *scenario->expect.violation,
                        ", so it passes while the bug is there"),
-          absl::StrCat("move it out of the folder, then run `", ProgramName(),
-                       " corpus add FILE`"));
+          absl::StrCat("move it out of the folder, then run `",
+                       sim::ProgramName(), " corpus add FILE`"));
       return false;
     }
     PlannedScenario planned = Planned(entry.path, std::move(*scenario));
@@ -71,12 +71,12 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
 // flags are invalid.
 std::optional<SeedSource> LoadSource(const CorpusSeed& seed) {
   SeedSource source;
-  if (!ReadRunWords(seed.flags, &source.swarm, &source.settings)) {
+  if (!sim::ReadRunWords(seed.flags, &source.swarm, &source.settings)) {
     return std::nullopt;
   }
   sim::ParseResult loaded = source.swarm.on
-                                ? LoadSwarm(seed.scenario, source.settings)
-                                : Load(seed.scenario, source.settings);
+                                ? sim::LoadSwarm(seed.scenario, source.settings)
+                                : sim::Load(seed.scenario, source.settings);
   if (!loaded.ok()) return std::nullopt;
   source.planned = Planned(SourceOf(seed), std::move(*loaded.scenario));
   return source;
@@ -86,8 +86,8 @@ sim::Scenario Drawn(const Corpus& corpus, const PlannedScenario& planned,
                     std::uint64_t seed) {
   const auto at = corpus.sources.find(planned.path);
   if (at == corpus.sources.end()) return planned.scenario;
-  return ScenarioOfSeed(at->second.swarm, planned.scenario, at->second.settings,
-                        seed);
+  return sim::ScenarioOfSeed(at->second.swarm, planned.scenario,
+                             at->second.settings, seed);
 }
 
 bool LoadSeeds(const std::string& path, Corpus* corpus) {
@@ -147,7 +147,7 @@ absl::StatusOr<CorpusRuns> RunCorpus(const Corpus& corpus, bool seeds_only) {
   const sim::SeedPlan plan(std::move(scenarios), 0, std::nullopt,
                            std::move(extra));
   limits.runs = runs;
-  limits.build = BuildId();
+  limits.build = sim::BuildId();
   sim::Campaign campaign(
       limits, &plan, nullptr,
       [&](const PlannedScenario& s, std::uint64_t seed) {
@@ -172,7 +172,7 @@ bool StillShows(const CorpusSeed& seed, const sim::RunRecord& record) {
 absl::StatusOr<std::vector<CorpusSeed>> ReadSeeds(const std::string& path) {
   std::error_code error;
   if (!fs::exists(path, error)) return std::vector<CorpusSeed>();
-  WR_ASSIGN_OR_RETURN(const std::string text, ReadFile(path));
+  WR_ASSIGN_OR_RETURN(const std::string text, sim::ReadFile(path));
   return sim::ParseSeedCorpus(text, path);
 }
 
@@ -180,12 +180,12 @@ absl::Status WriteSeeds(const std::string& path,
                         std::vector<CorpusSeed> seeds) {
   std::error_code error;
   const fs::path folder = fs::path(path).parent_path();
-  if (!folder.empty()) WR_RETURN_IF_ERROR(MakeFolder(folder.string()));
+  if (!folder.empty()) WR_RETURN_IF_ERROR(sim::MakeFolder(folder.string()));
   std::string former;
   if (fs::exists(path, error)) {
-    WR_ASSIGN_OR_RETURN(former, ReadFile(path));
+    WR_ASSIGN_OR_RETURN(former, sim::ReadFile(path));
   }
-  return WriteFile(path, sim::SeedCorpusText(std::move(seeds), former));
+  return sim::WriteFile(path, sim::SeedCorpusText(std::move(seeds), former));
 }
 
 std::string RegressionText(const sim::Scenario& scenario, std::uint64_t seed,
@@ -199,7 +199,8 @@ std::string RegressionText(const sim::Scenario& scenario, std::uint64_t seed,
       scenario.regression.value_or(sim::RegressionSpec{});
   spec.violation = violation;
   if (spec.found.empty()) {
-    spec.found = absl::StrCat("seed ", SeedText(seed), ", ", Build().commit);
+    spec.found =
+        absl::StrCat("seed ", sim::SeedText(seed), ", ", sim::Build().commit);
   }
   if (!fixed_in.empty()) spec.fixed_in = fixed_in;
   regression.regression = spec;

@@ -21,7 +21,7 @@ namespace wringer::cli {
 // A scenario with the flags under which its seeds were found.
 struct SeedSource {
   sim::PlannedScenario planned;  // its path is SourceOf(seed)
-  SwarmFlags swarm;
+  sim::SwarmFlags swarm;
   std::vector<std::string> settings;
 };
 

@@ -17,30 +17,30 @@ namespace {
 
 constexpr std::size_t kCheckWidth = 18;
 
-Slice HealthName(Health health) {
+Slice HealthName(sim::Health health) {
   switch (health) {
-    case Health::kFact:
+    case sim::Health::kFact:
       return "fact";
-    case Health::kGood:
+    case sim::Health::kGood:
       return "good";
-    case Health::kUnknown:
+    case sim::Health::kUnknown:
       return "unknown";
-    case Health::kBad:
+    case sim::Health::kBad:
       break;
   }
   return "bad";
 }
 
-std::string Sign(Health health, const reports::Style& style) {
+std::string Sign(sim::Health health, const reports::Style& style) {
   using reports::Color;
   switch (health) {
-    case Health::kFact:
+    case sim::Health::kFact:
       return " ";
-    case Health::kGood:
+    case sim::Health::kGood:
       return style.Paint(Color::kGood, style.Sign("\u2713", "+"));
-    case Health::kUnknown:
+    case sim::Health::kUnknown:
       return style.Paint(Color::kWarn, "!");
-    case Health::kBad:
+    case sim::Health::kBad:
       break;
   }
   return style.Paint(Color::kBad, style.Sign("\u2717", "x"));
@@ -48,9 +48,9 @@ std::string Sign(Health health, const reports::Style& style) {
 
 // Only scenarios with `system = "programs"` need this, so it cannot fail the
 // examination.
-Diagnosis CheckGuests() {
+sim::Diagnosis CheckGuests() {
   const absl::Status allowed = sim::guest::CheckMachine();
-  return {.health = allowed.ok() ? Health::kGood : Health::kUnknown,
+  return {.health = allowed.ok() ? sim::Health::kGood : sim::Health::kUnknown,
           .name = "programs as nodes",
           .text = allowed.ok()
                       ? "ptrace, seccomp and user namespaces are allowed"
@@ -65,10 +65,11 @@ class Examination {
   // Shows the running check on the terminal until its result is printed.
   void Begin(Slice what) { status_.Show(absl::StrCat("  . ", what, " ...")); }
 
-  void Add(Diagnosis found) {
+  void Add(sim::Diagnosis found) {
     status_.Clear();
-    if (found.health == Health::kBad && code_ == kHeld) code_ = found.code;
-    const bool shown = !common_.quiet || found.health == Health::kBad;
+    if (found.health == sim::Health::kBad && code_ == sim::kHeld)
+      code_ = found.code;
+    const bool shown = !common_.quiet || found.health == sim::Health::kBad;
     if (!common_.json && shown) {
       Out(absl::StrCat("  ", Sign(found.health, style_), " ",
                        reports::PadRight(found.name, kCheckWidth), " ",
@@ -76,14 +77,14 @@ class Examination {
     }
     all_.push_back(std::move(found));
   }
-  void Add(std::vector<Diagnosis> found) {
-    for (Diagnosis& one : found) Add(std::move(one));
+  void Add(std::vector<sim::Diagnosis> found) {
+    for (sim::Diagnosis& one : found) Add(std::move(one));
   }
 
   int Conclude() const {
     if (common_.json) {
       Out(Json() + "\n");
-    } else if (code_ == kHeld) {
+    } else if (code_ == sim::kHeld) {
       Out(style_.Paint(reports::Color::kGood, "PASS") + "\n");
     } else {
       Out(style_.Paint(reports::Color::kBad, "FAIL") +
@@ -97,8 +98,8 @@ class Examination {
     std::string out;
     reports::JsonWriter json(&out);
     json.Object().Field("format", "wringer-doctor-1");
-    json.Field("passed", code_ == kHeld).Key("checks").Array();
-    for (const Diagnosis& one : all_) {
+    json.Field("passed", code_ == sim::kHeld).Key("checks").Array();
+    for (const sim::Diagnosis& one : all_) {
       json.Object().Field("name", one.name);
       json.Field("health", HealthName(one.health));
       json.Field("text", one.text).End();
@@ -110,33 +111,33 @@ class Examination {
   const CommonOptions& common_;
   const reports::Style style_;
   StatusLine status_;
-  std::vector<Diagnosis> all_;
-  ExitCode code_ = kHeld;
+  std::vector<sim::Diagnosis> all_;
+  sim::ExitCode code_ = sim::kHeld;
 };
 
 }  // namespace
 
 int Doctor(const CommonOptions& common, const DoctorOptions& options) {
-  if (!common.json) Out(BuildLine() + "\n");
+  if (!common.json) Out(sim::BuildLine() + "\n");
   Examination examination(common);
-  examination.Add(BuildFacts());
-  examination.Add(MachineFacts());
+  examination.Add(sim::BuildFacts());
+  examination.Add(sim::MachineFacts());
   examination.Begin("one run, twice");
-  examination.Add(CheckRepeat());
+  examination.Add(sim::CheckRepeat());
   examination.Begin("stored digests");
-  examination.Add(CheckStoredDigests());
+  examination.Add(sim::CheckStoredDigests());
   examination.Begin("every kind of fault, active and disabled");
-  examination.Add(CheckFaultKinds());
+  examination.Add(sim::CheckFaultKinds());
   examination.Begin("a planted bug, and the same runs without it");
-  examination.Add(CheckCanary());
+  examination.Add(sim::CheckCanary());
   examination.Begin("workers that crash, hang or use too much memory");
-  examination.Add(CheckWorkers());
+  examination.Add(sim::CheckWorkers());
   examination.Add(CheckGuests());
   if (options.deep) {
     Err("wringer: --deep builds four trees (build/release, build/matrix/*) and "
         "runs the gallery in each;\n"
         "         the first time that takes as long as four full builds\n");
-    examination.Add(CheckMatrix());
+    examination.Add(sim::CheckMatrix());
   }
   return examination.Conclude();
 }

@@ -30,11 +30,12 @@ std::string QuotedWords(const std::vector<std::string>& words) {
 
 // The shell command that runs a part. `number` is not quoted, because it may
 // be a placeholder such as $SLURM_ARRAY_TASK_ID.
-std::string CommandOf(const PartFlags& flags, const DividedCampaign& divided,
-                      const std::string& number, int workers) {
-  return absl::StrCat(ShellQuoted(OwnPath()), " ", QuotedWords(divided.words),
-                      " --quiet -j ", workers, " --part ", number, "/",
-                      flags.parts);
+std::string CommandOf(const sim::PartFlags& flags,
+                      const DividedCampaign& divided, const std::string& number,
+                      int workers) {
+  return absl::StrCat(ShellQuoted(sim::OwnPath()), " ",
+                      QuotedWords(divided.words), " --quiet -j ", workers,
+                      " --part ", number, "/", flags.parts);
 }
 
 // The last lines of the part's log. If that log is missing or empty, uses the
@@ -43,7 +44,7 @@ std::string EndOfLog(const sim::ResultsDir& results, const sim::Part& part) {
   for (const std::string& name :
        {absl::StrCat(part.number), std::string("runner")}) {
     const auto text =
-        ReadFile(results.File(absl::StrCat("logs/", name, ".log")));
+        sim::ReadFile(results.File(absl::StrCat("logs/", name, ".log")));
     if (!text.ok()) continue;
     std::vector<std::string> lines =
         absl::StrSplit(*text, '\n', absl::SkipWhitespace());
@@ -65,7 +66,7 @@ absl::StatusOr<sim::Part> PartOfFile(const std::filesystem::path& file) {
 
 }  // namespace
 
-int CheckPartFlags(const PartFlags& flags, bool resumes) {
+int CheckPartFlags(const sim::PartFlags& flags, bool resumes) {
   const bool starts = !flags.runner.empty() || flags.parts > 0;
   if (!flags.part.empty()) {
     if (starts) {
@@ -77,7 +78,7 @@ int CheckPartFlags(const PartFlags& flags, bool resumes) {
                       "--runner and --parts make this directory");
     }
     const auto part = sim::ParsePart(flags.part);
-    return part.ok() ? kHeld : Complain(part.status().message());
+    return part.ok() ? sim::kHeld : Complain(part.status().message());
   }
   const bool local = flags.runner.empty() || flags.runner == "local";
   if (!flags.hosts.empty() && flags.runner != "parallel") {
@@ -90,36 +91,36 @@ int CheckPartFlags(const PartFlags& flags, bool resumes) {
   if (flags.parts > kPartsMost) {
     return Complain(absl::StrCat("--parts: at most ", kPartsMost));
   }
-  if (flags.runner == "slurm" && !IsOnPath("sbatch")) {
+  if (flags.runner == "slurm" && !sim::IsOnPath("sbatch")) {
     return Complain("--runner slurm needs the program sbatch",
                     "start this on a machine of the Slurm cluster, or install "
                     "the package slurm-client");
   }
-  if (flags.runner == "parallel" && !IsOnPath("parallel")) {
+  if (flags.runner == "parallel" && !sim::IsOnPath("parallel")) {
     return Complain("--runner parallel needs GNU parallel",
                     "install the package parallel, or use --runner local");
   }
-  return kHeld;
+  return sim::kHeld;
 }
 
-std::optional<sim::Part> PartOf(const PartFlags& flags) {
+std::optional<sim::Part> PartOf(const sim::PartFlags& flags) {
   if (flags.part.empty()) return std::nullopt;
   return *sim::ParsePart(flags.part);
 }
 
 absl::StatusOr<sim::ResultsDir> OpenResults(const std::string& path,
-                                            const PartFlags& flags) {
+                                            const sim::PartFlags& flags) {
   const std::optional<sim::Part> part = PartOf(flags);
   return part ? sim::ResultsDir::Join(path, *part)
               : sim::ResultsDir::Open(path);
 }
 
-int RunOnePart(const CommonOptions& common, const PartFlags& flags,
+int RunOnePart(const CommonOptions& common, const sim::PartFlags& flags,
                sim::Campaign* campaign) {
   const absl::Status ran = campaign->Run([](const sim::RunRecord&, bool) {},
                                          [] { return interrupted == 0; });
   if (!ran.ok()) return FailTool(ran);
-  if (interrupted != 0) return kInterrupted;
+  if (interrupted != 0) return sim::kInterrupted;
   if (!campaign->lost().empty()) {
     return FailTool(absl::UnavailableError(
         absl::StrCat("the workers of ", campaign->lost().size(),
@@ -128,11 +129,11 @@ int RunOnePart(const CommonOptions& common, const PartFlags& flags,
   const absl::Status ended = campaign->EndPart();
   if (!ended.ok()) return FailTool(ended);
   if (!common.quiet) Out(absl::StrCat("part ", flags.part, " is complete\n"));
-  return kHeld;
+  return sim::kHeld;
 }
 
 absl::StatusOr<std::vector<sim::Part>> RunParts(
-    const PartFlags& flags, const DividedCampaign& divided,
+    const sim::PartFlags& flags, const DividedCampaign& divided,
     const sim::Campaign::OnRecord& on_record,
     const sim::PartRunner::OnParts& tick) {
   sim::PartRunnerOptions options{
@@ -196,7 +197,7 @@ void ComplainOfMissing(const std::vector<sim::Part>& missing,
   for (const sim::Part& part : missing) {
     numbers.push_back(absl::StrCat(part.number));
     if (numbers.size() > kMissingShown) continue;
-    absl::StrAppend(&help, "\n    ", ProgramName(), " ",
+    absl::StrAppend(&help, "\n    ", sim::ProgramName(), " ",
                     QuotedWords(divided.words), " --part ", part.number, "/",
                     part.count);
   }
@@ -209,7 +210,7 @@ void ComplainOfMissing(const std::vector<sim::Part>& missing,
            help);
 }
 
-std::string PartWords(const PartFlags& flags) {
+std::string PartWords(const sim::PartFlags& flags) {
   if (flags.parts == 0) return "";
   std::string words =
       flags.runner.empty() ? "" : absl::StrCat(" --runner ", flags.runner);

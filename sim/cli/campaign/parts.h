@@ -22,20 +22,20 @@ namespace wringer::cli {
 
 // Checks the flags before anything runs. `resumes` is true if --resume was
 // given. Returns kHeld, or prints the mistake and returns kUsage.
-int CheckPartFlags(const PartFlags& flags, bool resumes);
+int CheckPartFlags(const sim::PartFlags& flags, bool resumes);
 
 // Opens the results for --resume, or to add the records of one part.
 // Errors: kNotFound if `path` has no results; without --part,
 // kFailedPrecondition if a campaign is running there.
 absl::StatusOr<sim::ResultsDir> OpenResults(const std::string& path,
-                                            const PartFlags& flags);
+                                            const sim::PartFlags& flags);
 
 // The part that this process runs, if --part was given.
-std::optional<sim::Part> PartOf(const PartFlags& flags);
+std::optional<sim::Part> PartOf(const sim::PartFlags& flags);
 
 // Executes the runs of one part, and returns the exit code. Findings do not
 // affect the exit code, because the collecting process reports them.
-int RunOnePart(const CommonOptions& common, const PartFlags& flags,
+int RunOnePart(const CommonOptions& common, const sim::PartFlags& flags,
                sim::Campaign* campaign);
 
 struct DividedCampaign {
@@ -51,7 +51,7 @@ struct DividedCampaign {
 // interrupts. Returns the parts that have not ended. Errors: kUnavailable, or
 // kFailedPrecondition if a different build ran a part.
 absl::StatusOr<std::vector<sim::Part>> RunParts(
-    const PartFlags& flags, const DividedCampaign& divided,
+    const sim::PartFlags& flags, const DividedCampaign& divided,
     const sim::Campaign::OnRecord& on_record,
     const sim::PartRunner::OnParts& tick);
 
@@ -66,7 +66,7 @@ void ComplainOfMissing(const std::vector<sim::Part>& missing,
                        const DividedCampaign& divided);
 
 // " --runner slurm --parts 8", or "" without parts.
-std::string PartWords(const PartFlags& flags);
+std::string PartWords(const sim::PartFlags& flags);
 
 }  // namespace wringer::cli
 

@@ -53,7 +53,7 @@ int ExitCodeOf(const absl::Status& status) {
       return Complain(status.message());
     case absl::StatusCode::kFailedPrecondition:
       Complain(status.message(), "use --force to continue anyway");
-      return kNotDeterministic;
+      return sim::kNotDeterministic;
     default:
       return FailTool(status);
   }
@@ -75,15 +75,15 @@ class Sweep {
     // campaign) execute the runs later.
     const bool only_prepare = options_.runs == 0u && options_.resume.empty();
     if (only_prepare) options_.runs.reset();
-    if (const int code = Prepare(); code != kHeld) return code;
+    if (const int code = Prepare(); code != sim::kHeld) return code;
     if (only_prepare) return PrintFolder();
     CatchInterrupts();
     if (options_.guided) {
       const sim::Scenario& base = plan_->scenarios().front().scenario;
       guide_ = std::make_unique<sim::SeedGuide>(
           options_.first_seed, [this, &base](std::uint64_t seed) {
-            return ScenarioOfSeed(options_.swarm, base, options_.settings,
-                                  seed);
+            return sim::ScenarioOfSeed(options_.swarm, base, options_.settings,
+                                       seed);
           });
     }
     campaign_ = std::make_unique<sim::Campaign>(
@@ -153,12 +153,12 @@ class Sweep {
         .Field("results", results_->path())
         .End();
     Out((common_.json ? json : results_->path()) + "\n");
-    return kHeld;
+    return sim::kHeld;
   }
 
   // True for a run of another build or scenario, which --force accepts.
   bool IsOutdated(const sim::RunRecord& record) const {
-    return record.build != BuildId() ||
+    return record.build != sim::BuildId() ||
            std::ranges::none_of(plan_->scenarios(), [&](const auto& planned) {
              return planned.path == record.scenario &&
                     planned.identity == record.identity;
@@ -177,14 +177,15 @@ class Sweep {
     if (sample_.size() > kSampledRuns) sample_.erase(--sample_.end());
   }
 
-  void CountChangedSettings(SweepOutcome* outcome) const {
+  void CountChangedSettings(sim::SweepOutcome* outcome) const {
     outcome->sampled = sample_.size();
     for (const auto& [seed, path] : sample_) {
       for (const sim::PlannedScenario& planned : plan_->scenarios()) {
         if (planned.path != path) continue;
-        const sim::Scenario drawn = ScenarioOfSeed(
+        const sim::Scenario drawn = sim::ScenarioOfSeed(
             options_.swarm, planned.scenario, options_.settings, seed);
-        for (const auto& setting : ChangedBySwarm(options_.settings, drawn)) {
+        for (const auto& setting :
+             sim::ChangedBySwarm(options_.settings, drawn)) {
           ++outcome->changed_settings[setting];
         }
       }
@@ -214,7 +215,7 @@ class Sweep {
     }
     if (options_.real_ns) {
       // Local parts run one after another, so they share the time.
-      const PartFlags& flags = options_.parts;
+      const sim::PartFlags& flags = options_.parts;
       const bool local = flags.runner.empty() || flags.runner == "local";
       const auto turns =
           local && flags.parts > 0 ? std::int64_t(flags.parts) : 1;
@@ -229,7 +230,7 @@ class Sweep {
   }
 
   std::string ResumeLine() const {
-    return absl::StrCat(ProgramName(), " sweep --resume ",
+    return absl::StrCat(sim::ProgramName(), " sweep --resume ",
                         ShellQuoted(results_->path()));
   }
 
@@ -250,7 +251,7 @@ class Sweep {
   // directory.
   int Prepare() {
     const int flags = CheckPartFlags(options_.parts, !options_.resume.empty());
-    if (flags != kHeld) return flags;
+    if (flags != sim::kHeld) return flags;
     if (!options_.resume.empty()) {
       absl::StatusOr<sim::ResultsDir> results =
           OpenResults(options_.resume, options_.parts);
@@ -296,32 +297,32 @@ class Sweep {
     }
     if (!CanWriteTo(options_.junit, "--junit") ||
         !CanWriteTo(options_.html, "--html")) {
-      return kUsage;
+      return sim::kUsage;
     }
     plan_ = PlanSweep(common_, options_);
-    if (!plan_) return kUsage;
+    if (!plan_) return sim::kUsage;
     if (options_.guided && plan_->scenarios().size() > 1) {
       return Complain("--guided takes at most one scenario",
                       "name one file of the folder");
     }
-    return options_.resume.empty() ? MakeResults() : kHeld;
+    return options_.resume.empty() ? MakeResults() : sim::kHeld;
   }
 
   int MakeResults() {
     absl::StatusOr<sim::ResultsDir> results = sim::ResultsDir::Create(
-        common_.out, absl::StrCat("sweep-", Build().commit));
+        common_.out, absl::StrCat("sweep-", sim::Build().commit));
     if (!results.ok()) return FailTool(results.status());
     results_.emplace(std::move(*results));
-    const absl::Status written = WriteFile(results_->File("invocation.json"),
-                                           InvocationJson(options_, *plan_));
+    const absl::Status written = sim::WriteFile(
+        results_->File("invocation.json"), InvocationJson(options_, *plan_));
     if (!written.ok()) return FailTool(written);
     sim::PruneResults(common_.out, "sweep", options_.keep_runs,
                       options_.baseline);
-    return kHeld;
+    return sim::kHeld;
   }
 
   int Workers() const {
-    return options_.workers > 0 ? options_.workers : Cores();
+    return options_.workers > 0 ? options_.workers : sim::Cores();
   }
 
   sim::CampaignOptions CampaignLimits() const {
@@ -334,8 +335,8 @@ class Sweep {
       // Read the time limit from a drawn scenario, because with --swarm only
       // drawn scenarios have the values of --set.
       const sim::Scenario drawn =
-          ScenarioOfSeed(options_.swarm, planned.scenario, options_.settings,
-                         options_.first_seed);
+          sim::ScenarioOfSeed(options_.swarm, planned.scenario,
+                              options_.settings, options_.first_seed);
       limits.pool.job_real_ns = std::max<std::int64_t>(limits.pool.job_real_ns,
                                                        drawn.run.limits.wall);
     }
@@ -343,7 +344,7 @@ class Sweep {
     limits.real_ns = options_.real_ns;
     limits.runs = options_.runs;
     limits.part = PartOf(options_.parts);
-    limits.build = BuildId();
+    limits.build = sim::BuildId();
     limits.guide = guide_.get();
     return limits;
   }
@@ -359,7 +360,7 @@ class Sweep {
   sim::RunRecord Judged(const sim::PlannedScenario& planned,
                         std::uint64_t seed) {
     const std::string replay = ReplayBySeed(options_, planned.path, seed);
-    const sim::Scenario scenario = ScenarioOfSeed(
+    const sim::Scenario scenario = sim::ScenarioOfSeed(
         options_.swarm, planned.scenario, options_.settings, seed);
     sim::RunRecord record = sim::RunAndJudge(
         {scenario, seed, replay,
@@ -379,16 +380,16 @@ class Sweep {
   void FirstLine() const {
     if (common_.json || options_.jsonl) return;
     std::string line = absl::StrCat(
-        BuildLine(), "   ", Counted(plan_->scenarios().size(), "scenario"),
-        "   seeds from ", SeedText(options_.first_seed), "   ");
+        sim::BuildLine(), "   ", Counted(plan_->scenarios().size(), "scenario"),
+        "   seeds from ", sim::SeedText(options_.first_seed), "   ");
     const std::uint64_t parts = options_.parts.parts;
     const std::uint64_t count = parts > 0 ? parts : std::uint64_t(Workers());
     absl::StrAppend(&line, count, parts > 0 ? " part" : " worker",
                     count == 1 ? "\n" : "s\n");
     if (campaign_->resumed() > 0) {
       absl::StrAppend(&line, "  continues after ",
-                      CountText(campaign_->resumed()), " completed runs in ",
-                      results_->path(), "\n");
+                      sim::CountText(campaign_->resumed()),
+                      " completed runs in ", results_->path(), "\n");
     }
     Out(line);
   }
@@ -422,7 +423,7 @@ class Sweep {
          ++run, --left) {
       const auto& [seed, path] = run->first;
       replays.push_back(
-          {absl::StrCat("the passing seed ", SeedText(seed), " of ", path),
+          {absl::StrCat("the passing seed ", sim::SeedText(seed), " of ", path),
            path, seed, run->second});
     }
     return replays;
@@ -430,7 +431,7 @@ class Sweep {
 
   // The replays use new worker processes. So they also differ if one run of a
   // worker leaves state behind for the next, as rand() does.
-  void Verify(SweepOutcome* outcome) {
+  void Verify(sim::SweepOutcome* outcome) {
     const std::vector<Replay> replays = RunsToReplay(*outcome->tally);
     sim::WorkerPool pool(CampaignLimits().pool, [&](std::uint64_t job) {
       for (const sim::PlannedScenario& planned : plan_->scenarios()) {
@@ -461,7 +462,7 @@ class Sweep {
   }
 
   int Conclude(std::int64_t real_ns) {
-    SweepOutcome outcome;
+    sim::SweepOutcome outcome;
     outcome.plan = &*plan_;
     outcome.tally = &campaign_->tally();
     outcome.resumed = campaign_->resumed();
@@ -473,11 +474,11 @@ class Sweep {
     outcome.workers = UsedWorkers(real_ns);
     outcome.interrupted = interrupted != 0;
     outcome.folder = results_->path();
-    outcome.without_effect = outcome.tally->WithoutEffect(kFiredOften);
+    outcome.without_effect = outcome.tally->WithoutEffect(sim::kFiredOften);
     outcome.untested = outcome.tally->Untested();
     outcome.unreached = outcome.tally->UnreachedMutants();
     if (!outcome.interrupted && missing_.empty()) {
-      outcome.marks_missed = MarksMissed(*plan_, *outcome.tally);
+      outcome.marks_missed = sim::MarksMissed(*plan_, *outcome.tally);
       outcome.never_fired = outcome.tally->NeverFired();
       CountChangedSettings(&outcome);
       Verify(&outcome);
@@ -499,7 +500,7 @@ class Sweep {
     return outcome.exit_code();
   }
 
-  absl::Status Keep(SweepOutcome* outcome) const {
+  absl::Status Keep(sim::SweepOutcome* outcome) const {
     outcome->baseline_asked = !options_.baseline.empty();
     const SweepBaseline baseline =
         outcome->baseline_asked ? baseline_ : FormerSweep(outcome->folder);

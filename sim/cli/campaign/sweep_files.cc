@@ -45,7 +45,7 @@ void Flatten(const reports::Json& json, std::string* out) {
 // if these texts are equal; the build and the contents of the scenarios may
 // differ. Empty if `folder` does not contain the description.
 std::string SubjectOf(const std::string& folder) {
-  const auto text = ReadFile(folder + "/invocation.json");
+  const auto text = sim::ReadFile(folder + "/invocation.json");
   if (!text.ok()) return "";
   const auto json = reports::ParseJson(*text);
   if (!json.ok() || json->Find("scenarios") == nullptr) return "";
@@ -67,17 +67,17 @@ std::string SubjectOf(const std::string& folder) {
 // False if the sweep in `folder` was interrupted, or has lost runs or parts.
 bool IsComplete(const std::string& folder) {
   const auto json =
-      reports::ParseJson(ReadFile(folder + "/summary.json").value_or(""));
+      reports::ParseJson(sim::ReadFile(folder + "/summary.json").value_or(""));
   if (!json.ok()) return false;
   const reports::Json* code = json->Find("exit_code");
   const reports::Json* lost = json->Find("lost");
   const reports::Json* missing = json->Find("missing_parts");
-  return code != nullptr && code->magnitude != kInterrupted &&
+  return code != nullptr && code->magnitude != sim::kInterrupted &&
          lost != nullptr && lost->magnitude == 0 && missing != nullptr &&
          missing->items.empty();
 }
 
-const sim::PlannedScenario* Find(const SweepOutcome& outcome,
+const sim::PlannedScenario* Find(const sim::SweepOutcome& outcome,
                                  const std::string& path) {
   for (const sim::PlannedScenario& s : outcome.plan->scenarios()) {
     if (s.path == path) return &s;
@@ -98,7 +98,7 @@ absl::StatusOr<std::string> KeepCapsule(const sim::Scenario& scenario,
   WR_ASSIGN_OR_RETURN(const sim::RunResult result, sim::Run(scenario, options));
   const sim::Verdict verdict = Judge(scenario, result);
   if (result.digest != kind.digest) {
-    Err(absl::StrCat("warning: seed ", SeedText(kind.seed), " of ",
+    Err(absl::StrCat("warning: seed ", sim::SeedText(kind.seed), " of ",
                      kind.scenario, " gave another run when it was repeated\n",
                      CallDivergenceReport(scenario, kind.seed)));
     return std::string();
@@ -115,7 +115,7 @@ absl::StatusOr<std::string> KeepCapsule(const sim::Scenario& scenario,
 std::string ReplayBySeed(const SweepOptions& options, const std::string& path,
                          std::uint64_t seed) {
   return RunLine(options.swarm.on ? "run" : "replay", options.swarm,
-                 path == kSwarmPath ? "" : path, seed, options.settings);
+                 path == sim::kSwarmPath ? "" : path, seed, options.settings);
 }
 
 absl::StatusOr<SweepBaseline> ReadBaseline(const std::string& path) {
@@ -140,9 +140,10 @@ SweepBaseline FormerSweep(const std::string& folder) {
 }
 
 // The command that makes the same runs again.
-std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
-  std::string line =
-      absl::StrCat(ProgramName(), " sweep", SwarmWords(options.swarm));
+std::string RepeatLine(const SweepOptions& options,
+                       const sim::SweepOutcome& o) {
+  std::string line = absl::StrCat(sim::ProgramName(), " sweep",
+                                  sim::SwarmWords(options.swarm));
   for (const std::string& path : options.scenarios) {
     absl::StrAppend(&line, " ", ShellQuoted(path));
   }
@@ -160,7 +161,7 @@ std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
     absl::StrAppend(&line, " --seeds ", options.first_seed, "..",
                     options.last_seed.value_or(options.first_seed + seeds - 1));
   }
-  line += SetFlags(options.settings);
+  line += sim::SetFlags(options.settings);
   if (options.run_ns) {
     absl::StrAppend(&line, " --run-limit ", *options.run_ns, "ns");
   }
@@ -172,7 +173,7 @@ std::string RepeatLine(const SweepOptions& options, const SweepOutcome& o) {
 
 absl::Status KeepFindings(const SweepOptions& options,
                           const sim::ResultsDir& results,
-                          SweepOutcome* outcome) {
+                          sim::SweepOutcome* outcome) {
   outcome->command = RepeatLine(options, *outcome);
   for (const sim::UndecidedRun& run : outcome->tally->undecided) {
     outcome->undecided_replays.push_back(
@@ -193,16 +194,16 @@ absl::Status KeepFindings(const SweepOptions& options,
     if (planned == nullptr) continue;
     const std::string folder =
         results.File(absl::StrCat("findings/", listed.Id()));
-    WR_RETURN_IF_ERROR(MakeFolder(folder));
+    WR_RETURN_IF_ERROR(sim::MakeFolder(folder));
     const std::string scenario = folder + "/scenario.toml";
-    sim::Scenario drawn = ScenarioOfSeed(options.swarm, planned->scenario,
-                                         options.settings, kind.seed);
+    sim::Scenario drawn = sim::ScenarioOfSeed(options.swarm, planned->scenario,
+                                              options.settings, kind.seed);
     // The sweep checks the marks over all runs, so one run need not reach them.
     if (!planned->pinned) drawn.expect.marks.clear();
     if (kind.violation == "engine/hang" && options.run_ns)
       drawn.run.limits.wall = *options.run_ns;
     WR_RETURN_IF_ERROR(
-        WriteFile(scenario, sim::DumpScenario(drawn, kind.seed)));
+        sim::WriteFile(scenario, sim::DumpScenario(drawn, kind.seed)));
     std::string capsule;
     if (capsules++ < kCapsulesMost && !outcome->interrupted) {
       WR_ASSIGN_OR_RETURN(capsule, KeepCapsule(drawn, kind, folder));
@@ -211,25 +212,26 @@ absl::Status KeepFindings(const SweepOptions& options,
       outcome->pages[listed.Id()] = folder + "/report.html";
     }
     outcome->replays[listed.Id()] =
-        capsule.empty()
-            ? absl::StrCat(ProgramName(), " replay ", ShellQuoted(scenario),
-                           " --seed ", SeedText(kind.seed))
-            : absl::StrCat(ProgramName(), " replay ", ShellQuoted(capsule));
+        capsule.empty() ? absl::StrCat(sim::ProgramName(), " replay ",
+                                       ShellQuoted(scenario), " --seed ",
+                                       sim::SeedText(kind.seed))
+                        : absl::StrCat(sim::ProgramName(), " replay ",
+                                       ShellQuoted(capsule));
     WR_RETURN_IF_ERROR(
-        WriteFile(folder + "/KIND.txt", KindStory(*outcome, listed)));
+        sim::WriteFile(folder + "/KIND.txt", KindStory(*outcome, listed)));
   }
   return absl::OkStatus();
 }
 
 absl::Status WriteSummaries(const SweepOptions& options,
                             const sim::ResultsDir& results,
-                            const SweepOutcome& outcome) {
+                            const sim::SweepOutcome& outcome) {
   const std::string junit = SweepJUnit(outcome);
   if (!options.junit.empty()) {
-    WR_RETURN_IF_ERROR(WriteFile(options.junit, junit));
+    WR_RETURN_IF_ERROR(sim::WriteFile(options.junit, junit));
   }
   if (!options.html.empty()) {
-    WR_RETURN_IF_ERROR(WriteFile(
+    WR_RETURN_IF_ERROR(sim::WriteFile(
         options.html,
         SweepPage(outcome, fs::path(options.html).parent_path().string())));
   }
@@ -239,19 +241,19 @@ absl::Status WriteSummaries(const SweepOptions& options,
     std::ofstream(page, std::ios::app) << SweepMarkdown(outcome);
   }
   WR_RETURN_IF_ERROR(
-      WriteFile(results.File("findings.json"),
-                sim::FindingsJson(outcome.kinds, outcome.tally->runs)));
+      sim::WriteFile(results.File("findings.json"),
+                     sim::FindingsJson(outcome.kinds, outcome.tally->runs)));
   WR_RETURN_IF_ERROR(
-      WriteFile(results.File("summary.json"), SweepJson(outcome) + "\n"));
+      sim::WriteFile(results.File("summary.json"), SweepJson(outcome) + "\n"));
   WR_RETURN_IF_ERROR(
-      WriteFile(results.File("summary.md"), SweepMarkdown(outcome)));
-  WR_RETURN_IF_ERROR(WriteFile(results.File("report.html"),
-                               SweepPage(outcome, results.File(""))));
-  return WriteFile(results.File("junit.xml"), junit);
+      sim::WriteFile(results.File("summary.md"), SweepMarkdown(outcome)));
+  WR_RETURN_IF_ERROR(sim::WriteFile(results.File("report.html"),
+                                    SweepPage(outcome, results.File(""))));
+  return sim::WriteFile(results.File("junit.xml"), junit);
 }
 
 absl::Status UpdateCorpus(const SweepOptions& options,
-                          const SweepOutcome& outcome) {
+                          const sim::SweepOutcome& outcome) {
   WR_ASSIGN_OR_RETURN(std::vector<sim::CorpusSeed> seeds,
                       ReadSeeds(options.corpus));
   const std::size_t before = seeds.size();
@@ -259,7 +261,7 @@ absl::Status UpdateCorpus(const SweepOptions& options,
     const sim::FailureKind& kind = listed.kind;
     if (listed.status == KindStatus::kGone) continue;
     seeds.push_back({kind.scenario, kind.seed, kind.violation,
-                     RunWords(options.swarm, options.settings)});
+                     sim::RunWords(options.swarm, options.settings)});
   }
   if (seeds.size() == before) return absl::OkStatus();
   return WriteSeeds(options.corpus, std::move(seeds));

@@ -39,13 +39,13 @@ SweepBaseline FormerSweep(const std::string& folder);
 // For each kind, puts the command that repeats its run into `outcome->replays`.
 absl::Status KeepFindings(const SweepOptions& options,
                           const sim::ResultsDir& results,
-                          SweepOutcome* outcome);
+                          sim::SweepOutcome* outcome);
 
 // Writes findings.json, summary.json, summary.md, report.html and junit.xml,
 // and the files that --junit, --html and --github ask for.
 absl::Status WriteSummaries(const SweepOptions& options,
                             const sim::ResultsDir& results,
-                            const SweepOutcome& outcome);
+                            const sim::SweepOutcome& outcome);
 
 // The command that repeats the run with this seed.
 std::string ReplayBySeed(const SweepOptions& options, const std::string& path,
@@ -53,7 +53,7 @@ std::string ReplayBySeed(const SweepOptions& options, const std::string& path,
 
 // Adds the seed of each failure bucket to the corpus.
 absl::Status UpdateCorpus(const SweepOptions& options,
-                          const SweepOutcome& outcome);
+                          const sim::SweepOutcome& outcome);
 
 }  // namespace wringer::cli
 

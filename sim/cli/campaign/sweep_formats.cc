@@ -25,7 +25,7 @@ using sim::Tally;
 
 constexpr std::size_t kMarkdownKinds = 50;
 
-void WriteKinds(const SweepOutcome& o, JsonWriter* json) {
+void WriteKinds(const sim::SweepOutcome& o, JsonWriter* json) {
   json->Key("kinds").Array();
   for (const ComparedKind& listed : o.kinds) {
     const sim::FailureKind& kind = listed.kind;
@@ -36,7 +36,7 @@ void WriteKinds(const SweepOutcome& o, JsonWriter* json) {
     json->Field("rule", kind.rule).Field("role", kind.role);
     json->Field("phase", kind.phase).Field("count", kind.count);
     json->Field("scenario", kind.scenario);
-    json->Field("seed", SeedText(kind.seed));
+    json->Field("seed", sim::SeedText(kind.seed));
     json->Key("digest").Hex(kind.digest);
     json->Field("summary", kind.summary);
     const auto replay = o.replays.find(listed.Id());
@@ -48,7 +48,7 @@ void WriteKinds(const SweepOutcome& o, JsonWriter* json) {
   json->End();
 }
 
-void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
+void WriteCoverage(const sim::SweepOutcome& o, JsonWriter* json) {
   json->Key("faults").Object();
   for (const auto& [kind, n] : o.tally->faults) {
     json->Key(kind).Object().Field("planned", n.planned);
@@ -65,7 +65,7 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
   json->End();
   std::size_t possible = 0;
   json->Field("marks_not_reached",
-              MarksNotReached(*o.plan, *o.tally, &possible));
+              sim::MarksNotReached(*o.plan, *o.tally, &possible));
   json->Key("checks").Object();
   for (const auto& [check, count] : o.tally->checks) {
     json->Key(check).Object().Field("runs", count.runs);
@@ -88,7 +88,7 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
 
 // Returns the first failure bucket that makes the scenario at `path` fail,
 // with a run of this scenario as its example.
-std::optional<ComparedKind> BlamedKind(const SweepOutcome& o,
+std::optional<ComparedKind> BlamedKind(const sim::SweepOutcome& o,
                                        const std::string& path) {
   for (const ComparedKind& listed : o.kinds) {
     const bool counts =
@@ -104,7 +104,7 @@ std::optional<ComparedKind> BlamedKind(const SweepOutcome& o,
   return std::nullopt;
 }
 
-reports::JUnitCase CaseOf(const SweepOutcome& o,
+reports::JUnitCase CaseOf(const sim::SweepOutcome& o,
                           const sim::PlannedScenario& planned) {
   reports::JUnitCase c;
   c.name = planned.path;
@@ -122,7 +122,7 @@ reports::JUnitCase CaseOf(const SweepOutcome& o,
     c.failure = absl::StrCat(kind.violation, ": ", kind.summary);
     c.failure_type = kind.violation;
     c.failure_text = KindStory(o, *listed);
-    c.properties.push_back({"seed", SeedText(kind.seed)});
+    c.properties.push_back({"seed", sim::SeedText(kind.seed)});
     c.properties.push_back({"digest", absl::StrFormat("%016x", kind.digest)});
     c.properties.push_back({"fingerprint", kind.fingerprint});
   } else if (ran->second.inconclusive > 0) {
@@ -139,7 +139,7 @@ reports::JUnitCase CaseOf(const SweepOutcome& o,
 
 // Returns a test case for failures that belong to no single scenario, such as a
 // fault without effect, a missed mark or an incomplete sweep.
-reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
+reports::JUnitCase SelfTestCase(const sim::SweepOutcome& o) {
   reports::JUnitCase c;
   c.name = "self-test";
   c.group = "wringer";
@@ -157,14 +157,15 @@ reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
   }
   if (o.interrupted) c.failure_text += "the sweep was interrupted\n";
   if (!o.lost.empty()) {
-    absl::StrAppend(&c.failure_text, Plural(o.lost.size(), "run"), " lost\n");
+    absl::StrAppend(&c.failure_text, sim::Plural(o.lost.size(), "run"),
+                    " lost\n");
   }
   for (const sim::Part& part : o.missing) {
     absl::StrAppend(&c.failure_text, "part ", part.number, " is missing\n");
   }
   if (o.tally->runs == 0) c.failure_text += "0 runs prove nothing\n";
   // CI systems show skipped cases as a success, but such a sweep is none.
-  if (c.failure_text.empty() && o.exit_code() == kInconclusive) {
+  if (c.failure_text.empty() && o.exit_code() == sim::kInconclusive) {
     c.failure_text =
         absl::StrCat("the sweep is inconclusive: ", SweepCounts(o), "\n");
     for (const std::string& gap : NotTested(o)) {
@@ -180,13 +181,13 @@ reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
 
 }  // namespace
 
-std::string SweepJson(const SweepOutcome& o) {
+std::string SweepJson(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
   std::string out;
   JsonWriter json(&out);
   json.Object().Field("format", "wringer-sweep-1");
-  json.Field("build", BuildId());
-  json.Field("passed", o.exit_code() == kHeld);
+  json.Field("build", sim::BuildId());
+  json.Field("passed", o.exit_code() == sim::kHeld);
   json.Field("exit_code", std::int64_t{o.exit_code()});
   json.Field("runs", t.runs).Field("resumed", o.resumed);
   json.Field("failed", t.failed).Field("inconclusive", t.inconclusive);
@@ -211,12 +212,12 @@ std::string SweepJson(const SweepOutcome& o) {
   return out;
 }
 
-std::string SweepMarkdown(const SweepOutcome& o) {
+std::string SweepMarkdown(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
   std::string text =
       absl::StrCat("### wringer sweep: ", SweepVerdict(o), "\n\n",
-                   CountText(t.runs), " runs, ", SweepCounts(o), "; ",
-                   SweepSpeed(o), "; build ", Build().commit, "\n");
+                   sim::CountText(t.runs), " runs, ", SweepCounts(o), "; ",
+                   SweepSpeed(o), "; build ", sim::Build().commit, "\n");
   for (const std::string& gap : NotTested(o)) {
     absl::StrAppend(&text, "\nNot tested: ", gap, "\n");
   }
@@ -245,11 +246,11 @@ std::string SweepMarkdown(const SweepOutcome& o) {
   return text;
 }
 
-std::string SweepJUnit(const SweepOutcome& o) {
+std::string SweepJUnit(const sim::SweepOutcome& o) {
   reports::JUnitSuite suite;
   suite.name = "wringer sweep";
   suite.real_ns = o.real_ns;
-  suite.properties = {{"build", BuildId()}};
+  suite.properties = {{"build", sim::BuildId()}};
   for (const sim::PlannedScenario& planned : o.plan->scenarios()) {
     suite.cases.push_back(CaseOf(o, planned));
   }
@@ -257,7 +258,7 @@ std::string SweepJUnit(const SweepOutcome& o) {
   return reports::JUnitXml(suite);
 }
 
-std::string SweepAnnotations(const SweepOutcome& o) {
+std::string SweepAnnotations(const sim::SweepOutcome& o) {
   std::vector<reports::Annotation> notes;
   for (const ComparedKind& listed : o.kinds) {
     if (listed.status == KindStatus::kGone) continue;

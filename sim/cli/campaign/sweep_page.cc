@@ -23,7 +23,7 @@ using sim::ComparedKind;
 using sim::KindStatus;
 
 // "a.toml, b.toml and 3 more".
-std::string ScenariosOf(const SweepOutcome& o) {
+std::string ScenariosOf(const sim::SweepOutcome& o) {
   constexpr std::size_t kNamed = 3;
   const std::vector<sim::PlannedScenario>& all = o.plan->scenarios();
   std::string text;
@@ -38,7 +38,7 @@ std::string ScenariosOf(const SweepOutcome& o) {
 
 // The headline of a sweep that passed. If all scenarios expect the same
 // violation, the headline says that every run showed it.
-std::string PassHead(const SweepOutcome& o) {
+std::string PassHead(const sim::SweepOutcome& o) {
   const std::vector<sim::PlannedScenario>& all = o.plan->scenarios();
   const auto expected = [](const sim::PlannedScenario& planned) {
     return planned.scenario.expect.violation.value_or("");
@@ -52,12 +52,13 @@ std::string PassHead(const SweepOutcome& o) {
   return absl::StrCat("Every run shows ", first, ", as the scenario expects");
 }
 
-std::string PageHeader(const SweepOutcome& o) {
-  const ExitCode code = o.exit_code();
-  const char* const flag =
-      code == kHeld           ? "<span class=\"flag\">\u2713 PASS</span>"
-      : code == kInconclusive ? "<span class=\"flag\">? NO VERDICT</span>"
-                              : "<span class=\"flag fail\">\u2717 FAIL</span>";
+std::string PageHeader(const sim::SweepOutcome& o) {
+  const sim::ExitCode code = o.exit_code();
+  const char* const flag = code == sim::kHeld
+                               ? "<span class=\"flag\">\u2713 PASS</span>"
+                           : code == sim::kInconclusive
+                               ? "<span class=\"flag\">? NO VERDICT</span>"
+                               : "<span class=\"flag fail\">\u2717 FAIL</span>";
   const sim::Tally& t = *o.tally;
   const std::vector<std::string> never = t.NeverChecked();
   const std::string verdict = SweepVerdict(o);
@@ -68,9 +69,9 @@ std::string PageHeader(const SweepOutcome& o) {
       rest == std::string::npos ? PassHead(o) : verdict.substr(rest + 3);
   return absl::StrCat(
       "<header>\n<p class=\"ids\">", InTag("span", ScenariosOf(o)), " ",
-      InTag("span", BuildLine()), "</p>\n<div class=\"verdict\">", flag,
+      InTag("span", sim::BuildLine()), "</p>\n<div class=\"verdict\">", flag,
       InTag("h1", head), "\n",
-      InTag("p", absl::StrCat(CountText(t.runs), " runs: ", SweepCounts(o),
+      InTag("p", absl::StrCat(sim::CountText(t.runs), " runs: ", SweepCounts(o),
                               ". ", SweepSpeed(o), ".")),
       never.empty()
           ? ""
@@ -82,12 +83,12 @@ std::string PageHeader(const SweepOutcome& o) {
 }
 
 // "1 in 23": how many runs a sweep needs to find this kind, on average.
-std::string Rarity(const SweepOutcome& o, const sim::FailureKind& kind) {
-  return absl::StrCat("1 in ", CountText(std::max<std::uint64_t>(
+std::string Rarity(const sim::SweepOutcome& o, const sim::FailureKind& kind) {
+  return absl::StrCat("1 in ", sim::CountText(std::max<std::uint64_t>(
                                    1, o.tally->runs / kind.count)));
 }
 
-std::string KindRow(const SweepOutcome& o, const ComparedKind& listed,
+std::string KindRow(const sim::SweepOutcome& o, const ComparedKind& listed,
                     const std::string& folder) {
   const sim::FailureKind& kind = listed.kind;
   std::string out = absl::StrCat(
@@ -104,15 +105,16 @@ std::string KindRow(const SweepOutcome& o, const ComparedKind& listed,
   if (replay != o.replays.end()) {
     absl::StrAppend(&out, "<br>", InTag("code", replay->second));
   }
-  return absl::StrCat(out, "</td>",
-                      listed.status == KindStatus::kGone
-                          ? "<td></td><td></td>"
-                          : absl::StrCat(InTag("td", CountText(kind.count)),
-                                         InTag("td", Rarity(o, kind))),
-                      "</tr>\n");
+  return absl::StrCat(
+      out, "</td>",
+      listed.status == KindStatus::kGone
+          ? "<td></td><td></td>"
+          : absl::StrCat(InTag("td", sim::CountText(kind.count)),
+                         InTag("td", Rarity(o, kind))),
+      "</tr>\n");
 }
 
-std::string Kinds(const SweepOutcome& o, const std::string& folder) {
+std::string Kinds(const sim::SweepOutcome& o, const std::string& folder) {
   if (o.kinds.empty()) return "";
   std::string out =
       "<section class=\"kinds\"><h2 id=\"kinds\">Failure buckets</h2>\n"
@@ -125,7 +127,7 @@ std::string Kinds(const SweepOutcome& o, const std::string& folder) {
   return absl::StrCat(out, "</tbody></table></section>\n");
 }
 
-std::string Undecided(const SweepOutcome& o) {
+std::string Undecided(const sim::SweepOutcome& o) {
   const std::vector<sim::UndecidedRun>& runs = o.tally->undecided;
   if (runs.empty()) return "";
   std::string out = "<section><h2>Runs without a verdict</h2>\n<ul>\n";
@@ -138,13 +140,13 @@ std::string Undecided(const SweepOutcome& o) {
   }
   if (o.tally->inconclusive > runs.size()) {
     absl::StrAppend(&out, "<li>and ",
-                    CountText(o.tally->inconclusive - runs.size()),
+                    sim::CountText(o.tally->inconclusive - runs.size()),
                     " more</li>\n");
   }
   return absl::StrCat(out, "</ul></section>\n");
 }
 
-std::string SelfTest(const SweepOutcome& o) {
+std::string SelfTest(const sim::SweepOutcome& o) {
   std::vector<std::string> lines;
   for (const std::string& gap : NotTested(o)) {
     lines.push_back(absl::StrCat("Not tested: ", gap, "."));
@@ -170,7 +172,7 @@ std::string SelfTest(const SweepOutcome& o) {
   return absl::StrCat(out, "</ul></section>\n");
 }
 
-std::string Faults(const SweepOutcome& o) {
+std::string Faults(const sim::SweepOutcome& o) {
   if (o.tally->faults.empty()) return "";
   std::string out =
       "<section><h2 id=\"faults\">Faults</h2>\n<table "
@@ -178,15 +180,15 @@ std::string Faults(const SweepOutcome& o) {
       "<th>fired</th><th>had an effect</th></tr></thead><tbody>\n";
   for (const auto& [kind, n] : o.tally->faults) {
     absl::StrAppend(&out, "<tr>", InTag("th", kind),
-                    InTag("td", CountText(n.planned)),
-                    InTag("td", CountText(n.fired)),
-                    InTag("td", CountText(n.effective)), "</tr>\n");
+                    InTag("td", sim::CountText(n.planned)),
+                    InTag("td", sim::CountText(n.fired)),
+                    InTag("td", sim::CountText(n.effective)), "</tr>\n");
   }
   return absl::StrCat(out, "</tbody></table></section>\n");
 }
 
 // Lists the rarest marks first, because the sweep tests their code least.
-std::string RarePaths(const SweepOutcome& o) {
+std::string RarePaths(const sim::SweepOutcome& o) {
   std::vector<std::pair<std::uint64_t, std::string>> marks;
   for (const auto& [mark, runs] : o.tally->marks)
     marks.emplace_back(runs, mark);
@@ -197,12 +199,12 @@ std::string RarePaths(const SweepOutcome& o) {
       "</tr></thead><tbody>\n";
   for (const auto& [runs, mark] : marks) {
     absl::StrAppend(&out, "<tr>", InTag("th", mark),
-                    InTag("td", Plural(runs, "run")), "</tr>\n");
+                    InTag("td", sim::Plural(runs, "run")), "</tr>\n");
   }
   absl::StrAppend(&out, "</tbody></table>\n");
   std::size_t possible = 0;
   const std::vector<std::string> missing =
-      MarksNotReached(*o.plan, *o.tally, &possible);
+      sim::MarksNotReached(*o.plan, *o.tally, &possible);
   if (!missing.empty()) {
     absl::StrAppend(&out, "<details><summary>", missing.size(), " of ",
                     possible, " paths were not reached</summary>",
@@ -213,7 +215,7 @@ std::string RarePaths(const SweepOutcome& o) {
 
 }  // namespace
 
-std::string SweepPage(const SweepOutcome& o, const std::string& folder) {
+std::string SweepPage(const sim::SweepOutcome& o, const std::string& folder) {
   const std::string data =
       o.folder.empty() ? "" : absl::StrCat("Data: ", o.folder, "/summary.json");
   return reports::FilledTemplate(

@@ -37,7 +37,7 @@ std::string IdentityOf(const sim::Scenario& scenario,
                        const SweepOptions& options) {
   std::string identity = sim::IdentityOf(scenario);
   if (!options.swarm.on) return identity;
-  absl::StrAppend(&identity, SwarmWords(options.swarm));
+  absl::StrAppend(&identity, sim::SwarmWords(options.swarm));
   for (const std::string& setting : options.settings) {
     absl::StrAppend(&identity, " --set ", setting);
   }
@@ -78,7 +78,8 @@ bool AddBareSwarm(const CommonOptions& common, const SweepOptions& options,
                   std::vector<PlannedScenario>* scenarios) {
   auto base = LoadSwarmBase(common, "", options.settings);
   if (!base) return false;
-  scenarios->push_back({kSwarmPath, *base, IdentityOf(*base, options), {}});
+  scenarios->push_back(
+      {sim::kSwarmPath, *base, IdentityOf(*base, options), {}});
   return true;
 }
 
@@ -93,9 +94,9 @@ bool AddCorpus(const SweepOptions& options,
     return false;
   }
   for (const sim::CorpusSeed& seed : *seeds) {
-    SwarmFlags swarm;
+    sim::SwarmFlags swarm;
     std::vector<std::string> settings;  // ignored
-    if (!ReadRunWords(seed.flags, &swarm, &settings)) continue;
+    if (!sim::ReadRunWords(seed.flags, &swarm, &settings)) continue;
     if (swarm != options.swarm) continue;
     for (std::size_t i = 0; i < scenarios.size(); ++i) {
       const PlannedRun run{i, seed.seed};
@@ -150,7 +151,7 @@ void ReadLimits(const Json& json, SweepOptions* options) {
 
 bool Seed(const Json* text, std::uint64_t* seed) {
   if (text == nullptr) return false;
-  const auto parsed = ParseSeed(text->text);
+  const auto parsed = sim::ParseSeed(text->text);
   if (parsed) *seed = *parsed;
   return parsed.has_value();
 }
@@ -196,12 +197,12 @@ std::string InvocationJson(const SweepOptions& options,
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", kPlanFormat);
-  json.Field("build", BuildId())
+  json.Field("build", sim::BuildId())
       .Field("places", options.scenarios)
       .Field("settings", options.settings);
-  json.Field("first_seed", SeedText(options.first_seed));
+  json.Field("first_seed", sim::SeedText(options.first_seed));
   const auto last = LastSeed(options);
-  if (last) json.Field("last_seed", SeedText(*last));
+  if (last) json.Field("last_seed", sim::SeedText(*last));
   if (options.runs) json.Field("runs", *options.runs);
   if (options.real_ns) json.Field("for_ns", *options.real_ns);
   if (options.run_ns) json.Field("run_limit_ns", *options.run_ns);
@@ -226,7 +227,7 @@ std::string InvocationJson(const SweepOptions& options,
 }
 
 absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
-  const auto text = ReadFile(path);
+  const auto text = sim::ReadFile(path);
   if (!text.ok()) return text.status();
   const auto json = reports::ParseJson(*text);
   const Json* format = json.ok() ? json->Find("format") : nullptr;
@@ -247,7 +248,8 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   if (const Json* planned = json->Find("scenarios")) {
     for (const std::string& file : planned->names) {
       std::error_code error;
-      if (file == kSwarmPath || std::filesystem::exists(file, error)) continue;
+      if (file == sim::kSwarmPath || std::filesystem::exists(file, error))
+        continue;
       return absl::NotFoundError(
           absl::StrCat("\"", file,
                        "\" is part of this sweep, but is not found; bring it "
@@ -281,7 +283,7 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
 }
 
 absl::StatusOr<std::uint64_t> SeedOfCommit() {
-  const std::string commit = FirstLineOf({"git", "rev-parse", "HEAD"});
+  const std::string commit = sim::FirstLineOf({"git", "rev-parse", "HEAD"});
   if (commit.empty()) {
     return absl::FailedPreconditionError(
         "--seeds-from commit: this is not a git checkout");

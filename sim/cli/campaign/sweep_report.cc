@@ -39,24 +39,25 @@ std::string SomeOf(const std::vector<std::string>& names) {
   return text;
 }
 
-std::string CountsLine(const SweepOutcome& o) {
+std::string CountsLine(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
-  std::string line = absl::StrCat(" ", Plural(t.runs, "run"), " in ",
+  std::string line = absl::StrCat(" ", sim::Plural(t.runs, "run"), " in ",
                                   ClockText(o.real_ns), ", ", SweepCounts(o));
   if (o.resumed > 0) {
-    absl::StrAppend(&line, "; ", CountText(o.resumed), " were done before");
+    absl::StrAppend(&line, "; ", sim::CountText(o.resumed),
+                    " were done before");
   }
   return line + "\n";
 }
 
-std::string SpeedLines(const SweepOutcome& o) {
+std::string SpeedLines(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
-  return absl::StrFormat(" speed    %s; %s operations a simulated s\n",
-                         SweepSpeed(o),
-                         CountText(Per(t.operations, t.simulated_ns, kSecond)));
+  return absl::StrFormat(
+      " speed    %s; %s operations a simulated s\n", SweepSpeed(o),
+      sim::CountText(Per(t.operations, t.simulated_ns, kSecond)));
 }
 
-std::string FaultsLine(const SweepOutcome& o) {
+std::string FaultsLine(const sim::SweepOutcome& o) {
   std::size_t fired = 0;
   std::size_t effective = 0;
   std::vector<std::string> quiet;
@@ -66,16 +67,16 @@ std::string FaultsLine(const SweepOutcome& o) {
     if (n.fired > 0 && n.effective == 0) quiet.push_back(kind);
   }
   if (fired == 0) return "";
-  std::string line = absl::StrCat(" faults   ", Plural(fired, "kind"),
+  std::string line = absl::StrCat(" faults   ", sim::Plural(fired, "kind"),
                                   " fired, ", effective, " had an effect");
   if (!quiet.empty()) absl::StrAppend(&line, "   no effect: ", SomeOf(quiet));
   return line + "\n";
 }
 
-std::string MarksLine(const SweepOutcome& o) {
+std::string MarksLine(const sim::SweepOutcome& o) {
   std::size_t possible = 0;
   const std::vector<std::string> missing =
-      MarksNotReached(*o.plan, *o.tally, &possible);
+      sim::MarksNotReached(*o.plan, *o.tally, &possible);
   if (possible == 0) return "";
   std::string line = absl::StrCat(" probes   ", possible - missing.size(),
                                   " of ", possible, " reached");
@@ -89,14 +90,14 @@ std::string MarksLine(const SweepOutcome& o) {
 std::string CountsText(const sim::NamedCounts& counts) {
   std::vector<std::string> texts;
   for (const auto& [name, count] : counts) {
-    texts.push_back(absl::StrCat(name, " ", CountText(count)));
+    texts.push_back(absl::StrCat(name, " ", sim::CountText(count)));
   }
   return SomeOf(texts);
 }
 
 // The rules that the fewest runs tested, and the waivers that the most used.
 // The JSON of a sweep has all of them.
-std::string ChecksLine(const SweepOutcome& o) {
+std::string ChecksLine(const sim::SweepOutcome& o) {
   if (o.tally->checks.empty()) return "";
   sim::NamedCounts tested;
   for (const auto& [rule, count] : o.tally->checks) {
@@ -117,7 +118,7 @@ std::string ChecksLine(const SweepOutcome& o) {
 }
 
 // The rules that no run has tested.
-std::string UntestedLine(const SweepOutcome& o) {
+std::string UntestedLine(const sim::SweepOutcome& o) {
   const auto never = o.tally->NeverChecked();
   if (never.empty()) return "";
   return absl::StrCat(" untested ", absl::StrJoin(never, ", "), "\n");
@@ -125,7 +126,7 @@ std::string UntestedLine(const SweepOutcome& o) {
 
 // Shows the percentage of answers that would have failed the run if they were
 // wrong. For the other answers, a fault would have waived the mistake.
-std::string JudgedLine(const SweepOutcome& o) {
+std::string JudgedLine(const sim::SweepOutcome& o) {
   std::string line;
   for (const auto& [model, judged] : o.tally->judged) {
     if (judged.share() == 1'000'000) continue;
@@ -138,7 +139,7 @@ std::string JudgedLine(const SweepOutcome& o) {
                    " of the answers; the others are waived because of faults\n";
 }
 
-std::string ResultsLine(const SweepOutcome& o) {
+std::string ResultsLine(const sim::SweepOutcome& o) {
   std::string text;
   if (!o.folder.empty()) absl::StrAppend(&text, " results  ", o.folder, "\n");
   if (!o.baseline.empty()) {
@@ -148,7 +149,7 @@ std::string ResultsLine(const SweepOutcome& o) {
                     o.Count(KindStatus::kGone), " gone\n");
   }
   if (o.torn > 0) {
-    absl::StrAppend(&text, " torn     ", Plural(o.torn, "record"),
+    absl::StrAppend(&text, " torn     ", sim::Plural(o.torn, "record"),
                     " cut off, for example by a kill, and ignored\n");
   }
   return text;
@@ -164,7 +165,7 @@ std::string SignatureText(const sim::FailureKind& kind) {
   return text + "\n";
 }
 
-std::string KindText(const SweepOutcome& o, const ComparedKind& listed,
+std::string KindText(const sim::SweepOutcome& o, const ComparedKind& listed,
                      const Style& style) {
   const sim::FailureKind& kind = listed.kind;
   if (listed.status == KindStatus::kGone) {
@@ -178,7 +179,7 @@ std::string KindText(const SweepOutcome& o, const ComparedKind& listed,
                   blamed ? style.Sign("\u2717", "x") : Slice("!")),
       " ", PadRight(sim::KindStatusName(listed.status), 9), kind.violation,
       "   ", style.Paint(Color::kBold, kind.Name()), "   seen ",
-      CountText(kind.count), "x\n      ", kind.summary, "\n");
+      sim::CountText(kind.count), "x\n      ", kind.summary, "\n");
   if (!kind.rule.empty() && kind.rule != kind.violation) {
     absl::StrAppend(&text, "      ", SignatureText(kind));
   }
@@ -191,25 +192,26 @@ std::string KindText(const SweepOutcome& o, const ComparedKind& listed,
 
 // The verdict for a sweep in which nothing failed and every run has a verdict,
 // but something was not tested.
-std::string UntestedVerdict(const SweepOutcome& o) {
+std::string UntestedVerdict(const sim::SweepOutcome& o) {
   if (o.SettingNeverHeld()) return "INCONCLUSIVE   a --set held in no run";
   const std::size_t scenarios = o.plan->scenarios().size();
   if (!o.untested.empty()) {
     return o.untested.size() == scenarios
                ? "INCONCLUSIVE   no run tested anything"
                : absl::StrCat("INCONCLUSIVE   ", o.untested.size(), " of ",
-                              Plural(scenarios, "scenario"), " tested nothing");
+                              sim::Plural(scenarios, "scenario"),
+                              " tested nothing");
   }
   return o.unreached.empty() ? "INCONCLUSIVE   no client asked for anything"
                              : "INCONCLUSIVE   no run executed a planted bug";
 }
 
-std::string UndecidedText(const SweepOutcome& o, const Style& style) {
+std::string UndecidedText(const sim::SweepOutcome& o, const Style& style) {
   const std::vector<sim::UndecidedRun>& runs = o.tally->undecided;
   std::string text;
   for (std::size_t i = 0; i < runs.size(); ++i) {
     absl::StrAppend(&text, "  ", style.Paint(Color::kWarn, "!"),
-                    " no verdict  seed ", SeedText(runs[i].seed), "   ",
+                    " no verdict  seed ", sim::SeedText(runs[i].seed), "   ",
                     runs[i].summary, "\n");
     if (i < o.undecided_replays.size()) {
       absl::StrAppend(&text, "      ", o.undecided_replays[i], "\n");
@@ -217,17 +219,18 @@ std::string UndecidedText(const SweepOutcome& o, const Style& style) {
   }
   if (o.tally->inconclusive > runs.size()) {
     absl::StrAppend(&text, "      and ",
-                    CountText(o.tally->inconclusive - runs.size()), " more\n");
+                    sim::CountText(o.tally->inconclusive - runs.size()),
+                    " more\n");
   }
   return text;
 }
 
-std::string SelfTestText(const SweepOutcome& o, const Style& style) {
+std::string SelfTestText(const sim::SweepOutcome& o, const Style& style) {
   std::string text;
   if (o.tally->runs > 0 && o.NeverRan() > 0) {
     absl::StrAppend(&text, "  ", style.Paint(Color::kWarn, "!"), " not run  ",
                     o.NeverRan(), " of ",
-                    Plural(o.plan->scenarios().size(), "scenario"),
+                    sim::Plural(o.plan->scenarios().size(), "scenario"),
                     " within the budget\n");
   }
   for (const std::string& gap : NotTested(o)) {
@@ -237,7 +240,7 @@ std::string SelfTestText(const SweepOutcome& o, const Style& style) {
   const std::string sign = style.Paint(Color::kBad, style.Sign("\u2717", "x"));
   for (const std::string& kind : o.without_effect) {
     absl::StrAppend(&text, "  ", sign, " no effect  ", kind, " fired ",
-                    CountText(o.tally->faults.at(kind).fired),
+                    sim::CountText(o.tally->faults.at(kind).fired),
                     "x and never had an effect\n");
   }
   for (const std::string& mark : o.marks_missed) {
@@ -255,7 +258,7 @@ std::string SelfTestText(const SweepOutcome& o, const Style& style) {
   for (const sim::PlannedRun& run : o.lost) {
     absl::StrAppend(&text, "  ", sign, " lost     ",
                     o.plan->scenarios()[run.scenario].path, " seed ",
-                    SeedText(run.seed),
+                    sim::SeedText(run.seed),
                     ": its record is missing, or its worker was killed from "
                     "outside twice (out of "
                     "memory?); --resume tries again\n");
@@ -269,25 +272,25 @@ std::string SelfTestText(const SweepOutcome& o, const Style& style) {
 
 }  // namespace
 
-std::string SweepCounts(const SweepOutcome& o) {
+std::string SweepCounts(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
-  std::string text = absl::StrCat(CountText(t.passed()), " passed, ",
-                                  CountText(t.failed), " failed");
+  std::string text = absl::StrCat(sim::CountText(t.passed()), " passed, ",
+                                  sim::CountText(t.failed), " failed");
   if (!t.kinds.empty()) {
-    absl::StrAppend(&text, " in ", Plural(t.kinds.size(), "bucket"));
+    absl::StrAppend(&text, " in ", sim::Plural(t.kinds.size(), "bucket"));
   }
-  absl::StrAppend(&text, ", ", CountText(t.inconclusive), " inconclusive");
+  absl::StrAppend(&text, ", ", sim::CountText(t.inconclusive), " inconclusive");
   if (t.untested > 0) {
-    absl::StrAppend(&text, ", ", CountText(t.untested), " untested");
+    absl::StrAppend(&text, ", ", sim::CountText(t.untested), " untested");
   }
   return text;
 }
 
-std::vector<std::string> NotTested(const SweepOutcome& o) {
+std::vector<std::string> NotTested(const sim::SweepOutcome& o) {
   std::vector<std::string> texts;
   for (const std::string& path : o.untested) {
     const sim::ScenarioTally& scenario = o.tally->scenarios.at(path);
-    texts.push_back(absl::StrCat(path, ": ", Plural(scenario.runs, "run"),
+    texts.push_back(absl::StrCat(path, ": ", sim::Plural(scenario.runs, "run"),
                                  scenario.runs == 1 ? " proves" : " prove",
                                  " nothing; ", scenario.untested_because));
   }
@@ -296,48 +299,51 @@ std::vector<std::string> NotTested(const SweepOutcome& o) {
         absl::StrCat(mutant, " was planted, but no run executed it"));
   }
   for (const auto& [setting, changed] : o.changed_settings) {
-    texts.push_back(absl::StrCat(
-        "`--set ", setting, "` held in ", o.sampled - changed, " of ",
-        o.sampled < o.tally->runs ? "the first " : "", Plural(o.sampled, "run"),
-        "; the swarm changed it to fit the drawn design"));
+    texts.push_back(
+        absl::StrCat("`--set ", setting, "` held in ", o.sampled - changed,
+                     " of ", o.sampled < o.tally->runs ? "the first " : "",
+                     sim::Plural(o.sampled, "run"),
+                     "; the swarm changed it to fit the drawn design"));
   }
   return texts;
 }
 
-std::string SweepSpeed(const SweepOutcome& o) {
+std::string SweepSpeed(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
   const std::int64_t wall = std::max<std::int64_t>(1, t.real_ns / o.workers);
   const auto simulated = static_cast<std::uint64_t>(t.simulated_ns);
-  return absl::StrCat(CountText(Per(t.runs, wall, kSecond)), " runs/s, ",
-                      CountText(Per(t.events, wall, kSecond)), " events/s, ",
-                      CountText(Per(simulated, wall, 1)), "x real time on ",
-                      Plural(static_cast<std::size_t>(o.workers), "worker"));
+  return absl::StrCat(
+      sim::CountText(Per(t.runs, wall, kSecond)), " runs/s, ",
+      sim::CountText(Per(t.events, wall, kSecond)), " events/s, ",
+      sim::CountText(Per(simulated, wall, 1)), "x real time on ",
+      sim::Plural(static_cast<std::size_t>(o.workers), "worker"));
 }
 
-std::string SweepVerdict(const SweepOutcome& o) {
+std::string SweepVerdict(const sim::SweepOutcome& o) {
   const std::size_t kinds = o.tally->kinds.size();
   switch (o.exit_code()) {
-    case kInterrupted:
+    case sim::kInterrupted:
       return "INTERRUPTED   the results above are incomplete";
-    case kNotDeterministic:
+    case sim::kNotDeterministic:
       return "FAIL   not deterministic";
-    case kFinding: {
+    case sim::kFinding: {
       std::string text =
-          absl::StrCat("FAIL   ", Plural(kinds, "failure bucket"));
+          absl::StrCat("FAIL   ", sim::Plural(kinds, "failure bucket"));
       if (!o.baseline.empty()) {
         absl::StrAppend(&text, ", ", o.Count(KindStatus::kNew), " new");
       }
       return text;
     }
-    case kToolFailed:
+    case sim::kToolFailed:
       if (!o.missing.empty()) {
-        return absl::StrCat("FAIL   ", Plural(o.missing.size(), "part"),
+        return absl::StrCat("FAIL   ", sim::Plural(o.missing.size(), "part"),
                             " missing");
       }
-      return absl::StrCat("FAIL   ", Plural(o.lost.size(), "run"), " lost");
-    case kSelfTestFailed:
+      return absl::StrCat("FAIL   ", sim::Plural(o.lost.size(), "run"),
+                          " lost");
+    case sim::kSelfTestFailed:
       return "FAIL   self-test: see the ✗ above";
-    case kInconclusive:
+    case sim::kInconclusive:
       if (o.tally->runs == 0) return "FAIL   0 runs prove nothing";
       if (o.unfinished)
         return "INCONCLUSIVE   not every seed ran: resume without a budget";
@@ -345,18 +351,20 @@ std::string SweepVerdict(const SweepOutcome& o) {
         return "INCONCLUSIVE   not every scenario ran";
       }
       if (o.tally->inconclusive == 0) return UntestedVerdict(o);
-      return absl::StrCat("INCONCLUSIVE   ", CountText(o.tally->inconclusive),
-                          " of ", Plural(o.tally->runs, "run"),
-                          " without a verdict");
+      return absl::StrCat(
+          "INCONCLUSIVE   ", sim::CountText(o.tally->inconclusive), " of ",
+          sim::Plural(o.tally->runs, "run"), " without a verdict");
     default:
       break;
   }
   if (kinds == 0) return "PASS";
-  return absl::StrCat("PASS   nothing new; ", Plural(kinds, "failure bucket"),
+  return absl::StrCat("PASS   nothing new; ",
+                      sim::Plural(kinds, "failure bucket"),
                       kinds == 1 ? " was" : " were", " in the baseline, too");
 }
 
-std::string SweepText(const SweepOutcome& o, const Style& style, bool verbose) {
+std::string SweepText(const sim::SweepOutcome& o, const Style& style,
+                      bool verbose) {
   std::string text = CountsLine(o);
   if (o.tally->runs > 0) {
     if (verbose)
@@ -368,24 +376,24 @@ std::string SweepText(const SweepOutcome& o, const Style& style, bool verbose) {
     absl::StrAppend(&text, KindText(o, kind, style));
   }
   absl::StrAppend(&text, UndecidedText(o, style), SelfTestText(o, style));
-  const ExitCode code = o.exit_code();
-  const Color color = code == kHeld           ? Color::kGood
-                      : code == kInconclusive ? Color::kWarn
-                                              : Color::kBad;
+  const sim::ExitCode code = o.exit_code();
+  const Color color = code == sim::kHeld           ? Color::kGood
+                      : code == sim::kInconclusive ? Color::kWarn
+                                                   : Color::kBad;
   std::string verdict = SweepVerdict(o);
-  if (style.ascii && code == kSelfTestFailed) {
+  if (style.ascii && code == sim::kSelfTestFailed) {
     verdict = "FAIL   self-test: see the x above";
   }
   return absl::StrCat(text, style.Paint(color, verdict), "\n");
 }
 
-std::string KindStory(const SweepOutcome& o, const ComparedKind& listed) {
+std::string KindStory(const sim::SweepOutcome& o, const ComparedKind& listed) {
   const sim::FailureKind& kind = listed.kind;
   std::string text = absl::StrCat(
       kind.violation, "   ", kind.Name(), " (",
-      sim::KindStatusName(listed.status), ", seen ", CountText(kind.count),
+      sim::KindStatusName(listed.status), ", seen ", sim::CountText(kind.count),
       "x)\n\n", kind.summary, "\n", SignatureText(kind), "\nScenario  ",
-      kind.scenario, "\nSeed      ", SeedText(kind.seed), "\n");
+      kind.scenario, "\nSeed      ", sim::SeedText(kind.seed), "\n");
   if (kind.digest != 0) {
     absl::StrAppend(&text, "Digest    ", absl::StrFormat("%016x", kind.digest),
                     "\n");

@@ -12,36 +12,37 @@ namespace wringer::cli {
 
 // The statistics, the failure buckets and, as the last line, the verdict.
 // `verbose` adds the speed, coverage probes, and how often rules were tested.
-std::string SweepText(const SweepOutcome& outcome, const reports::Style& style,
-                      bool verbose);
+std::string SweepText(const sim::SweepOutcome& outcome,
+                      const reports::Style& style, bool verbose);
 // One document (format wringer-sweep-1).
-std::string SweepJson(const SweepOutcome& outcome);
+std::string SweepJson(const sim::SweepOutcome& outcome);
 // Markdown for the page of a pull request.
-std::string SweepMarkdown(const SweepOutcome& outcome);
+std::string SweepMarkdown(const sim::SweepOutcome& outcome);
 // Returns a self-contained HTML page. Its links are relative to `folder`, in
 // which the page will be saved.
-std::string SweepPage(const SweepOutcome& outcome, const std::string& folder);
+std::string SweepPage(const sim::SweepOutcome& outcome,
+                      const std::string& folder);
 // JUnit XML with one test case per scenario, not per seed.
-std::string SweepJUnit(const SweepOutcome& outcome);
+std::string SweepJUnit(const sim::SweepOutcome& outcome);
 // Annotations for GitHub Actions: one per failure bucket that was seen, and
 // one for a failed self-test.
-std::string SweepAnnotations(const SweepOutcome& outcome);
+std::string SweepAnnotations(const sim::SweepOutcome& outcome);
 
 // "2,901 runs/s, ... on 8 workers". Uses the real time in the run records, so
 // the speed is right for a resumed campaign too.
-std::string SweepSpeed(const SweepOutcome& outcome);
+std::string SweepSpeed(const sim::SweepOutcome& outcome);
 
 // "1 passed, 0 failed, 0 inconclusive, 2 untested".
-std::string SweepCounts(const SweepOutcome& outcome);
+std::string SweepCounts(const sim::SweepOutcome& outcome);
 // Lists the gaps in testing that are not failures: scenarios whose runs prove
 // nothing, planted bugs that were never executed, and --set values that the
 // swarm changed.
-std::vector<std::string> NotTested(const SweepOutcome& outcome);
+std::vector<std::string> NotTested(const sim::SweepOutcome& outcome);
 
 // "FAIL   2 failure buckets, 1 new".
-std::string SweepVerdict(const SweepOutcome& outcome);
+std::string SweepVerdict(const sim::SweepOutcome& outcome);
 // A full description of one kind, for its KIND.txt, JUnit and annotations.
-std::string KindStory(const SweepOutcome& outcome,
+std::string KindStory(const sim::SweepOutcome& outcome,
                       const sim::ComparedKind& kind);
 
 }  // namespace wringer::cli

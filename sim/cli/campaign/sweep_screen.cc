@@ -36,11 +36,12 @@ SweepScreen::SweepScreen(const CommonOptions& common, const sim::Tally* tally,
 std::string SweepScreen::Progress() const {
   if (budget_ns_) {
     return absl::StrCat(ClockText(real_ns()), " / ", ClockText(*budget_ns_),
-                        "   ", CountText(tally_.runs), " runs");
+                        "   ", sim::CountText(tally_.runs), " runs");
   }
-  const std::string of = runs_ ? absl::StrCat(" of ", CountText(*runs_)) : "";
-  return absl::StrCat(ClockText(real_ns()), "   ", CountText(tally_.runs), of,
-                      " runs");
+  const std::string of =
+      runs_ ? absl::StrCat(" of ", sim::CountText(*runs_)) : "";
+  return absl::StrCat(ClockText(real_ns()), "   ", sim::CountText(tally_.runs),
+                      of, " runs");
 }
 
 std::string SweepScreen::Line() const {
@@ -48,13 +49,14 @@ std::string SweepScreen::Line() const {
   const std::int64_t simulated = tally_.simulated_ns - simulated_before_ns_;
   std::string line = absl::StrCat(
       " ", Progress(), "   ", PerSecond(tally_.runs - resumed_, real), "/s   ",
-      CountText(static_cast<std::uint64_t>(simulated / real)), "x real time");
+      sim::CountText(static_cast<std::uint64_t>(simulated / real)),
+      "x real time");
   absl::StrAppend(&line, "   no new probe for ",
                   ClockText(real - new_mark_ns_));
   if (!note_.empty()) absl::StrAppend(&line, "   ", note_);
   const std::size_t kinds = tally_.kinds.size();
   if (kinds > 0) {
-    absl::StrAppend(&line, "   ", CountText(tally_.failed), " failed in ",
+    absl::StrAppend(&line, "   ", sim::CountText(tally_.failed), " failed in ",
                     Counted(kinds, "bucket"));
   }
   if (tally_.inconclusive > 0) {
@@ -79,7 +81,7 @@ void SweepScreen::OnRecord(const sim::RunRecord& record, bool new_kind) {
       "   ", style_.Paint(reports::Color::kBad, style_.Sign("\u2717", "x")),
       " ", ClockText(real_ns()), "  ", record.violation.substr(0, slash), "  ",
       record.violation.substr(slash + 1), "-", record.fingerprint, "  ",
-      record.scenario, "  seed ", SeedText(record.seed), "\n"));
+      record.scenario, "  seed ", sim::SeedText(record.seed), "\n"));
   for (const std::string& line : reports::Fold(record.summary, kSummaryWidth)) {
     Err(absl::StrCat("           ", line, "\n"));
   }

@@ -42,14 +42,14 @@ using reports::ForeignModel;
 int ExitOf(CheckStatus status) {
   switch (status) {
     case CheckStatus::kViolated:
-      return kFinding;
+      return sim::kFinding;
     case CheckStatus::kInconclusive:
-      return kInconclusive;
+      return sim::kInconclusive;
     case CheckStatus::kHolds:
     case CheckStatus::kNotApplicable:
       break;
   }
-  return kHeld;
+  return sim::kHeld;
 }
 
 Slice Word(CheckStatus status) {
@@ -131,9 +131,9 @@ int WithPage(
   for (const auto& [name, value] : ChoicesOf(options)) {
     if (value) absl::StrAppend(&command, " ", name, " ", ShellQuoted(*value));
   }
-  const absl::Status written =
-      WriteFile(options.html,
-                CheckPage(options.history, command, results, operations_of));
+  const absl::Status written = sim::WriteFile(
+      options.html,
+      CheckPage(options.history, command, results, operations_of));
   return written.ok() ? code : FailTool(written);
 }
 
@@ -204,12 +204,12 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
   }
   if (HasUnusedOption(options, "a history of Wringer",
                       {"--level", "--isolation", "--order", "--budget"})) {
-    return kUsage;
+    return sim::kUsage;
   }
   if (history->transactions().empty() &&
       HasUnusedOption(options, "a history without transactions",
                       {"--level", "--budget"})) {
-    return kUsage;
+    return sim::kUsage;
   }
   reports::CheckOptions check;
   if (options.budget > 0) check.search.steps = options.budget;
@@ -286,7 +286,7 @@ int JudgeTxns(const CommonOptions& common, const CheckOptionsCli& options,
     used.push_back("--initial");
   }
   if (model == "set-full") used.push_back("--level");
-  if (HasUnusedOption(options, model, used)) return kUsage;
+  if (HasUnusedOption(options, model, used)) return sim::kUsage;
   const auto result = CheckTxnModel(options, model, format, text);
   if (!result.ok()) {
     return Complain(
@@ -350,7 +350,7 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
   }
   const std::string subject =
       absl::StrCat(reports::ForeignModelName(model), " in ", format);
-  if (HasUnusedOption(options, subject, used)) return kUsage;
+  if (HasUnusedOption(options, subject, used)) return sim::kUsage;
   const reports::ImportOptions import{
       .model = model,
       .initial = options.initial,
@@ -379,7 +379,7 @@ int JudgeForeign(const CommonOptions& common, const CheckOptionsCli& options,
 
 // Reads the history from `path`, or from standard input if `path` is "-".
 absl::StatusOr<std::string> ReadHistory(const std::string& path) {
-  if (path != "-") return ReadFile(path);
+  if (path != "-") return sim::ReadFile(path);
   return std::string(std::istreambuf_iterator<char>(std::cin), {});
 }
 
@@ -415,8 +415,9 @@ int CheckWords(const CheckOptionsCli& options) {
   if (const auto level = TxnLevelOf(options); !level.ok()) {
     return Complain(level.status().message());
   }
-  return options.html.empty() || CanWriteTo(options.html, "--html") ? 0
-                                                                    : kUsage;
+  return options.html.empty() || CanWriteTo(options.html, "--html")
+             ? 0
+             : sim::kUsage;
 }
 
 }  // namespace

@@ -146,25 +146,25 @@ std::string EndText(const std::string& violation) {
 
 class Compare {
  public:
-  Compare(const CommonOptions& common, const CompareOptions& options)
+  Compare(const CommonOptions& common, const sim::CompareOptions& options)
       : common_(common), options_(options) {}
 
   int Run() {
-    if (const int code = Prepare(); code != kHeld) return code;
+    if (const int code = Prepare(); code != sim::kHeld) return code;
     const bool text = options_.format == "text" && !common_.json;
     if (text && options_.parts.part.empty()) FirstLine();
     CatchInterrupts();
     const int ran = RunAll();
-    if (ran != kHeld || !options_.parts.part.empty()) return ran;
-    const int incomplete = interrupted != 0    ? kInterrupted
-                           : !missing_.empty() ? kToolFailed
-                                               : kHeld;
-    if (incomplete != kHeld && !KeepWholeSeeds()) return incomplete;
+    if (ran != sim::kHeld || !options_.parts.part.empty()) return ran;
+    const int incomplete = interrupted != 0    ? sim::kInterrupted
+                           : !missing_.empty() ? sim::kToolFailed
+                                               : sim::kHeld;
+    if (incomplete != sim::kHeld && !KeepWholeSeeds()) return incomplete;
     DropUntestedNeeds();
-    c_.tested = WhatWasTested(matrix_.cells, KindsFired(c_));
+    c_.tested = sim::WhatWasTested(matrix_.cells, KindsFired(c_));
     if (!options_.rates.empty()) AddYears();
-    c_.not_tried = NotTried(KindsFired(c_));
-    c_.untested_timeout = UntestedTimeout(matrix_, KindsFired(c_));
+    c_.not_tried = sim::NotTried(KindsFired(c_));
+    c_.untested_timeout = sim::UntestedTimeout(matrix_, KindsFired(c_));
     reports::AddRiskRanks(&c_);
     if (text) {
       Out(reports::ComparisonText(c_, StyleFor(common_, 1)));
@@ -173,31 +173,31 @@ class Compare {
     }
     if (!options_.html.empty()) {
       const absl::Status written =
-          WriteFile(options_.html, reports::ComparisonPage(c_));
+          sim::WriteFile(options_.html, reports::ComparisonPage(c_));
       if (!written.ok()) return FailTool(written);
     }
-    return incomplete != kHeld ? incomplete
-           : AnyDefect()       ? kFinding
-           : Undisturbed()     ? kInconclusive
-                               : kHeld;
+    return incomplete != sim::kHeld ? incomplete
+           : AnyDefect()            ? sim::kFinding
+           : Undisturbed()          ? sim::kInconclusive
+                                    : sim::kHeld;
   }
 
  private:
   int Prepare() {
     const int flags = CheckPartFlags(options_.parts, !options_.resume.empty());
-    if (flags != kHeld) return flags;
+    if (flags != sim::kHeld) return flags;
     if (common_.json && (options_.format == "csv" || options_.format == "md")) {
       return Complain(absl::StrCat("--json and --format ", options_.format,
                                    " cannot be combined"));
     }
     if (!MayBeSaved(options_.settings) || !MayBeSaved(options_.axes) ||
         !MayBeSaved(options_.baseline)) {
-      return kUsage;
+      return sim::kUsage;
     }
     std::optional<sim::Scenario> base =
         LoadOrComplain(common_, options_.scenario, options_.settings);
-    if (!base) return kUsage;
-    if (!CanWriteTo(options_.html, "--html")) return kUsage;
+    if (!base) return sim::kUsage;
+    if (!CanWriteTo(options_.html, "--html")) return sim::kUsage;
     known_design_ = sim::TraitsOf(*base).transparent;
     if (!options_.rates.empty() && !known_design_) {
       return Complain("--a-year needs to know how a system copies its data",
@@ -207,7 +207,8 @@ class Compare {
       const std::string wrong = reports::ParseRates(options_.rates, &rates_);
       if (!wrong.empty()) return Complain(absl::StrCat("--a-year: ", wrong));
     }
-    absl::StatusOr<DesignMatrix> matrix = MakeDesigns(options_, *base);
+    absl::StatusOr<sim::DesignMatrix> matrix =
+        sim::MakeDesigns(options_, *base);
     if (!matrix.ok()) return Complain(matrix.status().message());
     matrix_ = *std::move(matrix);
     PrintDiagnostics(common_, matrix_.warnings);
@@ -217,7 +218,7 @@ class Compare {
     if (options_.first_seed > UINT64_MAX - (seeds_ - 1)) {
       return Complain("--first-seed: there are no seeds beyond 2^64-1");
     }
-    c_.version = BuildLine();
+    c_.version = sim::BuildLine();
     c_.path = options_.scenario;
     c_.title = base->name;
     c_.about = base->about;
@@ -226,7 +227,7 @@ class Compare {
     c_.left_out = matrix_.left_out;
     c_.baseline = matrix_.baseline;
     for (std::size_t i = 0; i < matrix_.axes.size(); ++i) {
-      if (IsLoad(matrix_.axes[i])) c_.loads.push_back(i);
+      if (sim::IsLoad(matrix_.axes[i])) c_.loads.push_back(i);
     }
     AddCells();
     return SetGoals(base->matrix.value_or(sim::MatrixSpec()));
@@ -234,7 +235,7 @@ class Compare {
 
   void AddCells() {
     std::vector<sim::Scenario> designs;
-    for (const DesignCell& cell : matrix_.cells) {
+    for (const sim::DesignCell& cell : matrix_.cells) {
       designs.push_back(cell.scenario);
     }
     const std::vector<sim::Risk> risks =
@@ -242,15 +243,15 @@ class Compare {
                       : std::vector<sim::Risk>(designs.size());
     constexpr std::uint32_t kByOperator =
         1u << static_cast<int>(sim::FaultClass::kConfig);
-    for (const DesignCell& cell : matrix_.cells) {
+    for (const sim::DesignCell& cell : matrix_.cells) {
       const sim::Risk& risk = risks[c_.cells.size()];
       c_.cells.push_back(
-          {.name = NameOfCell(matrix_.axes, cell.labels),
+          {.name = sim::NameOfCell(matrix_.axes, cell.labels),
            .values = cell.values,
            .labels = cell.labels,
-           .command = absl::StrCat(ProgramName(), " run ",
+           .command = absl::StrCat(sim::ProgramName(), " run ",
                                    ShellQuoted(options_.scenario),
-                                   SetFlags(cell.settings)),
+                                   sim::SetFlags(cell.settings)),
            .risk = sim::RiskText(risk),
            .loses = risk.loses & ~kByOperator,
            .operator_may_lose = (risk.loses & kByOperator) != 0,
@@ -263,15 +264,15 @@ class Compare {
 
   // The cell's name, built only from its load axes (see IsLoad) if `loads` is
   // true, else only from its other axes.
-  std::string NameOfPart(const DesignCell& cell, bool loads) const {
+  std::string NameOfPart(const sim::DesignCell& cell, bool loads) const {
     std::vector<std::string> axes;
     std::vector<std::string> labels;
     for (std::size_t i = 0; i < matrix_.axes.size(); ++i) {
-      if (IsLoad(matrix_.axes[i]) != loads) continue;
+      if (sim::IsLoad(matrix_.axes[i]) != loads) continue;
       axes.push_back(matrix_.axes[i]);
       labels.push_back(cell.labels[i]);
     }
-    return NameOfCell(axes, labels);
+    return sim::NameOfCell(axes, labels);
   }
 
   // Sets the conditions (--where) and the measures (--best) that select the
@@ -303,7 +304,7 @@ class Compare {
     if (c_.best.empty()) {
       c_.best.assign(std::begin(kUsualBest), std::end(kUsualBest));
     }
-    return kHeld;
+    return sim::kHeld;
   }
 
   // Estimates a year of operation from the measured effects of one failure.
@@ -389,7 +390,7 @@ class Compare {
   }
 
   std::string CompareLine() const {
-    std::string line = ProgramName();
+    std::string line = sim::ProgramName();
     for (const std::string& word : CompareWords()) {
       absl::StrAppend(&line, " ", ShellQuoted(word));
     }
@@ -398,8 +399,8 @@ class Compare {
 
   void FirstLine() const {
     Out(absl::StrCat(
-        BuildLine(), "   ", options_.scenario, "\n  ", c_.title, "\n  ",
-        Counted(c_.cells.size(), "design"), " x ", CountText(seeds_),
+        sim::BuildLine(), "   ", options_.scenario, "\n  ", c_.title, "\n  ",
+        Counted(c_.cells.size(), "design"), " x ", sim::CountText(seeds_),
         seeds_ == 1 ? " seed" : " seeds",
         ": the same requests and planned faults for each design\n"));
   }
@@ -427,14 +428,15 @@ class Compare {
 
   sim::CampaignOptions Limits() const {
     sim::CampaignOptions limits;
-    limits.pool.workers = options_.workers > 0 ? options_.workers : Cores();
+    limits.pool.workers =
+        options_.workers > 0 ? options_.workers : sim::Cores();
     limits.pool.job_real_ns = 0;
-    for (const DesignCell& cell : matrix_.cells) {
+    for (const sim::DesignCell& cell : matrix_.cells) {
       limits.pool.job_real_ns = std::max<std::int64_t>(
           limits.pool.job_real_ns, cell.scenario.run.limits.wall);
     }
     limits.part = PartOf(options_.parts);
-    limits.build = BuildId();
+    limits.build = sim::BuildId();
     return limits;
   }
 
@@ -447,8 +449,8 @@ class Compare {
     } else if (options_.parts.parts > 0) {
       WR_ASSIGN_OR_RETURN(
           sim::ResultsDir results,
-          sim::ResultsDir::Create(common_.out,
-                                  absl::StrCat("compare-", Build().commit)));
+          sim::ResultsDir::Create(
+              common_.out, absl::StrCat("compare-", sim::Build().commit)));
       results_.emplace(std::move(results));
       sim::PruneResults(common_.out, "compare", SweepOptions().keep_runs);
     }
@@ -477,9 +479,9 @@ class Compare {
         [this](const sim::PlannedScenario& design, std::uint64_t seed) {
           sim::RunRecord record;
           const ComparedRun run =
-              MeasureDesign(design.scenario, seed, &stacks_);
+              sim::MeasureDesign(design.scenario, seed, &stacks_);
           record.digest = run.digest;
-          record.summary = EncodeComparedRun(run);
+          record.summary = sim::EncodeComparedRun(run);
           return record;
         });
     for (std::size_t i = 0; i < matrix_.cells.size(); ++i) {
@@ -496,7 +498,7 @@ class Compare {
     for (const sim::PlannedRun& run : campaign.lost()) {
       TakeFailure(run.scenario, run.seed, "the process was killed twice");
     }
-    return kHeld;
+    return sim::kHeld;
   }
 
   // Returns the number of parallel runs, assuming that all parts start at
@@ -542,7 +544,7 @@ class Compare {
       TakeFailure(cell, record.seed, EndText(record.violation));
       return;
     }
-    absl::StatusOr<ComparedRun> answer = DecodeComparedRun(record.summary);
+    absl::StatusOr<ComparedRun> answer = sim::DecodeComparedRun(record.summary);
     if (!answer.ok()) {
       TakeFailure(cell, record.seed, std::string(answer.status().message()));
       return;
@@ -608,8 +610,8 @@ class Compare {
   }
 
   const CommonOptions& common_;
-  const CompareOptions& options_;
-  DesignMatrix matrix_;
+  const sim::CompareOptions& options_;
+  sim::DesignMatrix matrix_;
   bool known_design_ = false;  // the scenario is one of our database
   std::uint64_t seeds_ = 0;
   Comparison c_;
@@ -624,7 +626,8 @@ class Compare {
 
 }  // namespace
 
-int CompareDesigns(const CommonOptions& common, const CompareOptions& options) {
+int CompareDesigns(const CommonOptions& common,
+                   const sim::CompareOptions& options) {
   return Compare(common, options).Run();
 }
 

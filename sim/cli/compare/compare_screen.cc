@@ -36,9 +36,9 @@ std::int64_t CompareScreen::LeftNs() const {
 
 void CompareScreen::Tick() {
   if (!status_.Due()) return;
-  std::string line = absl::StrCat(" ", ClockText(status_.elapsed_ns()), "   ",
-                                  CountText(runs_), " of ",
-                                  CountText(seeds_ * cells_.size()), " runs");
+  std::string line = absl::StrCat(
+      " ", ClockText(status_.elapsed_ns()), "   ", sim::CountText(runs_),
+      " of ", sim::CountText(seeds_ * cells_.size()), " runs");
   if (const std::int64_t left = LeftNs(); left >= 0) {
     absl::StrAppend(&line, "   about ", ClockText(left), " left");
   }

@@ -55,15 +55,15 @@ constexpr Verb kVerbs[] = {
 int ExitCodeOf(deploy::Outcome outcome) {
   switch (outcome) {
     case deploy::Outcome::kDone:
-      return kHeld;
+      return sim::kHeld;
     case deploy::Outcome::kRefused:
-      return kUsage;
+      return sim::kUsage;
     case deploy::Outcome::kUnhealthy:
-      return kFinding;
+      return sim::kFinding;
     case deploy::Outcome::kFailed:
       break;
   }
-  return kToolFailed;
+  return sim::kToolFailed;
 }
 
 // The keys that the file and --set contain. REQUIRES: the scenario has loaded.
@@ -111,7 +111,7 @@ daemon::NodeFile SettingsOf(const sim::Scenario& scenario,
 std::string FindBinary() {
   namespace fs = std::filesystem;
   std::error_code error;
-  const fs::path here = OwnPath().parent_path();
+  const fs::path here = sim::OwnPath().parent_path();
   const fs::path places[] = {here / "wringerd",
                              here / "../../engine/server/daemon/wringerd"};
   for (const fs::path& place : places) {
@@ -184,8 +184,8 @@ deploy::Request RequestOf(const sim::Scenario& scenario,
       .change = {},
       .plans = false,
       .backups = {},
-      .program = ProgramName(),
-      .file = ShellQuoted(options.scenario) + SetFlags(options.settings),
+      .program = sim::ProgramName(),
+      .file = ShellQuoted(options.scenario) + sim::SetFlags(options.settings),
       .say = Out,
       .warn = Err,
       .report = [](Slice what, Slice remedy) { Complain(what, remedy); }};
@@ -227,7 +227,7 @@ int CarryOutTask(const DeployOptions& options) {
   const absl::StatusOr<std::string> result =
       deploy::DoTask(words, input, FindBinary());
   Out(result.ok() ? Slice(*result) : result.status().message());
-  return result.ok() ? kHeld : kFinding;
+  return result.ok() ? sim::kHeld : sim::kFinding;
 }
 
 // Locks the deployment, unless the verb only reads. Returns false if another
@@ -317,7 +317,7 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
                     "`deploy status --json` has the result as data");
   }
   const std::optional<sim::Scenario> scenario = LoadDeployed(common, options);
-  if (!scenario) return kUsage;
+  if (!scenario) return sim::kUsage;
   if (!Lock(*verb, sim::Kv(*scenario).deployment->folder)) {
     return Complain("another `deploy` command works on this cluster",
                     "wait until it has ended");
@@ -330,7 +330,7 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   }
   deploy::Request request = RequestOf(*scenario, options, *roster);
   request.plans = verb->name == "plan";
-  if (!Prepare(*verb, request)) return kUsage;
+  if (!Prepare(*verb, request)) return sim::kUsage;
   if (verb->run == deploy::Rotate) {
     request.rotates = absl::StrJoin(options.nodes, " ");
     return ExitCodeOf(verb->run(request));

@@ -193,8 +193,8 @@ absl::StatusOr<std::string> SaveScenario(const CommonOptions& common,
   const std::string folder = common.out + "/maelstrom";
   const std::string path = absl::StrFormat("%s/%s-%08x.toml", folder, workload,
                                            std::uint32_t(Hash64(text)));
-  absl::Status status = MakeFolder(folder);
-  if (status.ok()) status = WriteFile(path, text);
+  absl::Status status = sim::MakeFolder(folder);
+  if (status.ok()) status = sim::WriteFile(path, text);
   if (!status.ok()) return status;
   return path;
 }
@@ -206,7 +206,7 @@ int TestMaelstrom(const CommonOptions& common,
   sim::ParseOptions parse;
   Settings& all = parse.settings;
   if (!AddProgramSettings(options, &all) || !AddLoadSettings(options, &all)) {
-    return kUsage;
+    return sim::kUsage;
   }
   AddNetworkSettings(options, &all);
   AddNemesisSettings(options, &all);
@@ -216,7 +216,7 @@ int TestMaelstrom(const CommonOptions& common,
       "format = 1\nsystem = \"maelstrom\"\n", "options", parse);
   if (!parsed.ok()) {  // the saved file repeats the warnings
     PrintDiagnostics(common, parsed.diagnostics);
-    return kUsage;
+    return sim::kUsage;
   }
   const auto path = SaveScenario(common, options.workload, *parsed.scenario);
   if (!path.ok()) return FailTool(path.status());

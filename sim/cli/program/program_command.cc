@@ -243,17 +243,17 @@ int Refuse(const absl::Status& status) {
                  ? "commands run in an empty folder, $WRINGER_DIR; files "
                    "beside you are in $WRINGER_FROM"
                  : "sim/crashcheck/README.md has an example");
-    return kInconclusive;
+    return sim::kInconclusive;
   }
   if (absl::IsDataLoss(status)) {
     Complain(
         absl::StrCat("the recording does not explain the folder: ", message),
         "this program does something that the tracer does not know, so any "
         "result would be wrong. Please report it");
-    return kToolFailed;
+    return sim::kToolFailed;
   }
   Complain(message);
-  return absl::IsInvalidArgument(status) ? kUsage : kToolFailed;
+  return absl::IsInvalidArgument(status) ? sim::kUsage : sim::kToolFailed;
 }
 
 // Saves each explained finding in its own folder, and returns the folders. On
@@ -287,7 +287,7 @@ std::vector<std::string> SaveFindings(const CommonOptions& common,
 // An empty `path` writes nothing. On an error, prints it and returns false.
 bool WriteIfAsked(const std::string& path, const std::string& text) {
   if (path.empty()) return true;
-  const absl::Status written = WriteFile(path, text);
+  const absl::Status written = sim::WriteFile(path, text);
   if (!written.ok()) Complain(written.message());
   return written.ok();
 }
@@ -301,7 +301,7 @@ int OpenFinding(const std::string& folder) {
                    saved->verify, "\n"));
   const auto code = sim::OpenCase(*saved);
   if (!code.ok()) return Complain(code.status().message());
-  return kHeld;
+  return sim::kHeld;
 }
 
 }  // namespace
@@ -319,11 +319,11 @@ int ReplayProgram(const CommonOptions& common, const std::string& folder) {
   if (verdict->good) {
     Out(absl::StrCat(style.Paint(reports::Color::kGood, style.Sign("✓", "ok")),
                      " the check succeeds on this folder\n"));
-    return kHeld;
+    return sim::kHeld;
   }
   Out(absl::StrCat(style.Paint(reports::Color::kBad, style.Sign("✗", "x")),
                    " the check fails: ", verdict->message, "\n"));
-  return kFinding;
+  return sim::kFinding;
 }
 
 std::string WithScriptsFrom(const std::string& from,
@@ -344,13 +344,13 @@ int CrashcheckProgram(const CommonOptions& common,
                       const CrashcheckOptions& crashcheck) {
   if (!options.open.empty()) return OpenFinding(options.open);
   const auto check = Settled(options, crashcheck);
-  if (!check) return kUsage;
+  if (!check) return sim::kUsage;
   StatusLine status(common);
   const auto progress = [&](const sim::ProgramCheckResult& result) {
     if (!status.Due()) return;
     status.Show(
-        absl::StrCat(Plural(result.checked, "crash state"), " checked, ",
-                     CountText(result.failed), " bad",
+        absl::StrCat(sim::Plural(result.checked, "crash state"), " checked, ",
+                     sim::CountText(result.failed), " bad",
                      result.explains ? "; looking for the reason" : ""));
   };
   const auto result = sim::CheckProgram(*check, progress);
@@ -361,14 +361,14 @@ int CrashcheckProgram(const CommonOptions& common,
       SaveFindings(common, *check, *result);
   if (!WriteIfAsked(options.html, ProgramPage(*check, *result, folders)) ||
       !WriteIfAsked(options.junit, ProgramJUnit(*check, *result))) {
-    return kToolFailed;
+    return sim::kToolFailed;
   }
   if (common.json) {
     Out(ProgramJson(*check, *result, folders));
     return code;
   }
   const reports::Style style = StyleFor(common, STDOUT_FILENO);
-  if (code != kHeld || !common.quiet) {
+  if (code != sim::kHeld || !common.quiet) {
     Out(ProgramText(style, *check, *result, folders));
   }
   return code;

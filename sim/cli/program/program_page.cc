@@ -36,7 +36,7 @@ std::string PageHeader(const sim::ProgramCheckOptions& options,
   const char* const flag = kFlags[int(sim::VerdictOf(result))];
   return absl::StrCat(
       "<header>\n<p class=\"ids\">", InTag("span", options.run), " ",
-      InTag("span", BuildLine()), "</p>\n<div class=\"verdict\">", flag,
+      InTag("span", sim::BuildLine()), "</p>\n<div class=\"verdict\">", flag,
       InTag("h1", Headline(result)), "\n",
       InTag("p", SummaryText(options, result)), "</div>\n</header>\n");
 }
@@ -103,11 +103,11 @@ std::string ProgramJUnit(const sim::ProgramCheckOptions& options,
   test.group = "crashcheck";
   test.real_ns = suite.real_ns;
   const int code = ExitCodeOf(result);
-  if (code == kFinding) {
+  if (code == sim::kFinding) {
     test.failure = Headline(result);
     test.failure_type = "power loss";
     test.failure_text = ProgramText({.ascii = true}, options, result, {});
-  } else if (code != kHeld) {
+  } else if (code != sim::kHeld) {
     test.skipped = ClosingText({.ascii = true}, options, result);
   }
   suite.cases.push_back(std::move(test));

@@ -63,22 +63,23 @@ std::string CureText(const sim::TestedSync& cure) {
   if (cure.what.empty()) return "";
   if (cure.still_fail > 0) {
     return absl::StrCat("not found: with \"", cure.what, "\", ",
-                        CountText(cure.still_fail), " of ",
-                        CountText(cure.checked),
+                        sim::CountText(cure.still_fail), " of ",
+                        sim::CountText(cure.checked),
                         " crash states still fail in this way");
   }
   if (!cure.complete) {
     return absl::StrCat(
         cure.what, ". Not confirmed: the counter-test was cut short after ",
-        Plural(cure.checked, "crash state"));
+        sim::Plural(cure.checked, "crash state"));
   }
-  return absl::StrCat(cure.what, ". With this sync ",
-                      cure.after_others ? "and those above " : "",
-                      "added, 0 of ", CountText(cure.checked), " fail",
-                      cure.failed == 0 ? ""
-                                       : absl::StrCat(" in this way, but ",
-                                                      CountText(cure.failed),
-                                                      " for another reason"));
+  return absl::StrCat(
+      cure.what, ". With this sync ",
+      cure.after_others ? "and those above " : "", "added, 0 of ",
+      sim::CountText(cure.checked), " fail",
+      cure.failed == 0
+          ? ""
+          : absl::StrCat(" in this way, but ", sim::CountText(cure.failed),
+                         " for another reason"));
 }
 
 // Says which stages of the search are complete.
@@ -106,12 +107,12 @@ std::string UntestedText(const sim::ProgramCheckOptions& options,
   };
   if (result.coverage.sampled > 0) {
     add("all combinations of losses at ",
-        Plural(result.coverage.sampled, "moment"), ", only a sample of ",
-        CountText(options.states_per_point),
+        sim::Plural(result.coverage.sampled, "moment"), ", only a sample of ",
+        sim::CountText(options.states_per_point),
         " for each file system (--states)");
   }
   if (result.coverage.unread > 0) {
-    add(Plural(result.coverage.unread, "change"),
+    add(sim::Plural(result.coverage.unread, "change"),
         " of files that the check never reads");
   }
   if (result.accepts_old && result.findings.empty()) {
@@ -144,7 +145,7 @@ std::string ScoreText(const sim::ProgramCheckResult& result) {
   const std::size_t found = CountOf(result, Outcome::kFound);
   return absl::StrCat(
       out, "score: ", found, " of ",
-      Plural(found + CountOf(result, Outcome::kMissed), "harmful change"),
+      sim::Plural(found + CountOf(result, Outcome::kMissed), "harmful change"),
       " found; ", CountOf(result, Outcome::kHarmless), " did no harm, ",
       CountOf(result, Outcome::kUndecided), " undecided\n");
 }
@@ -154,25 +155,26 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
   std::vector<std::string> tests;
   if (result.recoveries > 0) {
     tests.push_back(absl::StrCat("power cuts while it recovers (",
-                                 Plural(result.recoveries, "time"), ")"));
+                                 sim::Plural(result.recoveries, "time"), ")"));
   }
   if (result.repeats > 0) {
     tests.push_back(absl::StrCat("power cuts when it runs again (",
-                                 Plural(result.repeats, "time"), ")"));
+                                 sim::Plural(result.repeats, "time"), ")"));
   }
   if (result.failing_runs > 0) {
-    tests.push_back(absl::StrCat(Plural(result.failing_runs, "run"),
+    tests.push_back(absl::StrCat(sim::Plural(result.failing_runs, "run"),
                                  " in which writes or syncs fail"));
   }
   if (!tests.empty()) {
     absl::StrAppend(&out, "also tested: ", absl::StrJoin(tests, ", "), "; ",
-                    Plural(result.further_states, "more crash state"), "\n");
+                    sim::Plural(result.further_states, "more crash state"),
+                    "\n");
   }
   if (result.time_states > 0) {
-    absl::StrAppend(&out,
-                    "also tested: ", Plural(result.time_states, "crash state"),
-                    " in which the bytes and the modification time of a file "
-                    "do not match\n");
+    absl::StrAppend(
+        &out, "also tested: ", sim::Plural(result.time_states, "crash state"),
+        " in which the bytes and the modification time of a file "
+        "do not match\n");
   }
   if (!result.not_repeated.empty()) {
     absl::StrAppend(&out,
@@ -188,8 +190,8 @@ std::string FurtherText(const sim::ProgramCheckResult& result) {
                       real.message, "\n");
       continue;
     }
-    absl::StrAppend(&out, CountText(real.failed), " of ",
-                    Plural(real.crashes, "power cut"),
+    absl::StrAppend(&out, sim::CountText(real.failed), " of ",
+                    sim::Plural(real.crashes, "power cut"),
                     real.failed == 0 ? " fail" : " fail: ", real.message, "\n");
   }
   return out;
@@ -221,7 +223,8 @@ std::string FindingText(const Style& style,
   const sim::ProgramFinding& finding = result.findings[number];
   std::string out = absl::StrCat(
       style.Paint(Color::kBad, style.Sign("✗", "x")), " in ",
-      CountText(finding.states), " of ", Plural(finding.checked, "crash state"),
+      sim::CountText(finding.states), " of ",
+      sim::Plural(finding.checked, "crash state"),
       finding.during.empty() ? "" : " ", finding.during,
       ", the check fails: ", style.Paint(Color::kBad, finding.message), "\n");
   for (const auto& [name, text] :
@@ -234,26 +237,27 @@ std::string FindingText(const Style& style,
 }  // namespace
 
 int ExitCodeOf(const sim::ProgramCheckResult& result) {
-  if (CountOf(result, Outcome::kMissed) > 0) return kSelfTestFailed;
-  if (CountOf(result, Outcome::kUndecided) > 0) return kCutShort;
-  constexpr int kCodes[] = {kFinding, kInconclusive, kCutShort, kHeld};
+  if (CountOf(result, Outcome::kMissed) > 0) return sim::kSelfTestFailed;
+  if (CountOf(result, Outcome::kUndecided) > 0) return sim::kCutShort;
+  constexpr int kCodes[] = {sim::kFinding, sim::kInconclusive, sim::kCutShort,
+                            sim::kHeld};
   return kCodes[int(sim::VerdictOf(result))];
 }
 
 std::string SummaryText(const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result) {
-  std::string out = absl::StrCat(options.run, ": ",
-                                 Plural(result.operations, "file operation"),
-                                 ", ", Plural(result.syncs, "sync"));
+  std::string out = absl::StrCat(
+      options.run, ": ", sim::Plural(result.operations, "file operation"), ", ",
+      sim::Plural(result.syncs, "sync"));
   if (result.acknowledgements > 0) {
     absl::StrAppend(&out, ", ",
-                    Plural(result.acknowledgements, "acknowledgement"));
+                    sim::Plural(result.acknowledgements, "acknowledgement"));
   }
   return absl::StrCat(out, "; the power may fail at ",
-                      Plural(result.coverage.moments, "moment"), ".\nChecked ",
-                      Plural(result.checked, "crash state"), " of ",
-                      Listed(options.profiles), " in ",
-                      DurationText(result.milliseconds * 1'000'000), "\n");
+                      sim::Plural(result.coverage.moments, "moment"),
+                      ".\nChecked ", sim::Plural(result.checked, "crash state"),
+                      " of ", Listed(options.profiles), " in ",
+                      sim::DurationText(result.milliseconds * 1'000'000), "\n");
 }
 
 std::string ClosingText(const Style& style,
@@ -275,7 +279,7 @@ std::string ClosingText(const Style& style,
     warn(doubt, "not followed: " + what);
   if (result.flaky > 0) {
     warn(doubt, absl::StrCat("the check is unstable: in ",
-                             Plural(result.flaky, "crash state"),
+                             sim::Plural(result.flaky, "crash state"),
                              " it failed once and then passed"));
   }
   for (const std::string& what : result.doubts) warn(doubt, what);
@@ -288,7 +292,7 @@ std::string ClosingText(const Style& style,
           ? "no acknowledged line was lost, and the check"
           : "the check",
       " succeeded in ", all ? "all " : "these ",
-      Plural(result.checked + result.further_states, "crash state"), "\n",
+      sim::Plural(result.checked + result.further_states, "crash state"), "\n",
       options.score ? ScoreText(result) : "");
 }
 
@@ -334,7 +338,7 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
                      : "allowed by POSIX; ext4, XFS and btrfs lose less");
   }
   if (number < folders.size()) {
-    const std::string tool = ShellQuoted(ProgramName());
+    const std::string tool = ShellQuoted(sim::ProgramName());
     lines.emplace_back(
         "look", absl::StrCat(tool, " crashcheck --open ", folders[number]));
     lines.emplace_back("again",

@@ -57,7 +57,7 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
   }
   const auto scenario =
       LoadOrComplain(common, options.scenario, options.settings);
-  if (!scenario) return kUsage;
+  if (!scenario) return sim::kUsage;
   if (const auto obstacle = Obstacle(*scenario, *query)) {
     return Complain(obstacle->first, obstacle->second);
   }
@@ -74,17 +74,18 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
   }
   if (!sim::Kv(*result).answer) {
     Err("INCONCLUSIVE   the run ended before the query was answered\n");
-    return kInconclusive;
+    return sim::kInconclusive;
   }
   const absl::StatusOr<query::Answer>& answer = *sim::Kv(*result).answer;
   if (!answer.ok()) {
     Err(absl::StrCat("error: ", answer.status().message(), "\n"));
-    return absl::IsInvalidArgument(answer.status()) ? kUsage : kFinding;
+    return absl::IsInvalidArgument(answer.status()) ? sim::kUsage
+                                                    : sim::kFinding;
   }
   Out(common.json
           ? AnswerJson(options.scenario, seed, *query, *answer)
           : AnswerText(seed, *query, *answer, sim::Kv(*result).answer_took));
-  return kHeld;
+  return sim::kHeld;
 }
 
 }  // namespace wringer::cli

@@ -112,19 +112,20 @@ std::string FootText(std::uint64_t seed, const Answer& answer,
   if (answer.next) {
     absl::StrAppend(&text, "there are more keys: continue with \"after '",
                     CellOf(*answer.next), "'\" in the query, and --seed ",
-                    SeedText(seed), "\n");
+                    sim::SeedText(seed), "\n");
   }
   std::uint64_t texts = 0;
   for (const Total& total : answer.totals) texts += total.texts;
   if (texts > 0) {
-    absl::StrAppend(&text, "not in the sum: ", CountText(texts),
+    absl::StrAppend(&text, "not in the sum: ", sim::CountText(texts),
                     texts == 1 ? " value that is no number\n"
                                : " values that are no numbers\n");
   }
-  absl::StrAppend(&text, CountText(answer.examined), " keys read in ",
+  absl::StrAppend(&text, sim::CountText(answer.examined), " keys read in ",
                   Counted(answer.groups.size(), "group"), ", ",
-                  Counted(answer.pages, "page"), ", ", DurationText(took_ns),
-                  ", seed ", SeedText(seed), "\n");
+                  Counted(answer.pages, "page"), ", ",
+                  sim::DurationText(took_ns), ", seed ", sim::SeedText(seed),
+                  "\n");
   for (const query::GroupAnswer& group : answer.groups) {
     absl::StrAppend(&text, "  group ", group.group.value(), ": as of entry ",
                     group.at.index.value(), " of its log, by ",
@@ -154,7 +155,7 @@ std::string AnswerJson(const std::string& scenario, std::uint64_t seed,
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-query-1");
-  json.Field("scenario", scenario).Field("seed", SeedText(seed));
+  json.Field("scenario", scenario).Field("seed", sim::SeedText(seed));
   json.Field("query", query::ToText(query));
   json.Field("plan", answer.plan).Key("rows").Array();
   for (const query::Row& row : answer.rows) {

@@ -362,7 +362,7 @@ absl::Status ExplainFailure(const sim::JudgedRun& run,
   auto story = std::make_unique<sim::StoryRecorder>();
   if (incident) {
     causes = Investigate(run, *incident, cause_runs);
-    out->causes = ReportCausesOf(run, *incident, causes);
+    out->causes = sim::ReportCausesOf(run, *incident, causes);
     out->cause_runs = causes.runs;
     story =
         sim::SystemOf(run.scenario)
@@ -380,14 +380,14 @@ absl::Status ExplainFailure(const sim::JudgedRun& run,
       RunAgain(run.scenario, run.result, question, &*story, out));
   const sim::NodeAccount account = story->Account(run.result.history);
   AddAccount(account, out);
-  if (incident) out->why = CauseSeen(run.result, *incident, account);
+  if (incident) out->why = sim::CauseSeen(run.result, *incident, account);
   return absl::OkStatus();
 }
 
 int Print(const CommonOptions& common, const Explanation& explanation) {
   Out(common.json ? ExplanationJson(explanation)
                   : ExplanationText(explanation, StyleFor(common, 1)));
-  return explanation.undecided.empty() ? kHeld : kInconclusive;
+  return explanation.undecided.empty() ? sim::kHeld : sim::kInconclusive;
 }
 
 }  // namespace
@@ -395,13 +395,13 @@ int Print(const CommonOptions& common, const Explanation& explanation) {
 int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const auto chosen = ChooseRun(common, "explain", options.scenario,
                                 options.swarm, options.settings, options.seed);
-  if (!chosen) return kUsage;
+  if (!chosen) return sim::kUsage;
   const sim::Scenario& scenario = chosen->scenario;
   Explanation explanation;
   explanation.path = chosen->subject;
-  explanation.seed = SeedText(chosen->seed);
+  explanation.seed = sim::SeedText(chosen->seed);
   if (!common.json) {
-    OutHead(common, explanation.path, chosen->seed, DesignLine(scenario));
+    OutHead(common, explanation.path, chosen->seed, sim::DesignLine(scenario));
   }
   sim::RunOptions run;
   run.seed = chosen->seed;
@@ -442,7 +442,7 @@ int ExplainScenario(const CommonOptions& common, const RunOptionsCli& options) {
                                             StyleFor(common, 1), &explanation);
   if (!again.ok()) {
     Complain(again.message());
-    return kNotDeterministic;
+    return sim::kNotDeterministic;
   }
   return Print(common, explanation);
 }

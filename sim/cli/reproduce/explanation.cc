@@ -221,7 +221,7 @@ std::string ExplanationText(const Explanation& e, const Style& style) {
   return absl::StrCat(
       "\n", style.Paint(Color::kBad, e.violation), ": ", e.summary, "\n",
       e.story, Part(style, "What was seen", RulesText(e.rules)),
-      CausesText(e.causes, e.why, style),
+      sim::CausesText(e.causes, e.why, style),
       Part(style, "What the nodes did", AccountText(e.account)),
       Part(style, "Faults until then, and what they did", FaultsText(e)),
       Part(style, "When clients waited, and why", SlowText(e)), snapshots,

@@ -51,12 +51,12 @@ int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
   std::vector<std::string> words = {
       "gdb",       "-q",
       "-ex",       "python import os; exec(os.environ['WRINGER_GDB'])",
-      "--args",    OwnPath().string(),
+      "--args",    sim::OwnPath().string(),
       "replay",    options.scenario,
-      "--seed",    SeedText(seed),
+      "--seed",    sim::SeedText(seed),
       "--stop-at", stop,
       "--color",   "never"};
-  AppendSetFlags(options.settings, &words);
+  sim::AppendSetFlags(options.settings, &words);
   if (!options.expect) words.push_back("--no-expect");
   std::vector<char*> args;
   for (std::string& word : words) args.push_back(word.data());
@@ -70,9 +70,9 @@ int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
 // A capsule from a different build gives only a warning, because the digest
 // decides whether the run is the same.
 void WarnOfBuild(const sim::CapsuleSpec& capsule) {
-  if (capsule.build == BuildLine()) return;
+  if (capsule.build == sim::BuildLine()) return;
   Err(absl::StrCat("warning: the capsule is from ", capsule.build, ", this is ",
-                   BuildLine(), "\n"));
+                   sim::BuildLine(), "\n"));
 }
 
 // Returns true if the capsule's run has used other files or another machine.
@@ -108,7 +108,7 @@ int CompareWithCapsule(const sim::Scenario& scenario,
         }));
     say(absl::StrCat("  the capsule's run: ", Counted(passed, "checkpoint"),
                      partial ? " up to here" : " and the digest agree", "\n"));
-    return kHeld;
+    return sim::kHeld;
   }
   // Repeat the run with this build, to find out whether this build is
   // nondeterministic or differs from the build of the capsule.
@@ -135,9 +135,9 @@ int CompareWithCapsule(const sim::Scenario& scenario,
     say("  if you have changed the code, add --force: the same faults then "
         "test "
         "the new code\n");
-    return kNotDeterministic;
+    return sim::kNotDeterministic;
   }
-  return kHeld;
+  return sim::kHeld;
 }
 
 // Prints an error and returns false if the file seems to be a truncated
@@ -173,7 +173,7 @@ std::string SameVerdict(const sim::CapsuleSpec& capsule,
 
 int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   auto scenario = LoadOrComplain(common, options.scenario, options.settings);
-  if (!scenario) return kUsage;
+  if (!scenario) return sim::kUsage;
   if (!options.expect) scenario->expect = {};
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
   // With other settings or another seed the run is expected to differ.
@@ -181,7 +181,7 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
       scenario->capsule && options.settings.empty() && scenario->seed == seed;
   if (options.gdb) return StartDebugger(*scenario, options, seed);
   auto run = PrepareRun(common, "replay", options, *scenario, seed);
-  if (!run) return kUsage;
+  if (!run) return sim::kUsage;
   std::optional<StopPoint> stop;
   if (!options.stop_at.empty()) {
     stop = StopPoint::Parse(options.stop_at, *scenario);
@@ -193,7 +193,7 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
     }
     run->run_observers.push_back(&*stop);
   }
-  if (!IsWhole(*scenario, options)) return kUsage;
+  if (!IsWhole(*scenario, options)) return sim::kUsage;
   OutRunHead(common, options.scenario, *scenario, seed);
   if (checked) WarnOfBuild(*scenario->capsule);
   const bool other_host = checked && WarnOfHost(*scenario);
@@ -207,12 +207,12 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   if (checked) {
     const int code = CompareWithCapsule(*scenario, *result, options.force,
                                         other_host, common.json ? Err : Out);
-    if (code != kHeld) return code;
+    if (code != sim::kHeld) return code;
   }
   const sim::Verdict verdict = Judge(*scenario, *result);
-  const PrintedRun printed{*scenario,        *result,           verdict,
-                           options.scenario, run->replay_line,  real_ns,
-                           options.ledger,   common.verbose > 0};
+  const sim::PrintedRun printed{*scenario,        *result,           verdict,
+                                options.scenario, run->replay_line,  real_ns,
+                                options.ledger,   common.verbose > 0};
   const bool whole = !options.until && result->end != sim::RunEnd::kWallLimit;
   const bool compared = checked && whole && options.expect;
   return ConcludeRun(common, options, printed,

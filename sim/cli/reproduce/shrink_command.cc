@@ -81,8 +81,8 @@ class ShrinkSession {
 
   int Run() {
     CatchInterrupts();
-    if (const int code = FindFailure(); code != kHeld) return code;
-    if (!PrepareOutput()) return kUsage;
+    if (const int code = FindFailure(); code != sim::kHeld) return code;
+    if (!PrepareOutput()) return sim::kUsage;
     MakeProber();
     PrintTarget();
     sim::Shrinker shrinker(
@@ -94,16 +94,16 @@ class ShrinkSession {
     const sim::ShrinkResult shrunk = shrinker.RunFirst(starts_);
     shrinker_ = nullptr;
     status_.Clear();
-    if (!shrunk.reproduced && interrupted != 0) return kInterrupted;
+    if (!shrunk.reproduced && interrupted != 0) return sim::kInterrupted;
     if (!shrunk.reproduced && prober_->stopped()) {
       Complain("the time ran out before the failure was seen again",
-               absl::StrCat("a run takes ", DurationText(first_real_ns_),
+               absl::StrCat("a run takes ", sim::DurationText(first_real_ns_),
                             ": give more with --for"));
-      return kInconclusive;
+      return sim::kInconclusive;
     }
     if (!shrunk.reproduced) {
       return Complain("the failure does not occur again",
-                      absl::StrCat("see whether `", ProgramName(),
+                      absl::StrCat("see whether `", sim::ProgramName(),
                                    " verify` finds two equal runs"));
     }
     if (shrunk.start > 0 && !failure_.missed_limit()) PrintDrawn();
@@ -112,7 +112,7 @@ class ShrinkSession {
 
  private:
   int Workers() const {
-    return options_.workers > 0 ? options_.workers : Cores();
+    return options_.workers > 0 ? options_.workers : sim::Cores();
   }
 
   void MakeProber() {
@@ -162,7 +162,7 @@ class ShrinkSession {
       }
       const std::uint64_t runs = prober_ != nullptr ? prober_->runs() : 1;
       status_.Show(absl::StrCat("  ", size, runs, " runs   ",
-                                DurationText(status_.elapsed_ns())));
+                                sim::DurationText(status_.elapsed_ns())));
     }
     return interrupted == 0 || closing_;
   }
@@ -174,18 +174,19 @@ class ShrinkSession {
                        "; that failure is shrunk\n"));
     }
     if (common_.json) return;
-    Out(absl::StrCat("  target       ", failure_.id, ", fingerprint ",
-                     failure_.fingerprint, "   budget ",
-                     DurationText(options_.real_ns.value_or(kDefaultBudget)),
-                     ", ", Counted(Workers(), "worker"), "\n  start        ",
-                     SizeText(sim::SizeOf(starts_.front())), "\n"));
+    Out(absl::StrCat(
+        "  target       ", failure_.id, ", fingerprint ", failure_.fingerprint,
+        "   budget ",
+        sim::DurationText(options_.real_ns.value_or(kDefaultBudget)), ", ",
+        Counted(Workers(), "worker"), "\n  start        ",
+        SizeText(sim::SizeOf(starts_.front())), "\n"));
   }
   static std::string SizeText(const sim::ShrinkSize& size) {
     return absl::StrCat(
         size.faults, " faults   ",
-        size.operations > 0 ? CountText(size.operations) : "drawn",
+        size.operations > 0 ? sim::CountText(size.operations) : "drawn",
         " operations   ", size.clients, " clients   ", size.nodes, " nodes   ",
-        DurationText(size.length));
+        sim::DurationText(size.length));
   }
   static void PrintDrawn() {
     Err("warning: the failure does not occur when the scenario lists each "
@@ -253,7 +254,7 @@ int ShrinkSession::FindFailure() {
       [this] { return Tick(); });
   first_real_ns_ = answer.real_ns;
   status_.Clear();
-  if (interrupted != 0) return kInterrupted;
+  if (interrupted != 0) return sim::kInterrupted;
   if (sim::KilledFromOutside(answer)) {
     return FailTool(absl::UnavailableError(
         "the worker was killed from outside twice (out of memory?)"));
@@ -279,9 +280,9 @@ int ShrinkSession::FindFailure() {
     failure_ = FailureOf(judged);
     if (!failure_.happened() && verdict.undecided()) {
       Complain(absl::StrCat("there is nothing to shrink: seed ",
-                            SeedText(seed_),
+                            sim::SeedText(seed_),
                             " is inconclusive: ", WhyUndecided(judged)));
-      return kInconclusive;
+      return sim::kInconclusive;
     }
     if (failure_.id == sim::kNotSeen || failure_.id == "expectation/marks") {
       return Complain(
@@ -290,9 +291,9 @@ int ShrinkSession::FindFailure() {
     }
     if (!failure_.happened()) {
       return Complain(absl::StrCat("there is nothing to shrink: seed ",
-                                   SeedText(seed_), " passes"),
+                                   sim::SeedText(seed_), " passes"),
                       absl::StrCat("find a seed that fails with `",
-                                   ProgramName(), " sweep`"));
+                                   sim::ProgramName(), " sweep`"));
     }
   }
   had_load_ = sim::CountLoad(*result).asked() > 0;
@@ -300,7 +301,7 @@ int ShrinkSession::FindFailure() {
   if (!failure_.missed_limit()) {
     starts_.insert(starts_.begin(), sim::Materialise(scenario_, *result));
   }
-  return kHeld;
+  return sim::kHeld;
 }
 
 std::uint64_t ShrinkSession::EventsSurvived() const {
@@ -376,7 +377,7 @@ std::string ShrinkSession::Examine(sim::ShrinkResult* shrunk) {
   const auto result = sim::Run(shrunk->scenario, OptionsOf(shrunk->scenario));
   if (!result.ok()) return "";
   const sim::Verdict verdict = Judge(shrunk->scenario, *result);
-  digest_ = DigestText(result->digest);
+  digest_ = sim::DigestText(result->digest);
   sim::ExpectSpec& expect = shrunk->scenario.expect;
   if (!failure_.missed_limit()) {
     // These limits were meant for the original load.
@@ -416,24 +417,24 @@ int ShrinkSession::Verify(const std::string& path) {
              "give more with --for");
     return code;
   };
-  const auto [saved, diagnostics] = Load(path, {});
+  const auto [saved, diagnostics] = sim::Load(path, {});
   if (!saved) {
     Err(settings::Render(diagnostics));
-    return refuse(kInconclusive, "cannot be loaded");
+    return refuse(sim::kInconclusive, "cannot be loaded");
   }
   if (failure_.id == "engine/crash") {
     prober_->Extend(kClosingBudget);
     const auto sight = prober_->Look(*saved);
-    if (sight && sight->same) return kHeld;
-    return refuse(kNotDeterministic, "does not show the crash");
+    if (sight && sight->same) return sim::kHeld;
+    return refuse(sim::kNotDeterministic, "does not show the crash");
   }
   const auto result = sim::Run(*saved, OptionsOf(*saved));
-  if (!result.ok() || DigestText(result->digest) != digest_) {
-    return refuse(kNotDeterministic, "does not repeat the shrunk run");
+  if (!result.ok() || sim::DigestText(result->digest) != digest_) {
+    return refuse(sim::kNotDeterministic, "does not repeat the shrunk run");
   }
   const sim::Verdict verdict = Judge(*saved, *result);
   if (verdict.undecided()) {
-    return refuse(kInconclusive,
+    return refuse(sim::kInconclusive,
                   absl::StrCat("is inconclusive: ",
                                sim::WhyUndecided({*saved, *result, verdict})));
   }
@@ -443,8 +444,9 @@ int ShrinkSession::Verify(const std::string& path) {
   const bool shown = verdict.expected == failure_.id
                          ? verdict.passed()
                          : absl::c_any_of(verdict.violations, fails);
-  if (shown) return kHeld;
-  return refuse(kInconclusive, absl::StrCat("does not show ", failure_.id));
+  if (shown) return sim::kHeld;
+  return refuse(sim::kInconclusive,
+                absl::StrCat("does not show ", failure_.id));
 }
 
 int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
@@ -460,10 +462,10 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
   const ShrinkStory story{shrunk, tolerance,  failure_, subject_,
                           seed_,  story_text, besides_};
   const std::string path = OutputPath();
-  const absl::Status written = WriteFile(path, RegressionToml(story));
+  const absl::Status written = sim::WriteFile(path, RegressionToml(story));
   if (!written.ok()) return Complain(written.message());
   const int code = Verify(path);
-  const bool verified = code == kHeld;
+  const bool verified = code == sim::kHeld;
   status_.Clear();
   if (common_.json) {
     PrintJson(shrunk, path, verified);
@@ -472,15 +474,15 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
         interrupted != 0  ? "INTERRUPTED   the best so far"
         : shrunk.complete ? "done"
                           : "stopped early: smaller may be possible",
-        " in ", DurationText(status_.elapsed_ns()), " (",
-        CountText(prober_->runs()), " runs, ", CountText(prober_->cached()),
-        " cached). ",
+        " in ", sim::DurationText(status_.elapsed_ns()), " (",
+        sim::CountText(prober_->runs()), " runs, ",
+        sim::CountText(prober_->cached()), " cached). ",
         verified ? absl::StrCat("Same violation, run twice, digest ", digest_)
                  : "NOT verified",
         "\n\n", NeededText(story), "\n", NotNeededText(story), "\nSaved    ",
-        path, "\n  ", ProgramName(), " run ", ShellQuoted(path), "\n"));
+        path, "\n  ", sim::ProgramName(), " run ", ShellQuoted(path), "\n"));
   }
-  return interrupted != 0 ? kInterrupted : code;
+  return interrupted != 0 ? sim::kInterrupted : code;
 }
 
 void ShrinkSession::PrintJson(const sim::ShrinkResult& shrunk,
@@ -517,7 +519,7 @@ int ShrinkScenario(const CommonOptions& common,
                    const ShrinkOptionsCli& options) {
   const auto chosen = ChooseRun(common, "shrink", options.scenario,
                                 options.swarm, options.settings, options.seed);
-  if (!chosen) return kUsage;
+  if (!chosen) return sim::kUsage;
   if (!common.json) {
     OutHead(common, chosen->subject, chosen->seed);
   }

@@ -27,7 +27,9 @@ struct Row {
   std::string note;
 };
 
-std::string AtText(Nanos at) { return absl::StrCat("at ", DurationText(at)); }
+std::string AtText(Nanos at) {
+  return absl::StrCat("at ", sim::DurationText(at));
+}
 
 std::string OperationText(const sim::ScriptedOp& op) {
   const Slice verb = settings::NameOf(op.kind);
@@ -75,7 +77,7 @@ std::string FaultText(const sim::FaultSpec& fault) {
   std::string text =
       absl::StrCat(settings::NameOf(fault.kind), " ", VictimText(fault));
   if (fault.duration) {
-    absl::StrAppend(&text, " for ", DurationText(fault.duration->high));
+    absl::StrAppend(&text, " for ", sim::DurationText(fault.duration->high));
   }
   return text;
 }
@@ -264,11 +266,11 @@ sim::Scenario RegressionScenario(const ShrinkStory& story) {
   KeepAllowedViolations(story, &s.expect);
   // A file cannot have both [regression] and expect.violation.
   if (s.expect.violation) return s;
-  s.regression =
-      sim::RegressionSpec{.violation = story.failure.id,
-                          .found = absl::StrCat("seed ", SeedText(story.seed),
-                                                ", ", Build().commit),
-                          .fixed_in = ""};
+  s.regression = sim::RegressionSpec{
+      .violation = story.failure.id,
+      .found = absl::StrCat("seed ", sim::SeedText(story.seed), ", ",
+                            sim::Build().commit),
+      .fixed_in = ""};
   return s;
 }
 
@@ -288,8 +290,8 @@ std::string RegressionToml(const ShrinkStory& story) {
   absl::StrAppend(
       &out,
       Folded(absl::StrCat("Shrunk by wringer from ", story.path,
-                          ", whose seed was ", SeedText(story.seed), ", in ",
-                          story.shrunk.runs, " runs of the search",
+                          ", whose seed was ", sim::SeedText(story.seed),
+                          ", in ", story.shrunk.runs, " runs of the search",
                           story.shrunk.complete ? "." : "; stopped early."),
              "# ", "# "),
       sim::DumpDifferences(scenario));

@@ -105,10 +105,10 @@ std::string RepeatLine(const CrashcheckOptions& options,
                        const sim::StorageCheckOptions& check,
                        const sim::CrashPath& path) {
   std::string line = absl::StrCat(
-      ShellQuoted(ProgramName()), " crashcheck --engine ", options.engine,
+      ShellQuoted(sim::ProgramName()), " crashcheck --engine ", options.engine,
       " --journal ", options.journal, " --file-system ", options.file_system,
       " --ops ", check.operations, " --states ", check.states, " --seed ",
-      SeedText(check.seed));
+      sim::SeedText(check.seed));
   for (const std::string& mutant : options.mutants) {
     absl::StrAppend(&line, " --mutant ", mutant);
   }
@@ -116,8 +116,8 @@ std::string RepeatLine(const CrashcheckOptions& options,
 }
 
 std::string CountLine(const sim::StorageCheckResult& result) {
-  return absl::StrCat(CountText(result.count.points), " crash points, ",
-                      CountText(result.count.states), " distinct states, ",
+  return absl::StrCat(sim::CountText(result.count.points), " crash points, ",
+                      sim::CountText(result.count.states), " distinct states, ",
                       result.violation ? 1 : 0,
                       result.violation ? " violation" : " violations");
 }
@@ -127,12 +127,13 @@ std::string ScopeLines(const sim::StorageCheckOptions& check,
                        const sim::StorageCheckCount& count) {
   std::string text;
   if (count.recovery_points > 0) {
-    absl::StrAppend(&text, "       ", CountText(count.recovery_points),
+    absl::StrAppend(&text, "       ", sim::CountText(count.recovery_points),
                     " more crash points in recoveries\n");
   }
   if (count.sampled > 0) {
-    absl::StrAppend(&text, "       sampled: ", CountText(count.sampled),
-                    " of all ", CountText(count.points + count.recovery_points),
+    absl::StrAppend(&text, "       sampled: ", sim::CountText(count.sampled),
+                    " of all ",
+                    sim::CountText(count.points + count.recovery_points),
                     " crash points have more than ", check.states,
                     " states; --states raises the bound\n");
   }
@@ -193,7 +194,7 @@ std::string CheckJson(const CrashcheckOptions& options,
   json.Field("engine", options.engine);
   json.Field("journal", check.engine.journal);
   json.Field("file_system", check.file_system);
-  json.Field("seed", SeedText(check.seed));
+  json.Field("seed", sim::SeedText(check.seed));
   json.Field("passed", !result.violation && result.unreached.empty());
   json.Field("crash_points", result.count.points);
   json.Field("recovery_crash_points", result.count.recovery_points);
@@ -226,31 +227,31 @@ std::string CheckJson(const CrashcheckOptions& options,
 }  // namespace
 
 int Crashcheck(const CommonOptions& common, const CrashcheckOptions& options) {
-  if (!AllApply(options)) return kUsage;
+  if (!AllApply(options)) return sim::kUsage;
   if (!options.scenario.empty()) return CrashcheckScenario(common, options);
   const auto check = Settled(options);
-  if (!check) return kUsage;
+  if (!check) return sim::kUsage;
   StatusLine status(common);
   const auto progress = [&](const sim::StorageCheckCount& count) {
     if (!status.Due()) return;
-    status.Show(absl::StrCat(CountText(count.points), " crash points, ",
-                             CountText(count.states), " distinct states"));
+    status.Show(absl::StrCat(sim::CountText(count.points), " crash points, ",
+                             sim::CountText(count.states), " distinct states"));
   };
   const auto result = sim::CheckStorage(*check, progress);
   status.Clear();
   if (!result.ok()) return Complain(result.status().message());
-  const int code = result->violation           ? kFinding
-                   : result->unreached.empty() ? kHeld
-                                               : kInconclusive;
+  const int code = result->violation           ? sim::kFinding
+                   : result->unreached.empty() ? sim::kHeld
+                                               : sim::kInconclusive;
   if (common.json) {
     Out(CheckJson(options, *check, *result));
     return code;
   }
   const Style style = StyleFor(common, STDOUT_FILENO);
   if (!common.quiet) {
-    Out(absl::StrCat(BuildLine(), "   ", options.engine, ", journal ",
+    Out(absl::StrCat(sim::BuildLine(), "   ", options.engine, ", journal ",
                      options.journal, ", ", options.file_system, "   seed ",
-                     SeedText(check->seed), "\n"));
+                     sim::SeedText(check->seed), "\n"));
   }
   if (!result->violation) {
     if (!common.quiet) Out(HeldText(style, *check, *result));

@@ -288,8 +288,9 @@ class CrashSweep {
     }
     if (run.verdict.failing() != nullptr) failed_ = std::move(run);
     if (!status_.Due()) return;
-    status_.Show(absl::StrCat(CountText(counts_.points), " crash points, ",
-                              CountText(counts_.states), " distinct states"));
+    status_.Show(absl::StrCat(sim::CountText(counts_.points), " crash points, ",
+                              sim::CountText(counts_.states),
+                              " distinct states"));
   }
 
   const CrashcheckOptions& options_;
@@ -306,8 +307,8 @@ class CrashSweep {
 };
 
 std::string CountLine(const CrashCounts& counts, bool failed) {
-  return absl::StrCat(CountText(counts.points), " crash points, ",
-                      CountText(counts.states), " distinct states, ",
+  return absl::StrCat(sim::CountText(counts.points), " crash points, ",
+                      sim::CountText(counts.states), " distinct states, ",
                       failed ? "1 violation" : "0 violations");
 }
 
@@ -315,21 +316,22 @@ std::string CountLine(const CrashCounts& counts, bool failed) {
 std::string ScopeLines(const CrashCounts& counts) {
   std::string text;
   if (counts.recovery_points > 0) {
-    absl::StrAppend(&text, "       ", CountText(counts.recovery_points),
+    absl::StrAppend(&text, "       ", sim::CountText(counts.recovery_points),
                     " more crash points in recoveries\n");
   }
   if (counts.points < counts.changes) {
     absl::StrAppend(&text, "       sampled: the disks changed ",
-                    CountText(counts.changes), " times\n");
+                    sim::CountText(counts.changes), " times\n");
   }
   if (counts.untried > 0) {
-    absl::StrAppend(&text, "       not tried: ", CountText(counts.untried),
+    absl::StrAppend(&text, "       not tried: ", sim::CountText(counts.untried),
                     " more states of these crash points; --runs raises the "
                     "bound\n");
   }
   if (counts.undecided > 0) {
-    absl::StrAppend(&text, "       inconclusive: ", CountText(counts.undecided),
-                    " of ", CountText(counts.runs), " runs; ",
+    absl::StrAppend(&text,
+                    "       inconclusive: ", sim::CountText(counts.undecided),
+                    " of ", sim::CountText(counts.runs), " runs; ",
                     counts.undecided_because, "\n");
   }
   for (const Mutant mutant : counts.unreached) {
@@ -347,7 +349,7 @@ std::string SweepJson(const CrashcheckOptions& options, std::uint64_t seed,
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-crashcheck-1");
   json.Field("scenario", options.scenario);
-  json.Field("seed", SeedText(seed));
+  json.Field("seed", sim::SeedText(seed));
   json.Field("passed", !failed && counts.conclusive());
   json.Field("disk_changes", counts.changes);
   json.Field("crash_points", counts.points);
@@ -375,7 +377,7 @@ int CrashcheckScenario(const CommonOptions& common,
                        const CrashcheckOptions& options) {
   const auto scenario =
       LoadOrComplain(common, options.scenario, options.settings);
-  if (!scenario) return kUsage;
+  if (!scenario) return sim::kUsage;
   if (scenario->expect.violation) {
     return Complain("this scenario expects a violation",
                     "crashcheck needs a scenario that passes");
@@ -398,29 +400,32 @@ int CrashcheckScenario(const CommonOptions& common,
         KeepRun(common, run, Investigate(run), style, &replay, &saved);
     if (!kept.ok()) Err(absl::StrCat("warning: ", kept.message(), "\n"));
   }
-  const int code = failed                        ? kFinding
-                   : sweep.counts().conclusive() ? kHeld
-                                                 : kInconclusive;
+  const int code = failed                        ? sim::kFinding
+                   : sweep.counts().conclusive() ? sim::kHeld
+                                                 : sim::kInconclusive;
   if (common.json) {
     Out(SweepJson(options, seed, sweep.counts(), failed, replay));
     return code;
   }
   if (!failed) {
     if (common.quiet) return code;
-    Out(absl::StrCat(code == kHeld ? style.Paint(Color::kGood, "PASS")
-                                   : style.Paint(Color::kWarn, "INCONCLUSIVE"),
+    Out(absl::StrCat(code == sim::kHeld
+                         ? style.Paint(Color::kGood, "PASS")
+                         : style.Paint(Color::kWarn, "INCONCLUSIVE"),
                      "   ", CountLine(sweep.counts(), false), "\n",
                      ScopeLines(sweep.counts())));
     return code;
   }
-  const PrintedRun printed{failed->scenario, failed->result, failed->verdict,
-                           options.scenario, replay,         failed->real_ns,
-                           /*ledger=*/true,  false};
-  Out(absl::StrCat(
-      sweep.counts().points == 0 ? "The scenario fails without a power loss.\n"
-                                 : CountLine(sweep.counts(), true) + "\n",
-      "\n", RunText(printed, style), saved, RunEnding(printed, style)));
-  return kFinding;
+  const sim::PrintedRun printed{failed->scenario, failed->result,
+                                failed->verdict,  options.scenario,
+                                replay,           failed->real_ns,
+                                /*ledger=*/true,  false};
+  Out(absl::StrCat(sweep.counts().points == 0
+                       ? "The scenario fails without a power loss.\n"
+                       : CountLine(sweep.counts(), true) + "\n",
+                   "\n", sim::RunText(printed, style), saved,
+                   sim::RunEnding(printed, style)));
+  return sim::kFinding;
 }
 
 }  // namespace wringer::cli

@@ -26,7 +26,7 @@ constexpr std::int64_t kLongRun = 1'000'000'000;
 
 // These two return `code`. If a write fails, they print an error and return
 // kToolFailed.
-int WriteRunFiles(const RunOptionsCli& options, PrintedRun run, int code) {
+int WriteRunFiles(const RunOptionsCli& options, sim::PrintedRun run, int code) {
   const RunFiles& files = options.files;
   if (files.html.empty() && files.perfetto.empty()) return code;
   sim::Causes causes;
@@ -37,21 +37,22 @@ int WriteRunFiles(const RunOptionsCli& options, PrintedRun run, int code) {
     causes = Investigate(run.judged(), options.cause_runs);
     run.causes = &causes;
   }
-  const reports::RunReport report = RunReportOf(run);
+  const reports::RunReport report = sim::RunReportOf(run);
   absl::Status written;
   if (!files.html.empty()) {
-    written.Update(WriteFile(files.html, reports::RunPage(report)));
+    written.Update(sim::WriteFile(files.html, reports::RunPage(report)));
   }
   if (!files.perfetto.empty()) {
-    written.Update(WriteFile(files.perfetto, reports::PerfettoTrace(report)));
+    written.Update(
+        sim::WriteFile(files.perfetto, reports::PerfettoTrace(report)));
   }
   if (written.ok()) return code;
   Complain(written.message(), "the verdict is valid, but a file is missing");
-  return kToolFailed;
+  return sim::kToolFailed;
 }
 
 // The content of the history file `path`. Warns of what its format leaves out.
-std::string HistoryText(const std::string& path, const PrintedRun& run) {
+std::string HistoryText(const std::string& path, const sim::PrintedRun& run) {
   const reports::History& history = run.result.history;
   const bool edn = absl::EndsWith(path, ".edn");
   const std::size_t txns = history.transactions().size();
@@ -76,13 +77,14 @@ std::string HistoryText(const std::string& path, const PrintedRun& run) {
                : reports::WriteJsonl(history);
 }
 
-int WriteHistory(const std::string& path, const PrintedRun& run, int code) {
+int WriteHistory(const std::string& path, const sim::PrintedRun& run,
+                 int code) {
   if (path.empty()) return code;
-  const absl::Status written = WriteFile(path, HistoryText(path, run));
+  const absl::Status written = sim::WriteFile(path, HistoryText(path, run));
   if (written.ok()) return code;
   Complain(written.message(),
            "the verdict is valid, but the history was not written");
-  return kToolFailed;
+  return sim::kToolFailed;
 }
 
 }  // namespace
@@ -108,7 +110,7 @@ std::optional<sim::RunOptions> PrepareRun(const CommonOptions& common,
 void OutRunHead(const CommonOptions& common, Slice subject,
                 const sim::Scenario& scenario, std::uint64_t seed) {
   if (common.json) return;
-  OutHead(common, subject, seed, common.quiet ? "" : DesignLine(scenario));
+  OutHead(common, subject, seed, common.quiet ? "" : sim::DesignLine(scenario));
   if (!common.quiet) Out("\n");
 }
 
@@ -120,9 +122,9 @@ absl::StatusOr<sim::RunResult> RunWithProgress(const CommonOptions& common,
   const auto show = [&status, length = scenario.run.length](Nanos elapsed) {
     if (!status.Due() || status.elapsed_ns() < kLongRun) return;
     status.Show(absl::StrCat(
-        "  ", DurationText(elapsed),
+        "  ", sim::DurationText(elapsed),
         elapsed < length
-            ? absl::StrCat(" of ", DurationText(length), " simulated")
+            ? absl::StrCat(" of ", sim::DurationText(length), " simulated")
             : " simulated: settling"));
   };
   if (!run.trace_sink) run.on_progress = show;
@@ -134,16 +136,16 @@ absl::StatusOr<sim::RunResult> RunWithProgress(const CommonOptions& common,
 }
 
 int ConcludeRun(const CommonOptions& common, const RunOptionsCli& options,
-                const PrintedRun& run, Slice remark) {
+                const sim::PrintedRun& run, Slice remark) {
   if (common.json) {
-    Out(RunJson(run) + "\n");
+    Out(sim::RunJson(run) + "\n");
   } else {
     const reports::Style style = StyleFor(common, 1);
-    if (!common.quiet || !run.verdict.passed()) Out(RunText(run, style));
+    if (!common.quiet || !run.verdict.passed()) Out(sim::RunText(run, style));
     Out(remark);
-    Out(RunEnding(run, style));
+    Out(sim::RunEnding(run, style));
   }
-  const int code = WriteRunFiles(options, run, ExitCodeOf(run.verdict));
+  const int code = WriteRunFiles(options, run, sim::ExitCodeOf(run.verdict));
   return WriteHistory(options.history, run, code);
 }
 

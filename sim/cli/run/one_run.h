@@ -37,7 +37,7 @@ absl::StatusOr<sim::RunResult> RunWithProgress(const CommonOptions& common,
 // `remark` goes before the last lines, unless the output is JSON. Returns the
 // exit code.
 int ConcludeRun(const CommonOptions& common, const RunOptionsCli& options,
-                const PrintedRun& run, Slice remark);
+                const sim::PrintedRun& run, Slice remark);
 
 }  // namespace wringer::cli
 

@@ -21,11 +21,11 @@ namespace wringer::cli {
 int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   auto chosen = ChooseRun(common, "run", options.scenario, options.swarm,
                           options.settings, options.seed);
-  if (!chosen) return kUsage;
+  if (!chosen) return sim::kUsage;
   if (!options.expect) chosen->scenario.expect = {};
   const auto& [scenario, seed, subject] = *chosen;
   const auto run = PrepareRun(common, "run", options, scenario, seed);
-  if (!run) return kUsage;
+  if (!run) return sim::kUsage;
   OutRunHead(common, subject, scenario, seed);
   const std::int64_t began = sim::HostNanos();
   const auto result = RunWithProgress(common, scenario, *run);
@@ -53,15 +53,15 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
     const bool same = again.ok() && again->digest == result->digest;
     saved = "\n" + ReplayText(scenario, seed, same, StyleFor(common, 1));
   }
-  const PrintedRun printed{scenario,
-                           *result,
-                           verdict,
-                           subject,
-                           replay,
-                           real_ns,
-                           options.ledger,
-                           common.verbose > 0,
-                           causes ? &*causes : nullptr};
+  const sim::PrintedRun printed{scenario,
+                                *result,
+                                verdict,
+                                subject,
+                                replay,
+                                real_ns,
+                                options.ledger,
+                                common.verbose > 0,
+                                causes ? &*causes : nullptr};
   return ConcludeRun(common, options, printed, saved);
 }
 

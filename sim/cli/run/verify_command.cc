@@ -40,8 +40,8 @@ struct Comparison {
     return !compared || runs[0].end == sim::RunEnd::kEventLimit;
   }
   int code() const {
-    if (window || calls_differ()) return kNotDeterministic;
-    return cut_short() ? kInconclusive : kHeld;
+    if (window || calls_differ()) return sim::kNotDeterministic;
+    return cut_short() ? sim::kInconclusive : sim::kHeld;
   }
 };
 
@@ -73,9 +73,9 @@ std::string VerifyJson(const std::string& path, std::uint64_t seed,
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-verify-1");
-  json.Field("scenario", path).Field("seed", SeedText(seed));
-  json.Field("passed", both.code() == kHeld);
-  json.Field("inconclusive", both.code() == kInconclusive);
+  json.Field("scenario", path).Field("seed", sim::SeedText(seed));
+  json.Field("passed", both.code() == sim::kHeld);
+  json.Field("inconclusive", both.code() == sim::kInconclusive);
   json.Key("digests").Array();
   for (const sim::RunResult& run : both.runs) {
     if (both.compared) json.Hex(run.digest);
@@ -98,7 +98,7 @@ std::string VerifyText(const sim::Scenario& scenario, std::uint64_t seed,
   const auto& [first, second] = both.runs;
   if (!both.compared) {
     return absl::StrCat("INCONCLUSIVE   a run was stopped after ",
-                        DurationText(scenario.run.limits.wall),
+                        sim::DurationText(scenario.run.limits.wall),
                         " of real time (run.limits.wall)\n");
   }
   if (both.calls_differ()) {
@@ -107,21 +107,21 @@ std::string VerifyText(const sim::Scenario& scenario, std::uint64_t seed,
   if (!both.window && both.cut_short()) {
     return absl::StrCat(
         "INCONCLUSIVE   the runs are equal, but both were stopped after ",
-        CountText(first.events), " events (run.limits.events)\n");
+        sim::CountText(first.events), " events (run.limits.events)\n");
   }
   if (!both.window) {
     return absl::StrCat(
-        "PASS   two runs of ", CountText(first.events), " events, same digest ",
-        DigestText(first.digest),
-        both.calls ? absl::StrCat("; all ", CountText(both.calls->calls),
+        "PASS   two runs of ", sim::CountText(first.events),
+        " events, same digest ", sim::DigestText(first.digest),
+        both.calls ? absl::StrCat("; all ", sim::CountText(both.calls->calls),
                                   " system calls are equal, digest ",
-                                  DigestText(both.calls->digest))
+                                  sim::DigestText(both.calls->digest))
                    : "",
         "\n");
   }
   return absl::StrCat("FAIL   not deterministic: digests ",
-                      DigestText(first.digest), " and ",
-                      DigestText(second.digest), "\n",
+                      sim::DigestText(first.digest), " and ",
+                      sim::DigestText(second.digest), "\n",
                       DivergenceReport(scenario, seed, *both.window),
                       sim::TraitsOf(scenario).transparent ? "" : kUsualCauses);
 }
@@ -131,7 +131,7 @@ std::string VerifyText(const sim::Scenario& scenario, std::uint64_t seed,
 int VerifyScenario(const CommonOptions& common, const VerifyOptions& options) {
   const auto chosen = ChooseRun(common, "verify", options.scenario,
                                 options.swarm, options.settings, options.seed);
-  if (!chosen) return kUsage;
+  if (!chosen) return sim::kUsage;
   const auto& [scenario, seed, subject] = *chosen;
   if (!common.json) {
     OutHead(common, subject, seed);

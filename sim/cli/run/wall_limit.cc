@@ -63,7 +63,7 @@ void OnWallTimer(int) {
   } else {
     return;
   }
-  ::_exit(written < 0 ? kToolFailed : kInconclusive);
+  ::_exit(written < 0 ? sim::kToolFailed : sim::kInconclusive);
 }
 
 }  // namespace
@@ -107,8 +107,8 @@ void EndWallLimit() {
   if (late_cpu_ns >= real_ns / 2) return;
   Err(absl::StrCat(
       "warning: the machine was busy, or the process was stopped: the run got ",
-      DurationText(late_cpu_ns), " of CPU time in ", DurationText(real_ns),
-      "\n"));
+      sim::DurationText(late_cpu_ns), " of CPU time in ",
+      sim::DurationText(real_ns), "\n"));
 }
 
 }  // namespace wringer::cli

@@ -20,6 +20,7 @@
 #include "sim/campaign/sweep/host.h"
 #include "sim/campaign/worker_pool.h"
 #include "sim/cli/commands.h"
+#include "sim/cli/score/score_text.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/run_and_judge.h"
@@ -72,7 +73,7 @@ class Score {
     PlanJobs();
   }
 
-  const ScoreBoard& board() const { return board_; }
+  const sim::ScoreBoard& board() const { return board_; }
   // True if every mutant was detected or had its maximum number of runs.
   bool complete() const { return AllGiven() && interrupted == 0 && !lost_; }
   // True if the worker of a run was killed from outside twice.
@@ -83,7 +84,8 @@ class Score {
     // kill the workers.
     CatchInterrupts();
     sim::WorkerPoolOptions pool_options;
-    pool_options.workers = options_.workers > 0 ? options_.workers : Cores();
+    pool_options.workers =
+        options_.workers > 0 ? options_.workers : sim::Cores();
     pool_options.job_real_ns = kRunRealNs;
     sim::WorkerPool pool(pool_options,
                          [this](std::uint64_t job) { return Work(job); });
@@ -103,12 +105,13 @@ class Score {
   // runs of all mutants.
   void PlanJobs() {
     std::set<std::string> models;
-    for (const Mutant mutant : board_.mutants()) models.insert(ModelOf(mutant));
+    for (const Mutant mutant : board_.mutants())
+      models.insert(sim::ModelOf(mutant));
     for (const std::string& model : models) {
       jobs_.push_back({model, std::nullopt});
     }
     for (std::size_t m = 0; m < board_.mutants().size(); ++m) {
-      jobs_.push_back({ModelOf(board_.mutants()[m]), m});
+      jobs_.push_back({sim::ModelOf(board_.mutants()[m]), m});
     }
   }
 
@@ -137,12 +140,12 @@ class Score {
 
   std::string Work(std::uint64_t number) {
     const Job job = JobOf(number);
-    SwarmFlags flags;
+    sim::SwarmFlags flags;
     flags.on = true;
     flags.model = job.model;
     flags.feature = options_.feature;
     sim::Scenario scenario =
-        ScenarioOfSeed(flags, base_, options_.settings, job.seed);
+        sim::ScenarioOfSeed(flags, base_, options_.settings, job.seed);
     scenario.mutants.clear();
     if (job.mutant) scenario.mutants = {board_.mutants()[*job.mutant]};
     const std::string replay =
@@ -162,7 +165,7 @@ class Score {
       status_.Clear();
       Err(absl::StrCat(
           "warning: a worker was killed from outside, so its run of seed ",
-          SeedText(job.seed), " does not count\n"));
+          sim::SeedText(job.seed), " does not count\n"));
       return;
     }
     sim::RunRecord record = RecordOf(result);
@@ -184,7 +187,7 @@ class Score {
       if (shown_[mutant] || !board_.Detected(mutant)) continue;
       shown_[mutant] = true;
       if (common_.quiet) continue;
-      const MutantScore score = board_.Of(mutant);
+      const sim::MutantScore score = board_.Of(mutant);
       const reports::Style style = StyleFor(common_, STDERR_FILENO);
       status_.Clear();
       Err(absl::StrCat(
@@ -196,10 +199,11 @@ class Score {
 
   void ShowProgress() {
     if (!status_.Due()) return;
-    status_.Show(absl::StrCat(
-        "  ", ClockText(status_.elapsed_ns()), "   ", CountText(runs_),
-        " runs   ", absl::c_count(shown_, true), " of ",
-        board_.mutants().size(), " detected   at seed ", SeedText(last_seed_)));
+    status_.Show(absl::StrCat("  ", ClockText(status_.elapsed_ns()), "   ",
+                              sim::CountText(runs_), " runs   ",
+                              absl::c_count(shown_, true), " of ",
+                              board_.mutants().size(), " detected   at seed ",
+                              sim::SeedText(last_seed_)));
   }
 
   // Decodes the worker's result. A worker that died, for example on a failed
@@ -218,7 +222,7 @@ class Score {
   const CommonOptions& common_;
   const ScoreOptions& options_;
   const sim::Scenario& base_;
-  ScoreBoard board_;
+  sim::ScoreBoard board_;
   fiber::StackReserve stacks_;  // used in workers
   std::vector<Job> jobs_;       // of one seed
   std::uint64_t next_ = 0;
@@ -232,42 +236,43 @@ class Score {
 };
 
 struct ScoreVerdict {
-  ExitCode code = kHeld;
+  sim::ExitCode code = sim::kHeld;
   const char* word = "PASS";
   std::string why;
 };
 
 ScoreVerdict VerdictOf(const Score& score, const std::vector<Mutant>& waived) {
-  const ScoreBoard& board = score.board();
+  const sim::ScoreBoard& board = score.board();
   bool all = true;
   for (std::size_t i = 0; i < board.mutants().size(); ++i) {
     const bool required = !absl::c_linear_search(waived, board.mutants()[i]);
     all &= !required || board.Detected(i);
   }
   if (interrupted != 0) {
-    return {kInterrupted, "INTERRUPTED", "the table has the runs made so far"};
+    return {sim::kInterrupted, "INTERRUPTED",
+            "the table has the runs made so far"};
   }
   // False alarms fail the score, because a check that also fails without a
   // mutant would seem to detect every mutant.
   const bool calm = board.FalseAlarms().empty();
   if (calm && score.lost()) {
-    return {kToolFailed, "FAIL",
+    return {sim::kToolFailed, "FAIL",
             "a run lost its worker twice (out of memory?)"};
   }
   if (calm && all && board.clean_inconclusive() == board.clean_runs()) {
-    return {kInconclusive, "INCONCLUSIVE",
+    return {sim::kInconclusive, "INCONCLUSIVE",
             "no run without a mutant tested anything"};
   }
   if (calm && all) return {};
   if (calm && !score.complete()) {
-    return {kInconclusive, "INCONCLUSIVE",
+    return {sim::kInconclusive, "INCONCLUSIVE",
             "the time ran out; the table has the runs made so far"};
   }
   std::string why = all ? "" : "required mutants were not detected";
   if (!calm) {
     absl::StrAppend(&why, all ? "" : "; ", "false alarms without a mutant");
   }
-  return {kSelfTestFailed, "FAIL", std::move(why)};
+  return {sim::kSelfTestFailed, "FAIL", std::move(why)};
 }
 
 }  // namespace
@@ -276,27 +281,29 @@ int ScoreMutants(const CommonOptions& common, const ScoreOptions& options) {
   if (options.runs == 0) return Complain("a score needs at least one run");
   auto mutants = Asked(options.mutants, /*all_if_empty=*/true);
   const auto waived = Asked(options.may_miss, /*all_if_empty=*/false);
-  if (!mutants || !waived) return kUsage;
+  if (!mutants || !waived) return sim::kUsage;
   const auto base = LoadSwarmBase(common, "", options.settings);
-  if (!base) return kUsage;
+  if (!base) return sim::kUsage;
   if (!common.json) {
-    Out(absl::StrCat(BuildLine(), "   ", mutants->size(), " mutants, up to ",
-                     options.runs, " runs each, seeds from ",
-                     SeedText(options.first_seed), "\n"));
+    Out(absl::StrCat(sim::BuildLine(), "   ", mutants->size(),
+                     " mutants, up to ", options.runs,
+                     " runs each, seeds from ",
+                     sim::SeedText(options.first_seed), "\n"));
   }
   Score score(common, options, *base, std::move(*mutants));
   score.Run();
-  const ScoreBoard& board = score.board();
+  const sim::ScoreBoard& board = score.board();
   const ScoreVerdict verdict = VerdictOf(score, *waived);
   if (common.json) {
-    Out(ScoreJson(board, verdict.code == kHeld, score.complete()) + "\n");
+    Out(ScoreJson(board, verdict.code == sim::kHeld, score.complete()) + "\n");
   } else {
     const reports::Style style = StyleFor(common, 1);
-    Out(absl::StrCat(ScoreText(board, options.settings, style),
-                     style.Paint(verdict.code == kHeld ? reports::Color::kGood
-                                                       : reports::Color::kBad,
-                                 verdict.word),
-                     verdict.why.empty() ? "" : "   ", verdict.why, "\n"));
+    Out(absl::StrCat(
+        ScoreText(board, options.settings, style),
+        style.Paint(verdict.code == sim::kHeld ? reports::Color::kGood
+                                               : reports::Color::kBad,
+                    verdict.word),
+        verdict.why.empty() ? "" : "   ", verdict.why, "\n"));
   }
   return verdict.code;
 }

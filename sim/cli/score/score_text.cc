@@ -1,4 +1,5 @@
-// Prints the score as a table and as JSON.
+#include "sim/cli/score/score_text.h"
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/marks.h"
@@ -23,26 +24,26 @@ std::string Shown(const std::string& model) {
   return model.empty() ? "any" : model;
 }
 
-std::string Row(const MutantScore& score, const reports::Style& style) {
+std::string Row(const sim::MutantScore& score, const reports::Style& style) {
   const MutantInfo& info = Info(score.mutant);
   const bool detected = score.detected > 0;
   std::string line = absl::StrCat(
       "  ", PadRight(std::string(info.name), kMutantWidth),
       PadRight(std::string(info.source), kSourceWidth),
-      PadRight(Shown(ModelOf(score.mutant)), kModelWidth),
+      PadRight(Shown(sim::ModelOf(score.mutant)), kModelWidth),
       style.Paint(detected ? Color::kGood : Color::kBad,
-                  PadRight(std::string(StageName(score)), kStageWidth)));
+                  PadRight(std::string(sim::StageName(score)), kStageWidth)));
   absl::StrAppendFormat(&line, "%5d %5d %5d   ", score.runs, score.reached,
                         score.infected);
   if (detected) {
     absl::StrAppend(&line, score.check, "  after ",
-                    DurationText(score.simulated_ns), " simulated, seed ",
-                    SeedText(*score.seed));
+                    sim::DurationText(score.simulated_ns), " simulated, seed ",
+                    sim::SeedText(*score.seed));
   }
   return line + "\n";
 }
 
-std::string CleanText(const ScoreBoard& board,
+std::string CleanText(const sim::ScoreBoard& board,
                       const std::vector<std::string>& settings) {
   const auto alarms = board.FalseAlarms();
   std::string text =
@@ -53,7 +54,7 @@ std::string CleanText(const ScoreBoard& board,
   }
   absl::StrAppend(&text, "\n");
   for (const sim::RunRecord& alarm : alarms) {
-    const SwarmFlags swarm{
+    const sim::SwarmFlags swarm{
         .on = true, .model = alarm.scenario, .feature = board.feature()};
     absl::StrAppend(&text, "    ", alarm.violation, "  ",
                     RunLine("run", swarm, "", alarm.seed, settings), "\n");
@@ -63,7 +64,7 @@ std::string CleanText(const ScoreBoard& board,
 
 }  // namespace
 
-std::string ScoreText(const ScoreBoard& board,
+std::string ScoreText(const sim::ScoreBoard& board,
                       const std::vector<std::string>& settings,
                       const reports::Style& style) {
   std::string text = absl::StrCat(
@@ -73,7 +74,7 @@ std::string ScoreText(const ScoreBoard& board,
   std::size_t detected = 0;
   std::string missed;
   for (std::size_t i = 0; i < board.mutants().size(); ++i) {
-    const MutantScore score = board.Of(i);
+    const sim::MutantScore score = board.Of(i);
     absl::StrAppend(&text, Row(score, style));
     if (score.detected > 0) {
       ++detected;
@@ -84,40 +85,41 @@ std::string ScoreText(const ScoreBoard& board,
   absl::StrAppend(&text, "\n  ", detected, " of ", board.mutants().size(),
                   " detected");
   if (detected > 0) {
-    const Effort effort = board.EffortOfDetection();
+    const sim::Effort effort = board.EffortOfDetection();
     absl::StrAppend(&text, ": median ", effort.runs_median, " runs (",
-                    DurationText(effort.simulated_ns_median),
+                    sim::DurationText(effort.simulated_ns_median),
                     " simulated), p95 ", effort.runs_p95, " runs (",
-                    DurationText(effort.simulated_ns_p95), ")");
+                    sim::DurationText(effort.simulated_ns_p95), ")");
   }
   absl::StrAppend(&text, "\n", CleanText(board, settings));
   if (!missed.empty()) absl::StrAppend(&text, "  missed:", missed, "\n");
   return text;
 }
 
-std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete) {
+std::string ScoreJson(const sim::ScoreBoard& board, bool passed,
+                      bool complete) {
   std::string out;
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-score-1").Field("passed", passed);
   json.Field("complete", complete);
   json.Key("mutants").Array();
   for (std::size_t i = 0; i < board.mutants().size(); ++i) {
-    const MutantScore score = board.Of(i);
+    const sim::MutantScore score = board.Of(i);
     const MutantInfo& info = Info(score.mutant);
     json.Object().Field("mutant", info.name);
     json.Field("source", info.source);
-    json.Field("model", Shown(ModelOf(score.mutant)));
-    json.Field("stage", StageName(score));
+    json.Field("model", Shown(sim::ModelOf(score.mutant)));
+    json.Field("stage", sim::StageName(score));
     json.Field("runs", score.runs);
     json.Field("reached", score.reached);
     json.Field("infected", score.infected);
     if (score.seed) {
       json.Field("check", score.check);
-      json.Field("seed", SeedText(*score.seed));
+      json.Field("seed", sim::SeedText(*score.seed));
     }
     json.Field("simulated_ns", score.simulated_ns).End();
   }
-  const Effort effort = board.EffortOfDetection();
+  const sim::Effort effort = board.EffortOfDetection();
   json.End().Key("effort").Object();
   json.Field("runs_median", effort.runs_median);
   json.Field("runs_p95", effort.runs_p95);
@@ -129,7 +131,7 @@ std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete) {
   json.Key("false_alarm_runs").Array();
   for (const sim::RunRecord& alarm : board.FalseAlarms()) {
     json.Object().Field("model", Shown(alarm.scenario));
-    json.Field("seed", SeedText(alarm.seed));
+    json.Field("seed", sim::SeedText(alarm.seed));
     json.Field("check", alarm.violation).End();
   }
   json.End().End();

@@ -30,7 +30,7 @@ int WriteFirst(Slice source, const std::string& path) {
   const auto file = absl::c_find_if(
       all, [source](const EmbeddedFile& one) { return one.path == source; });
   WR_CHECK(file != all.end());
-  const absl::Status written = WriteFile(path, file->text);
+  const absl::Status written = sim::WriteFile(path, file->text);
   if (!written.ok()) {
     return Complain(
         written.message(),
@@ -38,8 +38,8 @@ int WriteFirst(Slice source, const std::string& path) {
   }
   Out(absl::StrCat("Wrote ", path,
                    ". Its comments say what to try. To run it:\n  ",
-                   ProgramName(), " ", ShellQuoted(path), "\n"));
-  return kHeld;
+                   sim::ProgramName(), " ", ShellQuoted(path), "\n"));
+  return sim::kHeld;
 }
 
 // The files get the paths that they have in the source tree, so that the
@@ -52,21 +52,21 @@ int WriteGallery(const std::filesystem::path& folder) {
       ++kept;
       continue;
     }
-    absl::Status status = MakeFolder(path.parent_path());
-    if (status.ok()) status = WriteFile(path, file.text);
+    absl::Status status = sim::MakeFolder(path.parent_path());
+    if (status.ok()) status = sim::WriteFile(path, file.text);
     if (!status.ok()) {
       return Complain(status.message(),
                       "give -o a directory that can be written");
     }
   }
   Out(absl::StrCat(
-      "Wrote ", Plural(EmbeddedScenarios().size() - kept, "file"), " into ",
-      (folder / "scenarios").string(), " and ",
+      "Wrote ", sim::Plural(EmbeddedScenarios().size() - kept, "file"),
+      " into ", (folder / "scenarios").string(), " and ",
       (folder / "sim/systems/programs").string(),
       kept == 0 ? "" : absl::StrCat("; kept ", kept, " that were there"),
-      ". To see them by topic:\n  ", ProgramName(), " scenario list ",
+      ". To see them by topic:\n  ", sim::ProgramName(), " scenario list ",
       ShellQuoted((folder / "scenarios/gallery").string()), "\n"));
-  return kHeld;
+  return sim::kHeld;
 }
 
 }  // namespace

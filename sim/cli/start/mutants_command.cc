@@ -37,7 +37,7 @@ std::string MutantsText(const std::vector<MutantInfo>& mutants,
       absl::StrAppend(&out, "    ", line, "\n");
     }
   }
-  return absl::StrCat(out, "\nTo hunt one:\n  ", ProgramName(),
+  return absl::StrCat(out, "\nTo hunt one:\n  ", sim::ProgramName(),
                       " score --mutant ", mutants[0].name, "\n");
 }
 
@@ -60,7 +60,7 @@ int ListMutants(const CommonOptions& common, const MutantsOptions& options) {
   }
   Out(common.json ? MutantsJson(mutants)
                   : MutantsText(mutants, StyleFor(common, 1)));
-  return kHeld;
+  return sim::kHeld;
 }
 
 }  // namespace wringer::cli

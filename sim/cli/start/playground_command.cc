@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 // installation. Returns "" if there is none.
 std::string FolderOfPlayground() {
   std::error_code error;
-  const fs::path program = OwnPath();
+  const fs::path program = sim::OwnPath();
   const fs::path build = program.parent_path() / "../../..";
   const fs::path installed = program.parent_path() / "../share/wringer";
   for (const fs::path& place : {build, installed}) {
@@ -65,7 +65,7 @@ int ServePlayground(const PlaygroundOptions& options) {
            "127.0.0.1", "--directory", served.c_str(), port.c_str(), nullptr);
   Complain(absl::StrCat("cannot start python3: ", std::strerror(errno)),
            absl::StrCat("any other web server can serve ", folder));
-  return kToolFailed;
+  return sim::kToolFailed;
 }
 
 }  // namespace wringer::cli

@@ -12,23 +12,22 @@
 #include "sim/explain/report/words.h"
 #include "sim/scenario/names.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 constexpr std::size_t kFaultsNamed = 6;
 
 // "Needed faults: n2 loses power at 1.000 s."
-std::string NeededFaultsText(const sim::Ledger& ledger,
-                             const sim::Causes& causes) {
+std::string NeededFaultsText(const Ledger& ledger, const Causes& causes) {
   if (causes.faults.empty()) return "No fault is needed.";
   std::vector<std::string> names;
-  for (const sim::CausingFault& fault : causes.faults) {
+  for (const CausingFault& fault : causes.faults) {
     if (names.size() == kFaultsNamed) {
       names.push_back(
           absl::StrCat("and ", causes.faults.size() - kFaultsNamed, " more"));
       break;
     }
-    const sim::LedgerEntry& entry = *ledger.Find(fault.id);
+    const LedgerEntry& entry = *ledger.Find(fault.id);
     names.push_back(absl::StrCat(WordsFor(entry).title, " at ",
                                  reports::MomentText(entry.fired_at)));
   }
@@ -37,7 +36,7 @@ std::string NeededFaultsText(const sim::Ledger& ledger,
                       absl::StrJoin(names, "; "), ".");
 }
 
-std::string FaultEvidenceText(const sim::Causes& causes) {
+std::string FaultEvidenceText(const Causes& causes) {
   const std::size_t needed = causes.faults.size();
   if (causes.faults_fired == 0) return "";
   if (needed == 0) return " It also appears without any fault.";
@@ -53,9 +52,8 @@ std::string FaultEvidenceText(const sim::Causes& causes) {
                           "it does not appear.");
 }
 
-std::string MethodText(const sim::RunResult& result,
-                       const sim::Incident& incident,
-                       const sim::Causes& causes) {
+std::string MethodText(const RunResult& result, const Incident& incident,
+                       const Causes& causes) {
   if (causes.runs == 0 && !causes.budget_ended) return "";
   const Nanos outage = LeastOutage(result, incident);
   std::string text = absl::StrCat(
@@ -79,7 +77,7 @@ std::string MethodText(const sim::RunResult& result,
                       "; --cause-runs allows more runs.");
 }
 
-std::string PriceText(const sim::Price& then, const sim::Price& now) {
+std::string PriceText(const Price& then, const Price& now) {
   using reports::ShortDuration;
   if (then.write == 0 || now.write == 0) return "";
   if (ShortDuration(then.write) == ShortDuration(now.write) &&
@@ -95,28 +93,28 @@ std::string PriceText(const sim::Price& then, const sim::Price& now) {
 
 }  // namespace
 
-reports::ReportCauses ReportCausesOf(const sim::JudgedRun& run,
-                                     const sim::Incident& incident,
-                                     const sim::Causes& causes) {
+reports::ReportCauses ReportCausesOf(const JudgedRun& run,
+                                     const Incident& incident,
+                                     const Causes& causes) {
   reports::ReportCauses out{
       .needed = NeededFaultsText(run.result.ledger, causes),
       .method = MethodText(run.result, incident, causes)};
   if (!run.result.lost.empty() && incident.at >= run.result.load_ended) {
     if (causes.faults.empty()) out.needed = "No planned fault is needed.";
     absl::StrAppend(&out.needed, " At the end of the load, ",
-                    sim::NodeNames(run.result.lost),
+                    NodeNames(run.result.lost),
                     " failed for good, as run.core says.");
   }
   if (causes.needs_planted_bug) {
     absl::StrAppend(&out.method, " The run passes without its planted bug.");
   }
   std::vector<std::string> settings;
-  for (const sim::Prevention& one : causes.preventions) {
+  for (const Prevention& one : causes.preventions) {
     if (!one.needed_setting.empty()) settings.push_back(one.needed_setting);
     out.remedies.push_back(
         {one.change.text,
          causes.bug ? "This only avoids the failure; it does not fix its cause."
-                    : PriceText(one.price, sim::PriceOf(run.result)),
+                    : PriceText(one.price, PriceOf(run.result)),
          SetFlags(one.change.settings).substr(1)});
   }
   if (!settings.empty()) {
@@ -151,4 +149,4 @@ std::string CausesText(const reports::ReportCauses& causes,
   return text;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -9,17 +9,17 @@
 #include "reports/report/run_report.h"
 #include "sim/explain/causes.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
-reports::ReportCauses ReportCausesOf(const sim::JudgedRun& run,
-                                     const sim::Incident& incident,
-                                     const sim::Causes& causes);
+reports::ReportCauses ReportCausesOf(const JudgedRun& run,
+                                     const Incident& incident,
+                                     const Causes& causes);
 
 // A heading and its lines, after an empty line. `why` may be empty. The text is
 // empty for a run without an incident.
 std::string CausesText(const reports::ReportCauses& causes,
                        const std::string& why, const reports::Style& style);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_REPORT_CAUSE_WORDS_H_

@@ -2,7 +2,7 @@
 #ifndef WR_SIM_EXPLAIN_REPORT_EXIT_CODE_H_
 #define WR_SIM_EXPLAIN_REPORT_EXIT_CODE_H_
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 enum ExitCode : int {
   kHeld = 0,     // the command succeeded, and every check held
@@ -17,6 +17,6 @@ enum ExitCode : int {
   kInterrupted = 130,
 };
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_REPORT_EXIT_CODE_H_

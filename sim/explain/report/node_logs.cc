@@ -7,7 +7,7 @@
 #include "sim/harness/invariant.h"
 #include "sim/harness/system/runs_on_host.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 constexpr std::size_t kLogLinesOnAPage = 2'000;  // and as many of connections
@@ -27,9 +27,9 @@ std::vector<Nanos> LandmarksOf(const reports::RunReport& report) {
 
 }  // namespace
 
-void AddLogLine(const sim::TraceLine& line, reports::RunReport* report) {
-  const bool of_connection = line.word == sim::kConnectionWord;
-  if (!of_connection && line.word != sim::kLogWord) return;
+void AddLogLine(const TraceLine& line, reports::RunReport* report) {
+  const bool of_connection = line.word == kConnectionWord;
+  if (!of_connection && line.word != kLogWord) return;
   std::string text(line.detail.substr(0, kLogLineBytesMost));
   if (text.size() < line.detail.size()) text += " ...";
   report->log.push_back(
@@ -42,7 +42,7 @@ void AddLogLine(const sim::TraceLine& line, reports::RunReport* report) {
 void ShortenLog(reports::RunReport* report) {
   const std::vector<Nanos> landmarks = LandmarksOf(*report);
   const auto distance = [&landmarks](const reports::ReportLogLine& line) {
-    Nanos least = sim::kNever;
+    Nanos least = kNever;
     for (const Nanos at : landmarks) {
       least = std::min<Nanos>(least, std::llabs(line.at_ns - at));
     }
@@ -64,4 +64,4 @@ void ShortenLog(reports::RunReport* report) {
   }
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

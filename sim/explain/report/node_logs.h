@@ -5,16 +5,16 @@
 #include "reports/report/run_report.h"
 #include "sim/world/core/trace.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // Adds the line to RunReport::log if it is of a log or a connection.
 // REQUIRES: RunReport::boot_ns is set.
-void AddLogLine(const sim::TraceLine& line, reports::RunReport* report);
+void AddLogLine(const TraceLine& line, reports::RunReport* report);
 
 // Shortens a long log. It keeps the lines that are nearest in time to a fault
 // or to a step of the first story.
 void ShortenLog(reports::RunReport* report);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_REPORT_NODE_LOGS_H_

@@ -17,18 +17,18 @@
 #include "sim/scenario/names.h"
 #include "sim/verdict/rules/guarantees.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
-reports::ReportFault::Result ResultOf(sim::FaultVerdict verdict) {
+reports::ReportFault::Result ResultOf(FaultVerdict verdict) {
   switch (verdict) {
-    case sim::FaultVerdict::kPlanned:
+    case FaultVerdict::kPlanned:
       return reports::ReportFault::kPlanned;
-    case sim::FaultVerdict::kEffective:
+    case FaultVerdict::kEffective:
       return reports::ReportFault::kEffective;
-    case sim::FaultVerdict::kMasked:
+    case FaultVerdict::kMasked:
       return reports::ReportFault::kMasked;
-    case sim::FaultVerdict::kIdle:
+    case FaultVerdict::kIdle:
       break;
   }
   return reports::ReportFault::kIdle;
@@ -43,13 +43,13 @@ void FillScenario(const PrintedRun& run, reports::RunReport* report) {
   report->about = run.scenario.about;
   report->design = DesignLine(run.scenario);
   report->design_class =
-      sim::SystemOf(run.scenario).WordsFor(run.scenario).design_class;
-  report->may_violate = sim::GuaranteeText(run.verdict.allowed);
+      SystemOf(run.scenario).WordsFor(run.scenario).design_class;
+  report->may_violate = GuaranteeText(run.verdict.allowed);
 }
 
 void FillFigures(const PrintedRun& run, reports::RunReport* report) {
-  const sim::RunResult& r = run.result;
-  const sim::WorkloadCounts& ops = r.metrics.operations;
+  const RunResult& r = run.result;
+  const WorkloadCounts& ops = r.metrics.operations;
   report->seed = SeedText(r.seed);
   report->digest = r.digest;
   report->events = r.events;
@@ -68,8 +68,8 @@ void FillFigures(const PrintedRun& run, reports::RunReport* report) {
   }
 }
 
-void FillFaults(const sim::RunResult& result, reports::RunReport* report) {
-  for (const sim::LedgerEntry& entry : result.ledger.entries()) {
+void FillFaults(const RunResult& result, reports::RunReport* report) {
+  for (const LedgerEntry& entry : result.ledger.entries()) {
     reports::ReportFault& fault = report->faults.emplace_back();
     fault.id = entry.fault.id;
     fault.kind = std::string(settings::NameOf(entry.fault.kind));
@@ -86,7 +86,7 @@ void FillFaults(const sim::RunResult& result, reports::RunReport* report) {
   }
 }
 
-std::vector<reports::ReportShard> ShardsOf(const sim::ShardMap& map) {
+std::vector<reports::ReportShard> ShardsOf(const ShardMap& map) {
   std::vector<reports::ReportShard> shards;
   for (const auto& [begin, end, keys, group] : map.Shards()) {
     shards.push_back(
@@ -96,11 +96,11 @@ std::vector<reports::ReportShard> ShardsOf(const sim::ShardMap& map) {
 }
 
 // A shard that is unchanged in consecutive tables is reported only once.
-void FillShards(const sim::RunResult& result, reports::RunReport* report) {
+void FillShards(const RunResult& result, reports::RunReport* report) {
   if (result.shards.empty()) return;
   const auto last = result.shards.back().map->Shards();
   if (last.size() == 1 && result.shards.size() == 1) return;
-  for (const sim::DatedShards& now : result.shards) {
+  for (const DatedShards& now : result.shards) {
     const std::vector<reports::ReportShard> rows = ShardsOf(*now.map);
     const auto stays = [&](const reports::ReportShard& shard) {
       return absl::c_any_of(rows, [&](const auto& row) {
@@ -153,9 +153,9 @@ std::string ChangeText(const std::vector<NodeId>& before,
                       " in ", where);
 }
 
-void FillMembers(const sim::RunResult& result, reports::RunReport* report) {
+void FillMembers(const RunResult& result, reports::RunReport* report) {
   std::map<GroupId, std::vector<NodeId>> members;
-  for (const sim::DatedMembers& now : result.members) {
+  for (const DatedMembers& now : result.members) {
     const auto [before, first] = members.try_emplace(now.group, now.members);
     if (first || before->second == now.members) continue;
     report->members_changes.push_back(
@@ -167,10 +167,10 @@ void FillMembers(const sim::RunResult& result, reports::RunReport* report) {
 }
 
 void FillNodeCurves(const PrintedRun& run, reports::RunReport* report) {
-  const sim::NodeCurves& curves = run.result.curves;
+  const NodeCurves& curves = run.result.curves;
   report->node_bucket_ns = curves.bucket;
-  report->lag_unit = sim::TraitsOf(run.scenario).has_log ? "entries" : "keys";
-  for (const sim::NodeCurve& curve : curves.nodes) {
+  report->lag_unit = TraitsOf(run.scenario).has_log ? "entries" : "keys";
+  for (const NodeCurve& curve : curves.nodes) {
     report->node_curves.push_back(
         {.node = NodeName(curve.node),
          .lag = {curve.lag.begin(), curve.lag.end()},
@@ -179,33 +179,33 @@ void FillNodeCurves(const PrintedRun& run, reports::RunReport* report) {
 }
 
 void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
-  const sim::Verdict& v = run.verdict;
+  const Verdict& v = run.verdict;
   report->verdict = v.passed()      ? reports::ReportVerdict::kPass
                     : v.undecided() ? reports::ReportVerdict::kInconclusive
                                     : reports::ReportVerdict::kFail;
   if (v.coverage) {
     report->with_guarantee = v.coverage->answers;
     report->judged = v.coverage->judged;
-    report->not_judged = sim::WhyNotJudged(v);
+    report->not_judged = WhyNotJudged(v);
   }
   report->partly_judged = v.inconclusive || v.untested;
   report->stopped = v.stopped;
   report->expected = v.expected;
   report->expected_seen = v.expected_seen;
   report->fingerprint = FailureOf(v).fingerprint;
-  for (const sim::Violation& violation : v.violations) {
+  for (const Violation& violation : v.violations) {
     report->violations.push_back(
         {violation.id, SummaryOf(run.judged(), violation), violation.waived});
   }
   report->lines = LinesOf(run.judged());
-  for (const sim::RuleResult& result : v.rules) {
+  for (const RuleResult& result : v.rules) {
     report->rules.push_back(
         {.id = std::string(Info(result.rule).id),
          .status = std::string(RuleStatusName(result.status)),
          .waiver = std::string(result.waiver ? Info(*result.waiver).id : "")});
   }
   report->recovery = std::string(RecoveryName(v.recovery));
-  for (const sim::Halt& halt : run.result.halts) {
+  for (const Halt& halt : run.result.halts) {
     report->halts.push_back(halt.text());
   }
   report->stuck_because = WhyNoRecovery(run.judged());
@@ -214,12 +214,11 @@ void FillVerdict(const PrintedRun& run, reports::RunReport* report) {
 
 }  // namespace
 
-std::string DesignLine(const sim::Scenario& s) {
-  return absl::StrCat(Counted(s.cluster.nodes, "node"), ", ",
-                      sim::SystemOf(s).WordsFor(s).summary,
-                      s.workload.clients == 0
-                          ? ""
-                          : ", " + Counted(s.workload.clients, "client"));
+std::string DesignLine(const Scenario& s) {
+  return absl::StrCat(
+      Counted(s.cluster.nodes, "node"), ", ", SystemOf(s).WordsFor(s).summary,
+      s.workload.clients == 0 ? ""
+                              : ", " + Counted(s.workload.clients, "client"));
 }
 
 reports::RunReport BriefReportOf(const PrintedRun& run) {
@@ -250,4 +249,4 @@ std::string RunJson(const PrintedRun& run) {
   return reports::RunJson({report, run.result.history, run.verdict.checks});
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -20,25 +20,25 @@ namespace wringer::sim {
 struct Causes;  // sim/explain/causes.h
 }
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 struct PrintedRun {
-  const sim::Scenario& scenario;
-  const sim::RunResult& result;
-  const sim::Verdict& verdict;
+  const Scenario& scenario;
+  const RunResult& result;
+  const Verdict& verdict;
   std::string path;    // path of the scenario
   std::string replay;  // the replay line
   std::int64_t real_ns = 0;
   bool ledger = false;
   bool verbose = false;
-  // Of sim::IncidentOf; only pages need them. Null: no experiments were made.
-  const sim::Causes* causes = nullptr;
+  // Of IncidentOf; only pages need them. Null: no experiments were made.
+  const Causes* causes = nullptr;
 
-  sim::JudgedRun judged() const { return {scenario, result, verdict}; }
+  JudgedRun judged() const { return {scenario, result, verdict}; }
 };
 
 // "3 nodes, raft, wal group 2 ms, 8 clients".
-std::string DesignLine(const sim::Scenario& scenario);
+std::string DesignLine(const Scenario& scenario);
 // Fills the part of a RunReport that text and JSON output need. An HTML page
 // also needs the slower part in sim/explain/report/run_report_of.h.
 reports::RunReport BriefReportOf(const PrintedRun& run);
@@ -48,11 +48,11 @@ std::string RunEnding(const PrintedRun& run, const reports::Style& style);
 std::string RunJson(const PrintedRun& run);
 using reports::DigestText;
 
-inline ExitCode ExitCodeOf(const sim::Verdict& verdict) {
+inline ExitCode ExitCodeOf(const Verdict& verdict) {
   if (verdict.passed()) return kHeld;
   return verdict.undecided() ? kInconclusive : kFinding;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_REPORT_PRINT_RUN_H_

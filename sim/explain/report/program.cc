@@ -8,7 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "sim/explain/report/build_info.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 std::string& Program() {
@@ -86,4 +86,4 @@ void AppendSetFlags(const std::vector<std::string>& settings,
   }
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

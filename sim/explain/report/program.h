@@ -12,7 +12,7 @@
 #include "engine/settings/shell_quoted.h"
 #include "reports/report/figures.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // The name under which the user called this program, for command lines that the
 // user may paste: "scripts/wringer".
@@ -50,6 +50,6 @@ std::string SetFlags(const std::vector<std::string>& settings);
 void AppendSetFlags(const std::vector<std::string>& settings,
                     std::vector<std::string>* words);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_REPORT_PROGRAM_H_

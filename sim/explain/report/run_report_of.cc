@@ -27,7 +27,7 @@
 #include "sim/scenario/names.h"
 #include "sim/verdict/streams.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::CheckResult;
@@ -42,7 +42,7 @@ using reports::RunReport;
 constexpr std::size_t kLogLinesMost = 12;  // in a story
 
 // Describes what the fault changed, or why it changed nothing.
-std::string OutcomeText(const sim::LedgerEntry& entry) {
+std::string OutcomeText(const LedgerEntry& entry) {
   if (!entry.fired) return "it did not fire";
   if (!entry.effect.masked.empty() && entry.effect.count == 0) {
     return entry.effect.masked;
@@ -52,9 +52,9 @@ std::string OutcomeText(const sim::LedgerEntry& entry) {
 }
 
 // Adds the details of faults that only the page shows.
-void DescribeFaults(const sim::Ledger& ledger, RunReport* report) {
+void DescribeFaults(const Ledger& ledger, RunReport* report) {
   for (std::size_t i = 0; i < ledger.entries().size(); ++i) {
-    const sim::LedgerEntry& entry = ledger.entries()[i];
+    const LedgerEntry& entry = ledger.entries()[i];
     reports::ReportFault& fault = report->faults[i];
     FaultWords words = WordsFor(entry);
     fault.title = std::move(words.title);
@@ -82,13 +82,13 @@ ReportCheck::Result ResultOf(CheckStatus status) {
 }
 
 // Whether the scenario expects or allows what the check found.
-bool IsWaived(const sim::Verdict& verdict, const std::string& id) {
-  return absl::c_any_of(verdict.violations, [&](const sim::Violation& v) {
+bool IsWaived(const Verdict& verdict, const std::string& id) {
+  return absl::c_any_of(verdict.violations, [&](const Violation& v) {
     return v.waived && v.id == id;
   });
 }
 
-void FillHistoryChecks(const sim::Verdict& verdict, RunReport* report) {
+void FillHistoryChecks(const Verdict& verdict, RunReport* report) {
   for (const CheckResult& check : verdict.checks) {
     ReportCheck& one = report->checks.emplace_back();
     one.name = check.name;
@@ -107,10 +107,10 @@ void FillHistoryChecks(const sim::Verdict& verdict, RunReport* report) {
 }
 
 void FillChecks(const PrintedRun& run, RunReport* report) {
-  const sim::Verdict& verdict = run.verdict;
+  const Verdict& verdict = run.verdict;
   FillHistoryChecks(verdict, report);
   std::set<std::string> rules;
-  for (const sim::Finding& finding : run.result.findings) {
+  for (const Finding& finding : run.result.findings) {
     if (!rules.insert(finding.rule).second) continue;
     report->checks.push_back(
         {.name = GuaranteeOf(finding.rule),
@@ -131,7 +131,7 @@ void FillChecks(const PrintedRun& run, RunReport* report) {
   }
 }
 
-Nanos RestartAfter(const reports::History& history, const sim::Halt& halt) {
+Nanos RestartAfter(const reports::History& history, const Halt& halt) {
   for (const reports::NodeEvent& event : history.node_events()) {
     if (event.ns >= halt.at && event.kind == reports::NodeEventKind::kDown &&
         history.name(event.node) == NodeName(halt.node)) {
@@ -144,9 +144,9 @@ Nanos RestartAfter(const reports::History& history, const sim::Halt& halt) {
 // A halted node takes no part in its group, whatever its last role was. A node
 // with several replicas keeps its roles, because the others go on.
 void MarkHalts(const PrintedRun& run, RunReport* report) {
-  if (sim::TraitsOf(run.scenario).sharded) return;
+  if (TraitsOf(run.scenario).sharded) return;
   std::vector<reports::ReportRole>& roles = report->roles;
-  for (const sim::Halt& halt : run.result.halts) {
+  for (const Halt& halt : run.result.halts) {
     const std::int32_t node = PlaceOfNode(*report, NodeName(halt.node));
     auto role = absl::c_find_if(roles, [&](const reports::ReportRole& one) {
       return one.node == node && one.from_ns <= halt.at && halt.at < one.to_ns;
@@ -192,20 +192,20 @@ std::string WhatWasDone(const RunReport& report) {
 
 // Returns a note if the record of background work reached its limit, else "".
 std::string LeftOut(const RunReport& report) {
-  if (report.works.size() != sim::CopyRecorder::kWorksMost) return "";
+  if (report.works.size() != CopyRecorder::kWorksMost) return "";
   return absl::StrCat("Background work is recorded only until ",
                       DurationText(report.works.back().to_ns), ".");
 }
 
 // Returns the log entries of the writes that the stories explain; none in a
 // model without a log.
-std::vector<sim::CopyRecorder::Entry> EntriesOf(const PrintedRun& run,
-                                                const sim::Incident& incident) {
+std::vector<CopyRecorder::Entry> EntriesOf(const PrintedRun& run,
+                                           const Incident& incident) {
   const auto findings = FindingsToTell(run.verdict, incident);
   if (findings.empty()) return {};
-  const sim::RunResult& result = run.result;
-  const sim::Streams streams(result);
-  std::vector<sim::CopyRecorder::Entry> entries;
+  const RunResult& result = run.result;
+  const Streams streams(result);
+  std::vector<CopyRecorder::Entry> entries;
   for (std::size_t i = 0; i < findings.size(); ++i) {
     if (findings[i]->victim_op == reports::kNoOp) continue;
     const reports::Operation& op = result.history.op(findings[i]->victim_op);
@@ -278,7 +278,7 @@ std::pair<Nanos, Nanos> SceneWindow(const PrintedRun& run,
 
 std::vector<std::int64_t> PaceOf(const PrintedRun& run, Nanos bucket) {
   constexpr std::uint64_t kPercent = 10'000;  // in parts per million
-  const sim::LoadCurve curve(&run.scenario.workload);
+  const LoadCurve curve(&run.scenario.workload);
   std::vector<std::int64_t> pace;
   for (Nanos at = bucket / 2; at < run.result.load_ended; at += bucket) {
     pace.push_back(static_cast<std::int64_t>(curve.At(at) / kPercent));
@@ -290,14 +290,14 @@ std::vector<std::int64_t> PaceOf(const PrintedRun& run, Nanos bucket) {
 // Where the sequence diagram ends if no message proves a violation.
 std::optional<Nanos> EndOfSequence(const PrintedRun& run) {
   if (!run.result.halts.empty()) return run.result.halts[0].at;
-  if (run.verdict.recovery == sim::Recovery::kFailed) return sim::kNever;
+  if (run.verdict.recovery == Recovery::kFailed) return kNever;
   return std::nullopt;
 }
 
 std::string ScenarioToSend(const PrintedRun& run) {
-  sim::Scenario scenario = run.scenario;
-  sim::SystemOf(scenario).RemoveSecrets(&scenario);
-  return sim::DumpScenario(scenario, run.result.seed);
+  Scenario scenario = run.scenario;
+  SystemOf(scenario).RemoveSecrets(&scenario);
+  return DumpScenario(scenario, run.result.seed);
 }
 
 std::string TerminalText(const PrintedRun& run) {
@@ -319,7 +319,7 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   report_.clients = static_cast<std::uint32_t>(run_.scenario.workload.clients);
   report_.messages_sent = run_.result.metrics.network.messages;
   reports::FillFromHistory(run_.result.history, &report_);
-  if (!sim::TraitsOf(run_.scenario).transparent) {
+  if (!TraitsOf(run_.scenario).transparent) {
     // These numbers only order the leaders. The nodes know nothing of them.
     for (reports::ReportRole& role : report_.roles) role.term = 0;
   }
@@ -327,14 +327,14 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   DescribeFaults(run_.result.ledger, &report_);
   FillChecks(run_, &report_);
   MarkHalts(run_, &report_);
-  const sim::Recorders& recorders = sim::SystemOf(run_.scenario).recorders();
-  std::vector<sim::CopyRecorder::Entry> entries;
-  story_ = std::make_unique<sim::StoryRecorder>();
+  const Recorders& recorders = SystemOf(run_.scenario).recorders();
+  std::vector<CopyRecorder::Entry> entries;
+  story_ = std::make_unique<StoryRecorder>();
   if (incident_) {
-    const sim::JudgedRun judged = run_.judged();
-    const sim::Causes causes =
-        run_.causes != nullptr ? *run_.causes
-                               : FindCauses(judged, *incident_, {.runs = 0});
+    const JudgedRun judged = run_.judged();
+    const Causes causes = run_.causes != nullptr
+                              ? *run_.causes
+                              : FindCauses(judged, *incident_, {.runs = 0});
     FillStories(judged, *incident_, causes, &report_);
     report_.causes = ReportCausesOf(judged, *incident_, causes);
     entries = EntriesOf(run_, *incident_);
@@ -343,7 +343,7 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
   }
   std::vector<NodeId> nodes;
   for (const std::string& name : report_.nodes) {
-    nodes.push_back(sim::ParseNodeName(name));
+    nodes.push_back(ParseNodeName(name));
   }
   copies_ = recorders.NewCopies(entries, nodes);
   std::tie(report_.scene_from_ns, report_.scene_to_ns) =
@@ -354,13 +354,13 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
                                          .to = report_.scene_to_ns + began});
 }
 
-void Reporter::OnTrace(const sim::TraceLine& line) {
+void Reporter::OnTrace(const TraceLine& line) {
   copies_->OnTrace(line);
   AddLogLine(line, &report_);
-  const bool state = line.word == sim::kStateWord;
-  if (report_.stories.empty() || (!state && line.word != sim::kLogWord)) return;
+  const bool state = line.word == kStateWord;
+  if (report_.stories.empty() || (!state && line.word != kLogWord)) return;
   // Real programs log too much for a story. The table of logs has their lines.
-  if (!state && sim::HostSystemOf(run_.scenario) != nullptr) return;
+  if (!state && HostSystemOf(run_.scenario) != nullptr) return;
   const ReportStory& story = report_.stories[0];
   if (line.in_preload || line.at < story.from_ns || line.at > story.to_ns) {
     return;
@@ -396,7 +396,7 @@ RunReport Reporter::Finish(bool repeated) {
   if (incident_) {
     CompleteStory(
         run_.judged(), *incident_,
-        repeated ? story_->Account(run_.result.history) : sim::NodeAccount(),
+        repeated ? story_->Account(run_.result.history) : NodeAccount(),
         &report_);
   }
   report_.settings = SettingsOf(run_.scenario);
@@ -429,20 +429,20 @@ RunReport Reporter::Finish(bool repeated) {
 RunReport RunReportOf(const PrintedRun& run, Slice fault) {
   Reporter reporter(run, fault);
   // A run that exceeded its time limit is not repeated.
-  if (run.result.end == sim::RunEnd::kWallLimit) return reporter.Finish(false);
-  sim::RunOptions options;
+  if (run.result.end == RunEnd::kWallLimit) return reporter.Finish(false);
+  RunOptions options;
   options.seed = run.result.seed;
-  if (run.result.end == sim::RunEnd::kStopped) {
+  if (run.result.end == RunEnd::kStopped) {
     options.until = run.result.ended - run.result.load_began;
   }
   options.run_observers = reporter.run_observers();
   options.trace_filter.components = {env::Component::kStorage,
                                      env::Component::kNode};
-  options.trace_sink = [&reporter](const sim::TraceLine& line) {
+  options.trace_sink = [&reporter](const TraceLine& line) {
     reporter.OnTrace(line);
   };
-  const auto again = sim::Run(run.scenario, options);
+  const auto again = Run(run.scenario, options);
   return reporter.Finish(again.ok() && again->digest == run.result.digest);
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

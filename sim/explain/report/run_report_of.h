@@ -12,7 +12,7 @@
 #include "sim/explain/report/print_run.h"
 #include "sim/harness/record/recorders.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // Repeats the run to record what a RunResult does not keep (copy_recorder.h).
 // For `fault`, see Reporter.
@@ -23,7 +23,7 @@ reports::RunReport RunReportOf(const PrintedRun& run, Slice fault = "");
 //   Reporter reporter(run);
 //   options.run_observers = reporter.run_observers();
 //   options.trace_sink = ... reporter.OnTrace(line) ...
-//   again = sim::Run(scenario, options);
+//   again = Run(scenario, options);
 //   report = reporter.Finish(again.digest == result.digest);
 class Reporter {
  public:
@@ -32,10 +32,10 @@ class Reporter {
   // id of this fault; if no id matches, the reporter chooses a fault.
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
-  std::vector<sim::RunObserver*> run_observers() {
+  std::vector<RunObserver*> run_observers() {
     return {&*copies_, &*scene_, &*story_};
   }
-  void OnTrace(const sim::TraceLine& line);
+  void OnTrace(const TraceLine& line);
   // `repeated` is true if a second run had the same digest as the first. If it
   // is false, the report has no `scene` and no `works`, and its stories have no
   // `copies`. Call only once.
@@ -43,15 +43,15 @@ class Reporter {
 
  private:
   const PrintedRun run_;
-  const std::optional<sim::Incident> incident_;
+  const std::optional<Incident> incident_;
   reports::RunReport report_;
   // What nodes logged during the first story.
   std::vector<reports::ReportStep> told_;
-  std::unique_ptr<sim::CopyRecorder> copies_;
-  std::unique_ptr<sim::SceneRecorder> scene_;
-  std::unique_ptr<sim::StoryRecorder> story_;
+  std::unique_ptr<CopyRecorder> copies_;
+  std::unique_ptr<SceneRecorder> scene_;
+  std::unique_ptr<StoryRecorder> story_;
 };
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_REPORT_RUN_REPORT_OF_H_

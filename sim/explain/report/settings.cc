@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "sim/harness/system/system.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using settings::Field;
@@ -54,11 +54,11 @@ void Walk(const Table& table, const void* object, const void* standard,
 
 }  // namespace
 
-std::vector<reports::ReportSetting> SettingsOf(const sim::Scenario& scenario) {
+std::vector<reports::ReportSetting> SettingsOf(const Scenario& scenario) {
   std::vector<reports::ReportSetting> out;
-  const Table& table = sim::SystemOf(scenario).table();
+  const Table& table = SystemOf(scenario).table();
   Walk(table, &scenario, table.defaults(), "", &out);
   return out;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -7,12 +7,12 @@
 #include "reports/report/run_report.h"
 #include "sim/scenario/scenario.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // Leaves out what a report shows elsewhere (name, seed, faults, expectations)
 // or what does not affect the run, such as tags and [deployment].
-std::vector<reports::ReportSetting> SettingsOf(const sim::Scenario& scenario);
+std::vector<reports::ReportSetting> SettingsOf(const Scenario& scenario);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_REPORT_SETTINGS_H_

@@ -14,7 +14,7 @@
 #include "sim/explain/story_question.h"
 #include "sim/explain/verdict_words.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
 using reports::kNoPlace;
@@ -64,7 +64,7 @@ void Insert(const std::vector<ReportStep>& steps, ReportStory* story) {
   }
 }
 
-ReportStep WrongStep(const sim::Finding& finding, const RunReport& report) {
+ReportStep WrongStep(const Finding& finding, const RunReport& report) {
   ReportStep step =
       StepOnNode(report, finding.at, finding.node,
                  absl::StrCat(NodeName(finding.node), ": ", finding.text, "."),
@@ -74,11 +74,11 @@ ReportStep WrongStep(const sim::Finding& finding, const RunReport& report) {
 }
 
 // The step of an incident that neither an oracle nor a client has seen.
-ReportStep OwnStep(const sim::JudgedRun& run, const sim::Incident& incident,
+ReportStep OwnStep(const JudgedRun& run, const Incident& incident,
                    const RunReport& report) {
   NodeId node;
   std::string text;
-  if (const sim::Invariant* invariant = incident.invariant) {
+  if (const Invariant* invariant = incident.invariant) {
     const std::string& detail = invariant->failure->detail;
     node = invariant->failure->node;
     text = absl::StrCat(node == kNoNode ? "The system" : NodeName(node),
@@ -141,10 +141,10 @@ void AddFaults(const RunReport& report, bool first, ReportStory* story) {
   story->other_faults = absl::StrJoin(others, "; ");
 }
 
-void MarkFaults(const sim::Causes& causes, RunReport* report) {
+void MarkFaults(const Causes& causes, RunReport* report) {
   for (ReportFault& fault : report->faults) {
     if (!fault.fired() || fault.kind == "heal") continue;
-    const sim::CausingFault* cause = causes.Find(fault.id);
+    const CausingFault* cause = causes.Find(fault.id);
     fault.need = cause == nullptr ? ReportFault::kNotNeeded
                  : cause->proven  ? ReportFault::kNeeded
                                   : ReportFault::kSuspected;
@@ -152,8 +152,7 @@ void MarkFaults(const sim::Causes& causes, RunReport* report) {
 }
 
 // The story of an incident that no client has seen, without its faults.
-ReportStory StoryOfNodes(const sim::JudgedRun& run,
-                         const sim::Incident& incident,
+ReportStory StoryOfNodes(const JudgedRun& run, const Incident& incident,
                          const RunReport& report) {
   ReportStory story;
   story.title = "What happened";
@@ -173,8 +172,8 @@ ReportStory StoryOfNodes(const sim::JudgedRun& run,
 
 }  // namespace
 
-std::vector<const reports::Finding*> FindingsToTell(
-    const sim::Verdict& verdict, const sim::Incident& incident) {
+std::vector<const reports::Finding*> FindingsToTell(const Verdict& verdict,
+                                                    const Incident& incident) {
   if (incident.finding == nullptr) return {};
   std::vector<const reports::Finding*> out = {incident.finding};
   for (const reports::CheckResult& check : verdict.checks) {
@@ -190,15 +189,15 @@ std::vector<const reports::Finding*> FindingsToTell(
   return out;
 }
 
-void FillStories(const sim::JudgedRun& run, const sim::Incident& incident,
-                 const sim::Causes& causes, RunReport* report) {
+void FillStories(const JudgedRun& run, const Incident& incident,
+                 const Causes& causes, RunReport* report) {
   const reports::History& history = run.result.history;
   MarkFaults(causes, report);
   for (const auto* finding : FindingsToTell(run.verdict, incident)) {
     report->stories.push_back(reports::StoryOf(history, *finding, *report));
   }
   std::vector<ReportStep> wrong;
-  for (const sim::Finding* finding : WrongStepsOf(run.result, incident)) {
+  for (const Finding* finding : WrongStepsOf(run.result, incident)) {
     wrong.push_back(WrongStep(*finding, *report));
   }
   if (incident.finding == nullptr) {
@@ -222,30 +221,29 @@ void FillStories(const sim::JudgedRun& run, const sim::Incident& incident,
                      : OwnStep(run, incident, *report).text;
 }
 
-std::string CauseSeen(const sim::RunResult& result,
-                      const sim::Incident& incident,
-                      const sim::NodeAccount& account) {
+std::string CauseSeen(const RunResult& result, const Incident& incident,
+                      const NodeAccount& account) {
   if (!account.why.empty()) return account.why;
-  for (const sim::Finding* finding : WrongStepsOf(result, incident)) {
+  for (const Finding* finding : WrongStepsOf(result, incident)) {
     // The headline has said it, and what follows it is no cause.
     if (finding == incident.of_oracle) break;
     const Slice cause =
-        Info(FindRule(sim::RuleKind::kOracle, finding->rule).value()).cause;
+        Info(FindRule(RuleKind::kOracle, finding->rule).value()).cause;
     if (cause.empty()) continue;
     return absl::StrCat(NodeName(finding->node), " ", cause, ".");
   }
   return "";
 }
 
-void CompleteStory(const sim::JudgedRun& run, const sim::Incident& incident,
-                   const sim::NodeAccount& account, RunReport* report) {
+void CompleteStory(const JudgedRun& run, const Incident& incident,
+                   const NodeAccount& account, RunReport* report) {
   ReportStory& story = report->stories[0];
   const std::string seen = CauseSeen(run.result, incident, account);
   const std::string lack = reports::CauseOf(story, *report, seen.empty());
   report->why =
       absl::StrCat(seen, seen.empty() || lack.empty() ? "" : " ", lack);
   std::vector<ReportStep> steps;
-  const auto add = [&](const std::vector<sim::NodeStep>& more) {
+  const auto add = [&](const std::vector<NodeStep>& more) {
     for (const auto& [at, node, text, detail] : more) {
       if (at >= 0) steps.push_back(StepOnNode(*report, at, node, text, detail));
     }
@@ -264,4 +262,4 @@ void CompleteStory(const sim::JudgedRun& run, const sim::Incident& incident,
   }
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -20,20 +20,19 @@
 #include "sim/scenario/names.h"
 #include "sim/verdict/streams.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
-std::string DesignName(const sim::Scenario& scenario) {
-  return sim::SystemOf(scenario).WordsFor(scenario).title;
+std::string DesignName(const Scenario& scenario) {
+  return SystemOf(scenario).WordsFor(scenario).title;
 }
 
 using reports::CheckResult;
 using reports::ReportEvidence;
-using sim::FaultKind;
 
 // The rule of an oracle's finding.
-const sim::RuleInfo& RuleOf(const std::string& rule) {
-  return Info(FindRule(sim::RuleKind::kOracle, rule).value());
+const RuleInfo& RuleOf(const std::string& rule) {
+  return Info(FindRule(RuleKind::kOracle, rule).value());
 }
 
 struct KindWords {
@@ -71,7 +70,7 @@ constexpr KindWords kKinds[] = {
     {"no-purge", "never freed the space of deleted or expired keys"},
 };
 
-const CheckResult* FindCheck(const sim::Verdict& verdict, Slice id) {
+const CheckResult* FindCheck(const Verdict& verdict, Slice id) {
   for (const CheckResult& check : verdict.checks) {
     if (Slice(check.id) == id) return &check;
   }
@@ -88,7 +87,7 @@ std::string LostWrites(const PrintedRun& run) {
 }
 
 // A weak isolation level allows its anomalies with any design.
-std::string IsolationName(const sim::Scenario& scenario) {
+std::string IsolationName(const Scenario& scenario) {
   const txn::Isolation level = scenario.workload.levels.isolation;
   return level == txn::Isolation::kSnapshot        ? "Snapshot isolation"
          : level == txn::Isolation::kReadCommitted ? "Read committed"
@@ -115,7 +114,7 @@ std::string KindHead(const PrintedRun& run, Slice kind) {
 // violation that fails the run, or the one that the scenario expects.
 std::string ViolationHead(const PrintedRun& run) {
   const auto incident = IncidentOf(run.judged());
-  const sim::Violation& violation =
+  const Violation& violation =
       incident ? *incident->violation : run.verdict.violations[0];
   std::string head = KindHead(run, absl::StripPrefix(violation.id, "safety/"));
   if (!head.empty()) return head;
@@ -138,7 +137,7 @@ std::string AllowedDamage(const PrintedRun& run) {
 }
 
 std::string PassHead(const PrintedRun& run) {
-  const sim::Verdict& v = run.verdict;
+  const Verdict& v = run.verdict;
   if (v.expected_seen) {
     return absl::StrCat(ViolationHead(run), ", as the scenario expects.");
   }
@@ -151,8 +150,8 @@ std::string PassHead(const PrintedRun& run) {
         v.expected.empty() ? "a failure" : v.expected, ".");
   }
   std::size_t effective = 0;
-  for (const sim::LedgerEntry& entry : run.result.ledger.entries()) {
-    effective += entry.verdict() == sim::FaultVerdict::kEffective;
+  for (const LedgerEntry& entry : run.result.ledger.entries()) {
+    effective += entry.verdict() == FaultVerdict::kEffective;
   }
   const std::string through =
       effective == 0
@@ -189,7 +188,7 @@ std::string NodesText(const std::vector<NodeId>& nodes) {
   return absl::StrJoin(names, ", ");
 }
 
-FaultWords PartitionWords(const sim::LedgerEntry& entry) {
+FaultWords PartitionWords(const LedgerEntry& entry) {
   const std::string& target = entry.target;
   const std::size_t bar = target.find(" | the rest");
   if (bar != std::string::npos) {
@@ -240,7 +239,7 @@ ReportEvidence FaultEvidence(const reports::RunReport& report) {
 ReportEvidence ClientEvidence(const PrintedRun& run) {
   reports::Interval longest;
   const char* kind = "";
-  const sim::Streams streams(run.result);
+  const Streams streams(run.result);
   for (const reports::ServedStream& stream : streams.all()) {
     const reports::Interval& wait = stream.service.longest_wait();
     if (wait.length() <= longest.length()) continue;
@@ -325,7 +324,7 @@ std::string Capital(std::string text) {
 }
 
 std::string Headline(const PrintedRun& run) {
-  const sim::Verdict& v = run.verdict;
+  const Verdict& v = run.verdict;
   if (v.failing() != nullptr) return ViolationHead(run) + ".";
   if (v.undecided()) {
     const reports::VerdictLine line = UndecidedLine(run.judged());
@@ -340,13 +339,13 @@ std::string GuaranteeOf(const std::string& rule) {
   return std::string(RuleOf(rule).guarantee);
 }
 
-FaultWords WordsFor(const sim::LedgerEntry& entry) {
+FaultWords WordsFor(const LedgerEntry& entry) {
   if (entry.fault.kind == FaultKind::kPartition) return PartitionWords(entry);
   // Its kind does not say whether nodes join, leave, or take over as leader.
   if (entry.fault.kind == FaultKind::kMembership && entry.effect.count > 0) {
     return {entry.effect.text, ""};
   }
-  const sim::FaultPhrases& phrases = sim::InfoOf(entry.fault.kind).words;
+  const FaultPhrases& phrases = InfoOf(entry.fault.kind).words;
   const bool many = entry.nodes.size() > 1;
   const auto fill = [&](const char* one, const char* all) {
     return absl::Substitute(many && all != nullptr ? all : one,
@@ -359,13 +358,13 @@ FaultWords WordsFor(const sim::LedgerEntry& entry) {
 std::vector<ReportEvidence> SlowPartsOf(const PrintedRun& run,
                                         const reports::RunReport& report) {
   struct Group {
-    sim::SlowSpell worst;
+    SlowSpell worst;
     std::vector<std::string> starts;
   };
   std::vector<std::pair<std::string, Group>> groups;
   std::size_t left_out = 0;
-  for (const sim::SlowSpell& spell : SlowSpells(
-           run.scenario, run.result, sim::Streams(run.result), &left_out)) {
+  for (const SlowSpell& spell :
+       SlowSpells(run.scenario, run.result, Streams(run.result), &left_out)) {
     const std::string work = spell.known ? "" : WorkIn(report, spell.time);
     const std::string why = work.empty() ? spell.why : work;
     auto group = absl::c_find_if(
@@ -430,7 +429,7 @@ std::vector<ReportEvidence> EvidenceFor(const PrintedRun& run,
                                           CountText(run.result.events),
                                           " events and the same digest.")});
   }
-  if (!sim::SystemOf(run.scenario).HasKey("mutants")) return out;
+  if (!SystemOf(run.scenario).HasKey("mutants")) return out;
   out.push_back({.text = "You can test the checks.",
                  .detail = "This plants known bugs one by one and counts the "
                            "runs until each is found:",
@@ -449,4 +448,4 @@ std::string LimitsOf(const PrintedRun& run) {
   return out;
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

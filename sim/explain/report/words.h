@@ -10,7 +10,7 @@
 #include "sim/explain/report/print_run.h"
 #include "sim/scenario/fault_spec.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 // Capitalizes the first letter, unless `text` starts with a node name: "n1".
 std::string Capital(std::string text);
@@ -27,7 +27,7 @@ struct FaultWords {
   std::string title;
   std::string past;
 };
-FaultWords WordsFor(const sim::LedgerEntry& entry);
+FaultWords WordsFor(const LedgerEntry& entry);
 
 // The periods of the run in which clients waited. Returns one item per reason,
 // which describes the longest period with that reason. Longest first.
@@ -42,6 +42,6 @@ std::vector<reports::ReportEvidence> EvidenceFor(
     std::vector<reports::ReportEvidence> slow, bool repeated);
 std::string LimitsOf(const PrintedRun& run);
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_EXPLAIN_REPORT_WORDS_H_

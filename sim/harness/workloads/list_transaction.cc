@@ -9,7 +9,7 @@
 namespace wringer::sim {
 namespace {
 
-constexpr char kListsOnlyGrow[] = "lists only grow at their end";
+constexpr char kListsOnlyGrow[] = "appends keep the earlier value";
 
 }  // namespace
 

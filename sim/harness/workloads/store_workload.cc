@@ -96,7 +96,7 @@ std::vector<NodeId> StoreWorkload::PinnedNodes() const {
 }
 
 std::vector<Request> StoreWorkload::PingRequests() const {
-  if (testbed_.scenario.workload.mix.put == 0) return {Request::kGet};
+  if (!HasWrites(testbed_.scenario.workload.mix)) return {Request::kGet};
   return {Request::kGet, Request::kPut};
 }
 
@@ -165,7 +165,8 @@ void StoreWorkload::VisitNodes() {
           first_lost.emplace(request, UnreadyNode{node, why});
         }
         // The final reads show whether this node's writes reach the others.
-        if (!failure && request == Request::kPut) {
+        if (!failure && request == Request::kPut &&
+            testbed_.scenario.workload.mix.put > 0) {
           visitor->WriteOnce("via-" + NodeName(node), attempts);
         }
       }

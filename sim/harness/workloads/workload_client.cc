@@ -23,17 +23,39 @@ std::string Account(std::uint64_t number) {
   return absl::StrCat("account", number);
 }
 
+absl::Status ReadCollection(reports::DataType type, Slice key, Store* store) {
+  using reports::DataType;
+  return type == DataType::kSet       ? store->ReadSet(key).status()
+         : type == DataType::kCounter ? store->ReadCounter(key).status()
+                                      : store->ReadLog(key, 0).status();
+}
+
 // A client that is asked only for collections need not implement Get.
 absl::Status PingRead(const MixSpec& mix, Store* store) {
-  if (mix.total() > std::uint64_t{mix.set} + mix.counter + mix.log) {
+  if (mix.put + mix.multi + mix.transfer > 0 || !HasWrites(mix)) {
     return store->Get(kPingKey, false).status();
   }
-  return mix.set > 0       ? store->ReadSet(kPingKey).status()
-         : mix.counter > 0 ? store->ReadCounter(kPingKey).status()
-                           : store->ReadLog(kPingKey, 0).status();
+  return ReadCollection(CollectionsOf(mix).front(), kPingKey, store);
+}
+
+// Uses the same data type as PingRead. REQUIRES: HasWrites(mix).
+absl::Status PingWrite(const MixSpec& mix, Store* store) {
+  if (mix.put > 0) return store->Put(kPingKey, "1");
+  if (mix.multi + mix.transfer > 0) {
+    WR_RETURN_IF_ERROR(store->Begin());
+    WR_RETURN_IF_ERROR(store->Append(kPingKey, " v0:0").status());
+    return store->Commit();
+  }
+  return mix.set > 0       ? store->AddToSet(kPingKey, 1)
+         : mix.counter > 0 ? store->Increment(kPingKey, 1)
+                           : store->AppendToLog(kPingKey, 1).status();
 }
 
 }  // namespace
+
+bool HasWrites(const MixSpec& mix) {
+  return mix.total() > std::uint64_t{mix.get} + mix.cas;
+}
 
 WorkloadClient::WorkloadClient(const Parts& parts)
     : parts_(parts),
@@ -48,8 +70,8 @@ WorkloadClient::WorkloadClient(const Parts& parts)
 absl::Status WorkloadClient::Prepare() {
   parts_.runtime->Sleep(kRetryPause);
   WR_RETURN_IF_ERROR(store_.Prepare());
-  if (workload_.mix.put == 0) return PingRead(workload_.mix, &store_);
-  return store_.Put(kPingKey, "1");
+  return HasWrites(workload_.mix) ? PingWrite(workload_.mix, &store_)
+                                  : PingRead(workload_.mix, &store_);
 }
 
 // ---- the set, the counter and the log ----
@@ -122,6 +144,22 @@ std::string WorkloadClient::NextRegister(bool blind_write) {
   return absl::StrCat("k", number);
 }
 
+// A put would soon overwrite the loss of a compare-and-set on a key of the
+// load.
+bool WorkloadClient::UseKeptRegisterForCas() {
+  const Testbed& testbed = *parts_.testbed;
+  if (workload_.mix.put == 0 ||
+      testbed.world.scenario_now() >= testbed.scenario.run.length ||
+      ++state_.compare_and_sets % kKeptPutEvery != 0) {
+    return false;
+  }
+  const std::string key =
+      absl::StrCat("c", state_.compare_and_sets / kKeptPutEvery);
+  state_.registers.insert(key);
+  if (Put(key).ok()) CompareAndSet(key).IgnoreError();
+  return true;
+}
+
 // ---- transactions ----
 
 ListTransaction WorkloadClient::NewTransaction() {
@@ -187,6 +225,7 @@ void WorkloadClient::CallNext() {
     return kind < of_registers + mix.multi ? UseLists() : Transfer();
   }
   const bool put = kind >= mix.get && kind < mix.get + mix.put;
+  if (kind >= mix.get && !put && UseKeptRegisterForCas()) return;
   const std::string key = NextRegister(put);
   state_.registers.insert(key);
   if (kind < mix.get) {
@@ -224,13 +263,17 @@ auto WorkloadClient::Ping(Request request, int attempts)
     -> std::optional<Failure> {
   return Retry(request, "", attempts, [&] {
     return request == Request::kGet ? PingRead(workload_.mix, &store_)
-                                    : store_.Put(kPingKey, "1");
+                                    : PingWrite(workload_.mix, &store_);
   });
 }
 
 absl::Status WorkloadClient::ReadUnrecorded(Request request,
                                             const std::string& key) {
   ++progress_;
+  for (const reports::DataType type : CollectionsOf(workload_.mix)) {
+    if (key == reports::DataTypeName(type))
+      return ReadCollection(type, key, &store_);
+  }
   if (request != Request::kTransaction) return store_.Get(key, false).status();
   WR_RETURN_IF_ERROR(store_.Begin());
   for (std::uint32_t i = 0; i < (key.empty() ? workload_.accounts : 1); ++i) {

@@ -2,12 +2,13 @@
 // sends them through a Store, and records what it sees.
 //
 // Registers, lists ("list3") and accounts ("account3") are separate keys. A
-// lost write must stay visible until the final reads, so there are three kinds
+// lost write must stay visible until the final reads, so there are four kinds
 // of registers:
 //
 //   k3    the keys of the load, which clients contend for
 //   w17   written once or twice, and then left alone: every fourth put of the
 //         load goes to such a key. The second write shows a rollback
+//   c5    written once, and then changed by every fourth compare-and-set
 //   f3    a fresh copy of the key space, which takes all puts after the load
 #ifndef WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
 #define WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
@@ -30,7 +31,11 @@ struct WorkloadState {
   StringSet lists;
   ListOrder order;
   std::uint64_t puts = 0;
+  std::uint64_t compare_and_sets = 0;
 };
+
+// False if no operation can change an empty store.
+bool HasWrites(const MixSpec& mix);
 
 // Every function may yield, and must run on a fiber of `runtime`.
 class WorkloadClient {
@@ -81,6 +86,8 @@ class WorkloadClient {
                                absl::FunctionRef<absl::Status()> send);
   absl::Status ReadUnrecorded(Request request, const std::string& key);
   std::string NextRegister(bool blind_write);
+  // Returns false if it is not this call's turn.
+  bool UseKeptRegisterForCas();
   absl::StatusOr<std::string> Get(const std::string& key, bool local);
   absl::Status Put(const std::string& key);
   absl::Status CompareAndSet(const std::string& key);

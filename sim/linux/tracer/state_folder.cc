@@ -24,7 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 using Type = FileAttributes::Type;
 
-constexpr std::uint64_t kChunk = std::uint64_t{1} << 20;
+constexpr std::uint64_t kWriteChunk = std::uint64_t{1} << 20;
 
 absl::Status SystemError(const std::string& path) {
   return absl::InternalError(absl::StrCat(path, ": ", std::strerror(errno)));
@@ -46,8 +46,8 @@ absl::Status WriteContents(const PageTable& bytes, const std::string& path) {
   if (file < 0) return SystemError(path);
   std::string chunk;
   bool good = true;
-  for (std::uint64_t at = 0; good && at < bytes.size(); at += kChunk) {
-    bytes.Read(at, kChunk, &chunk);
+  for (std::uint64_t at = 0; good && at < bytes.size(); at += kWriteChunk) {
+    bytes.Read(at, kWriteChunk, &chunk);
     if (chunk.find_first_not_of('\0') == std::string::npos) continue;
     good = ::pwrite(file, chunk.data(), chunk.size(), off_t(at)) ==
            ssize_t(chunk.size());
@@ -120,10 +120,10 @@ std::string CompareFile(const DurableImage& state, const std::string& path,
   const PageTable& bytes = state.contents()[state.files().at(path)];
   std::ifstream file(full, std::ios::binary);
   std::string replayed;
-  for (std::uint64_t at = 0; at <= bytes.size(); at += kChunk) {
-    bytes.Read(at, kChunk, &replayed);
+  for (std::uint64_t at = 0; at <= bytes.size(); at += kWriteChunk) {
+    bytes.Read(at, kWriteChunk, &replayed);
     // One more byte at the end shows whether the file is longer.
-    std::string real(std::min<std::uint64_t>(replayed.size() + 1, kChunk),
+    std::string real(std::min<std::uint64_t>(replayed.size() + 1, kWriteChunk),
                      '\0');
     file.read(real.data(), std::streamsize(real.size()));
     real.resize(std::size_t(file.gcount()));

@@ -93,7 +93,7 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
     (servers.back() == self ? network.listen : network.peers[servers.back()]) =
         words[i];
   }
-  const absl::Status made = cli::MakeFolder(options.folder);
+  const absl::Status made = sim::MakeFolder(options.folder);
   const auto world = made.ok() ? posix::World::Create(options) : made;
   if (!world.ok()) return cli::Complain(world.status().message(), kServeUsage);
   RealHost host(std::move(servers), &(*world)->loop());
@@ -105,7 +105,7 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
   }
   (*world)->loop().Run();
   (*world)->Stop();
-  return cli::kFinding;
+  return sim::kFinding;
 }
 
 }  // namespace wringer::sim

@@ -77,7 +77,7 @@ std::string Simulation::FirstFailure(std::uint64_t seeds,
       scenario, "scenario", {.settings = {"format=1", "name=test"}});
   if (!base.ok()) return settings::Render(base.diagnostics);
   const char* const asked = std::getenv("WRINGER_SEED");
-  const auto only = asked == nullptr ? std::nullopt : cli::ParseSeed(asked);
+  const auto only = asked == nullptr ? std::nullopt : sim::ParseSeed(asked);
   std::string again;
   abort_line = &again;
   const auto on_abort = std::signal(SIGABRT, PrintSeed);

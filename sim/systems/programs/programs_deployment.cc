@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/harness/workloads/store_workload.h"
@@ -39,6 +40,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   Workload& workload() override { return workload_; }
   absl::Status Boot() override;
   void OnLoadBegins() override;
+  void Observe() override;
   std::optional<std::string> WhyNotReady(NodeId node) const override;
   void AwaitConvergence() override;
   void RunFinalChecks() override;
@@ -96,6 +98,8 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   std::set<NodeId> said_ready_;  // since their last start
   // The port on which each node must listen again after the faults.
   std::map<NodeId, std::uint32_t> service_ports_;
+  std::set<NodeId> listening_;  // on those ports, while no fault is active
+  std::map<NodeId, std::size_t> stops_without_fault_;
 };
 
 guest::GuestOptions ProgramsDeployment::OptionsForGuests() const {
@@ -226,6 +230,19 @@ void ProgramsDeployment::OnLoadBegins() {
   commands_->Begin(Phase::kLoad);
 }
 
+// A wrapper that restarts the server hides its exits, but not its closed port.
+// Some systems restart a server on purpose, so this is only a remark.
+void ProgramsDeployment::Observe() {
+  if (!testbed().driver->InForce().empty()) return listening_.clear();
+  for (const auto& [node, port] : service_ports_) {
+    if (IsListening(node, port)) {
+      listening_.insert(node);
+    } else if (listening_.erase(node) > 0 && Up(node)) {
+      ++stops_without_fault_[node];
+    }
+  }
+}
+
 // What a node prints may depend on its role, so a port is the better test. A
 // node that has exited is reported as a halt.
 std::optional<std::string> ProgramsDeployment::WhyNotReady(NodeId node) const {
@@ -335,6 +352,13 @@ absl::Status ProgramsDeployment::Report() {
     for (auto& remark : commands_->Conclude()) {
       guest_result().remarks.push_back(std::move(remark));
     }
+  }
+  for (const auto& [node, count] : stops_without_fault_) {
+    guest_result().remarks.emplace_back(
+        "restarts",
+        absl::StrCat(NodeName(node), " stopped listening on port ",
+                     service_ports_[node], " ", Counted(count, "time"),
+                     " while no fault was active"));
   }
   return GuestDeployment::Report();
 }

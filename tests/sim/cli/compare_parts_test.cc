@@ -19,19 +19,19 @@ TEST(Loads, AreWhatNobodyCanChoose) {
        {"workload.clients", "workload.keys.count", "workload.mix.get",
         "workload.pace", "workload.through", "faults.random", "clocks.drift",
         "run.length"}) {
-    EXPECT_TRUE(IsLoad(load)) << load;
+    EXPECT_TRUE(sim::IsLoad(load)) << load;
   }
   for (const char* design :
        {"storage.engine", "replication.raft.election", "cluster.nodes",
         "workload.levels.read", "workload.levels.write", "workload.timeout",
         "workload.route", "network.regions", "disk.device", "wal.sync"}) {
-    EXPECT_FALSE(IsLoad(design)) << design;
+    EXPECT_FALSE(sim::IsLoad(design)) << design;
   }
 }
 
 std::string TestedIn(const std::vector<std::string>& files,
                      std::uint64_t kinds_fired = 0) {
-  std::vector<DesignCell> cells;
+  std::vector<sim::DesignCell> cells;
   for (const std::string& file : files) {
     sim::ParseResult read = sim::ParseScenario(
         absl::StrCat("format = 1\nname = \"tested\"\n", file), "tested.toml");
@@ -42,7 +42,7 @@ std::string TestedIn(const std::vector<std::string>& files,
                      .settings = {},
                      .scenario = *std::move(read.scenario)});
   }
-  return absl::StrJoin(WhatWasTested(cells, kinds_fired), "\n");
+  return absl::StrJoin(sim::WhatWasTested(cells, kinds_fired), "\n");
 }
 
 TEST(Tested, NamesTheFaultsThatWereNotTried) {
@@ -52,7 +52,7 @@ TEST(Tested, NamesTheFaultsThatWereNotTried) {
   const std::string power = TestedIn(
       {"[faults]\ntimeline = [ { id = \"a\", at = \"1s\", do = \"power-loss\", "
        "node = \"n1\", for = \"1s\" } ]\n"},
-      BitOf(sim::FaultKind::kPowerLoss));
+      sim::BitOf(sim::FaultKind::kPowerLoss));
   EXPECT_TRUE(
       absl::StrContains(power, "Faults planned for each run: 1 power-loss."));
   const std::size_t not_tried = power.find("Not tried: ");
@@ -64,7 +64,8 @@ TEST(Tested, ASlowNodeTriesNoClockAndRandomCrashesTryOnlyCrashes) {
   const std::string text = TestedIn(
       {"[faults]\ntimeline = [ { id = \"a\", at = \"1s\", do = \"slow-cpu\", "
        "node = \"n1\", factor = 2 } ]\nrandom.crash.weight = 1\n"},
-      BitOf(sim::FaultKind::kSlowCpu) | BitOf(sim::FaultKind::kCrash));
+      sim::BitOf(sim::FaultKind::kSlowCpu) |
+          sim::BitOf(sim::FaultKind::kCrash));
   EXPECT_TRUE(absl::StrContains(
       text,
       "Not tried: a power loss, a network partition, "
@@ -117,7 +118,7 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
       run.client_decides = !dead.empty();
       run.ends_in_outage = !defect.empty();
       run.unmeasured = dead == defect;
-      const auto back = DecodeComparedRun(EncodeComparedRun(run));
+      const auto back = sim::DecodeComparedRun(sim::EncodeComparedRun(run));
       ASSERT_TRUE(back.ok()) << back.status();
       EXPECT_EQ(back->seed, run.seed);
       EXPECT_EQ(back->digest, run.digest);
@@ -136,13 +137,13 @@ TEST(ComparedRuns, ComeBackAsTheyWereSent) {
 TEST(ComparedRuns, ADamagedAnswerIsRefused) {
   reports::ComparedRun run = SomeRun();
   run.dead = "dead";
-  const std::string text = EncodeComparedRun(run);
+  const std::string text = sim::EncodeComparedRun(run);
   // Without the end of its text, or with fewer numbers.
   for (const std::size_t size :
        {text.size() - 1, text.size() / 2, std::size_t{5}, std::size_t{0}}) {
-    EXPECT_FALSE(DecodeComparedRun(text.substr(0, size)).ok()) << size;
+    EXPECT_FALSE(sim::DecodeComparedRun(text.substr(0, size)).ok()) << size;
   }
-  EXPECT_FALSE(DecodeComparedRun("x" + text).ok());
+  EXPECT_FALSE(sim::DecodeComparedRun("x" + text).ok());
 }
 
 }  // namespace

@@ -148,7 +148,7 @@ class Clients(WithPrograms):
         said = self.call(1, "run", TRANSACTIONS, "--set", "variant=open", "--no-keep")
         self.assertIn("✗ isolation level", said)
         self.assertIn("✗ no money appears", said)
-        self.assertIn("✗ lists only grow", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
+        self.assertIn("✗ appends keep the earlier value", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
 
     def test_redis_cluster_redirects(self):
         said = self.call(0, "run", "tests/sim/systems/programs/redis-cluster.toml", "--history", self.path("h.jsonl"))

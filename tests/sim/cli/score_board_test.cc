@@ -8,6 +8,7 @@
 
 #include "engine/base/marks.h"
 #include "gtest/gtest.h"
+#include "sim/cli/score/score_text.h"
 
 namespace wringer::cli {
 namespace {
@@ -52,10 +53,10 @@ RunRecord Other(RunRecord record) {
 
 // The stage of a mutant after one run whose clean run passed.
 std::string StageAfter(RunRecord record) {
-  ScoreBoard board({kAnywhere});
+  sim::ScoreBoard board({kAnywhere});
   board.AddClean("", 1, Clean());
   board.Add(0, 1, std::move(record));
-  return std::string(StageName(board.Of(0)));
+  return std::string(sim::StageName(board.Of(0)));
 }
 
 TEST(ScoreBoard, ALineThatNeverRanWasNotReached) {
@@ -82,21 +83,21 @@ TEST(ScoreBoard, ARunThatFailsIsADetection) {
 
 TEST(ScoreBoard, AProcessThatDiedReachedTheMutantThatKilledIt) {
   for (const char* death : {"engine/crash", "engine/hang", "engine/memory"}) {
-    ScoreBoard board({kAnywhere});
+    sim::ScoreBoard board({kAnywhere});
     board.AddClean("", 1, Clean());
     RunRecord record;  // the worker died, so there are no counters
     record.verdict = RunVerdict::kFailed;
     record.violation = death;
     board.Add(0, 1, record);
-    const MutantScore score = board.Of(0);
-    EXPECT_EQ(StageName(score), "detected") << death;
+    const sim::MutantScore score = board.Of(0);
+    EXPECT_EQ(sim::StageName(score), "detected") << death;
     EXPECT_EQ(score.reached, 1u) << death;
     EXPECT_EQ(score.infected, 1u) << death;
   }
 }
 
 TEST(ScoreBoard, TheFirstSeedThatDetectsEndsTheCount) {
-  ScoreBoard board({kAnywhere});
+  sim::ScoreBoard board({kAnywhere});
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     board.AddClean("", seed, Clean());
   }
@@ -105,7 +106,7 @@ TEST(ScoreBoard, TheFirstSeedThatDetectsEndsTheCount) {
   board.Add(0, 1, Clean());
   board.Add(0, 3, Other(Reaching(Failing("safety/lost-ack"), 7)));
   board.Add(0, 2, Other(Reaching(Clean(), 1)));
-  const MutantScore score = board.Of(0);
+  const sim::MutantScore score = board.Of(0);
   EXPECT_EQ(score.runs, 3u);
   EXPECT_EQ(score.reached, 2u);
   EXPECT_EQ(score.infected, 2u);
@@ -116,19 +117,19 @@ TEST(ScoreBoard, TheFirstSeedThatDetectsEndsTheCount) {
 }
 
 TEST(ScoreBoard, ASeedThatFailsCleanDetectsNothing) {
-  ScoreBoard board({kAnywhere});
+  sim::ScoreBoard board({kAnywhere});
   board.AddClean("", 1, Failing("safety/lost-ack"));
   board.AddClean("", 2, Inconclusive());
   for (const std::uint64_t seed : {1u, 2u}) {
     board.Add(0, seed, Other(Reaching(Failing("safety/lost-ack"), 1)));
   }
   EXPECT_FALSE(board.Detected(0));
-  EXPECT_EQ(StageName(board.Of(0)), "infected");
+  EXPECT_EQ(sim::StageName(board.Of(0)), "infected");
   EXPECT_EQ(board.Of(0).runs, 2u);
 }
 
 TEST(ScoreBoard, ASeedWithoutItsCleanRunDoesNotCount) {
-  ScoreBoard board({kAnywhere});
+  sim::ScoreBoard board({kAnywhere});
   board.Add(0, 1, Reaching(Failing("safety/lost-ack"), 1));
   EXPECT_FALSE(board.Detected(0));
   EXPECT_EQ(board.Of(0).runs, 0u);
@@ -137,7 +138,7 @@ TEST(ScoreBoard, ASeedWithoutItsCleanRunDoesNotCount) {
 }
 
 TEST(ScoreBoard, AMutantIsComparedWithTheCleanRunOfItsModel) {
-  ScoreBoard board({kAnywhere, kOfRaft});
+  sim::ScoreBoard board({kAnywhere, kOfRaft});
   board.AddClean("", 1, Failing("safety/lost-ack"));
   board.AddClean("raft", 1, Clean());
   board.Add(0, 1, Failing("safety/lost-ack"));
@@ -147,7 +148,7 @@ TEST(ScoreBoard, AMutantIsComparedWithTheCleanRunOfItsModel) {
 }
 
 TEST(ScoreBoard, FalseAlarmsAreCleanRunsThatFailed) {
-  ScoreBoard board({kAnywhere, kOfRaft});
+  sim::ScoreBoard board({kAnywhere, kOfRaft});
   board.AddClean("", 1, Clean());
   board.AddClean("", 2, Inconclusive());
   board.AddClean("raft", 1, Failing("liveness/stuck"));
@@ -162,8 +163,8 @@ TEST(ScoreBoard, FalseAlarmsAreCleanRunsThatFailed) {
 
 // Mutant i is detected by run i + 1; `missed` further mutants are not
 // detected.
-ScoreBoard Ladder(std::size_t detected, std::size_t missed) {
-  ScoreBoard board(std::vector<Mutant>(detected + missed, kAnywhere));
+sim::ScoreBoard Ladder(std::size_t detected, std::size_t missed) {
+  sim::ScoreBoard board(std::vector<Mutant>(detected + missed, kAnywhere));
   for (std::size_t seed = 1; seed <= detected; ++seed) {
     board.AddClean("", seed, Clean());
     for (std::size_t i = 0; i < detected + missed; ++i) {
@@ -175,21 +176,21 @@ ScoreBoard Ladder(std::size_t detected, std::size_t missed) {
 }
 
 TEST(ScoreBoard, EffortIsMedianAndP95OfTheDetected) {
-  const Effort of_20 = Ladder(20, 3).EffortOfDetection();
+  const sim::Effort of_20 = Ladder(20, 3).EffortOfDetection();
   EXPECT_EQ(of_20.runs_median, 10u);
   EXPECT_EQ(of_20.runs_p95, 19u);
   EXPECT_EQ(of_20.simulated_ns_median, 10'000'000'000);
   EXPECT_EQ(of_20.simulated_ns_p95, 19'000'000'000);
-  const Effort of_3 = Ladder(3, 0).EffortOfDetection();
+  const sim::Effort of_3 = Ladder(3, 0).EffortOfDetection();
   EXPECT_EQ(of_3.runs_median, 2u);
   EXPECT_EQ(of_3.runs_p95, 3u);
-  const Effort of_1 = Ladder(1, 0).EffortOfDetection();
+  const sim::Effort of_1 = Ladder(1, 0).EffortOfDetection();
   EXPECT_EQ(of_1.runs_median, 1u);
   EXPECT_EQ(of_1.runs_p95, 1u);
 }
 
 TEST(ScoreBoard, NothingDetectedTookNoEffort) {
-  ScoreBoard board({kAnywhere});
+  sim::ScoreBoard board({kAnywhere});
   board.AddClean("", 1, Clean());
   board.Add(0, 1, Clean());
   EXPECT_EQ(board.EffortOfDetection().runs_median, 0u);
@@ -210,7 +211,7 @@ TEST(ScoreText, SaysWhatWasMissedAndWhatItTook) {
 }
 
 TEST(ScoreText, AFalseAlarmIsShownWithTheCommandThatRepeatsIt) {
-  ScoreBoard board({kOfRaft});
+  sim::ScoreBoard board({kOfRaft});
   board.AddClean("raft", 9, Failing("liveness/stuck"));
   reports::Style style;
   style.ascii = true;
@@ -223,10 +224,10 @@ TEST(ScoreText, AFalseAlarmIsShownWithTheCommandThatRepeatsIt) {
 }
 
 TEST(ModelOf, IsTheOneAMutantLivesIn) {
-  EXPECT_EQ(ModelOf(Mutant::kWalAckBeforeSync), "");
-  EXPECT_EQ(ModelOf(Mutant::kPbTruncateToSafe), "primary_backup");
-  EXPECT_EQ(ModelOf(Mutant::kRaftForgetsVote), "raft");
-  EXPECT_EQ(ModelOf(Mutant::kQuorumHintsCount), "quorum");
+  EXPECT_EQ(sim::ModelOf(Mutant::kWalAckBeforeSync), "");
+  EXPECT_EQ(sim::ModelOf(Mutant::kPbTruncateToSafe), "primary_backup");
+  EXPECT_EQ(sim::ModelOf(Mutant::kRaftForgetsVote), "raft");
+  EXPECT_EQ(sim::ModelOf(Mutant::kQuorumHintsCount), "quorum");
 }
 
 }  // namespace

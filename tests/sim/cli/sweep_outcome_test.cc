@@ -52,7 +52,7 @@ class SweepOutcomeTest : public testing::Test {
   bool verbose_ = false;
   sim::Tally tally_;
   sim::SeedPlan plan_;
-  SweepOutcome outcome_;
+  sim::SweepOutcome outcome_;
 };
 
 TEST_F(SweepOutcomeTest, ABarInASummaryDoesNotEndItsCell) {
@@ -70,7 +70,7 @@ TEST_F(SweepOutcomeTest, RunsWithoutAVerdictAreListed) {
     record.summary = "becomes idle: still busy after 20 s";
     tally_.Add(record);
   }
-  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
   EXPECT_TRUE(
       Says("no verdict  seed 0x6   becomes idle: still busy after 20 s"));
   EXPECT_TRUE(Says("seed 0x8"));
@@ -96,14 +96,14 @@ TEST_F(SweepOutcomeTest, RunsThatTestedNothingDoNotPass) {
   AddRun("checks: nothing to check", &tally_);
   AddRun("checks: nothing to check", &tally_);
   outcome_.untested = tally_.Untested();
-  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
   EXPECT_TRUE(Says("0 passed, 0 failed, 0 inconclusive, 2 untested")) << Text();
   EXPECT_TRUE(Says("a.toml: 2 runs prove nothing; checks: nothing to check"));
   EXPECT_TRUE(Says("INCONCLUSIVE   no run tested anything"));
   // One run that tested something is enough for its scenario.
   AddRun("", &tally_);
   outcome_.untested = tally_.Untested();
-  EXPECT_EQ(outcome_.exit_code(), kHeld);
+  EXPECT_EQ(outcome_.exit_code(), sim::kHeld);
   EXPECT_TRUE(Says("1 passed, 0 failed, 0 inconclusive, 2 untested"));
 }
 
@@ -121,7 +121,7 @@ TEST_F(SweepOutcomeTest, ACheckThatNeverHadAnythingToCheckIsNamed) {
 TEST_F(SweepOutcomeTest, APlantedBugThatNoRunExecutedIsNoSuccess) {
   AddRun("", &tally_);
   outcome_.unreached = tally_.UnreachedMutants();
-  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
   EXPECT_TRUE(Says("a.toml: wal_ack_before_sync was planted, but no run"));
   EXPECT_TRUE(Says("INCONCLUSIVE   no run executed a planted bug"));
   tally_.scenarios["a.toml"].mutants["wal_ack_before_sync"] = 1;
@@ -129,54 +129,54 @@ TEST_F(SweepOutcomeTest, APlantedBugThatNoRunExecutedIsNoSuccess) {
 }
 
 TEST_F(SweepOutcomeTest, AllPassedIsGreen) {
-  EXPECT_EQ(outcome_.exit_code(), kHeld);
+  EXPECT_EQ(outcome_.exit_code(), sim::kHeld);
   EXPECT_TRUE(Says("PASS\n"));
 }
 
 TEST_F(SweepOutcomeTest, NothingRunIsNoSuccess) {
   tally_.runs = 0;
   tally_.scenarios.clear();
-  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
   EXPECT_TRUE(Says("0 runs prove nothing"));
 }
 
 TEST_F(SweepOutcomeTest, RunsWithoutOperationsAreNoSuccess) {
   tally_.operations = 0;
-  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
 }
 
 TEST_F(SweepOutcomeTest, ANewKindIsAFinding) {
   AddKind(KindStatus::kNew);
-  EXPECT_EQ(outcome_.exit_code(), kFinding);
+  EXPECT_EQ(outcome_.exit_code(), sim::kFinding);
   EXPECT_TRUE(Says("seen 4x"));
 }
 
 TEST_F(SweepOutcomeTest, AnOngoingKindIsAFindingUnlessABaselineWasAskedFor) {
   AddKind(KindStatus::kOngoing);
   outcome_.baseline = "results/x";
-  EXPECT_EQ(outcome_.exit_code(), kFinding);
+  EXPECT_EQ(outcome_.exit_code(), sim::kFinding);
   outcome_.baseline_asked = true;
-  EXPECT_EQ(outcome_.exit_code(), kHeld);
+  EXPECT_EQ(outcome_.exit_code(), sim::kHeld);
   EXPECT_TRUE(Says("PASS   nothing new; 1 failure bucket"));
   EXPECT_TRUE(Says("! ongoing"));
 }
 
 TEST_F(SweepOutcomeTest, AKindThatIsGoneFailsNothing) {
   AddKind(KindStatus::kGone);
-  EXPECT_EQ(outcome_.exit_code(), kHeld);
+  EXPECT_EQ(outcome_.exit_code(), sim::kHeld);
   EXPECT_TRUE(Says("+ gone"));
 }
 
 TEST_F(SweepOutcomeTest, InconclusiveIsNeverPass) {
   tally_.inconclusive = 1;
-  EXPECT_EQ(outcome_.exit_code(), kInconclusive);
+  EXPECT_EQ(outcome_.exit_code(), sim::kInconclusive);
   EXPECT_TRUE(Says("INCONCLUSIVE"));
 }
 
 TEST_F(SweepOutcomeTest, AToothlessFaultFailsTheSelfTest) {
   tally_.faults["link"] = {30, 25, 0, 0};
-  outcome_.without_effect = tally_.WithoutEffect(kFiredOften);
-  EXPECT_EQ(outcome_.exit_code(), kSelfTestFailed);
+  outcome_.without_effect = tally_.WithoutEffect(sim::kFiredOften);
+  EXPECT_EQ(outcome_.exit_code(), sim::kSelfTestFailed);
   EXPECT_TRUE(Says("link fired 25x and never had an effect"));
 }
 
@@ -184,50 +184,51 @@ TEST_F(SweepOutcomeTest, AFindingWeighsMoreThanALostRunOrAFailedSelfTest) {
   outcome_.without_effect = {"link"};
   tally_.faults["link"] = {30, 25, 0, 0};
   outcome_.lost = {{0, 5}};
-  EXPECT_EQ(outcome_.exit_code(), kToolFailed);
+  EXPECT_EQ(outcome_.exit_code(), sim::kToolFailed);
   EXPECT_TRUE(Says("a.toml seed 0x5"));
   AddKind(KindStatus::kNew);
-  EXPECT_EQ(outcome_.exit_code(), kFinding);
+  EXPECT_EQ(outcome_.exit_code(), sim::kFinding);
   outcome_.unstable = {"lost-ack-0"};
-  EXPECT_EQ(outcome_.exit_code(), kNotDeterministic);
+  EXPECT_EQ(outcome_.exit_code(), sim::kNotDeterministic);
   outcome_.interrupted = true;
-  EXPECT_EQ(outcome_.exit_code(), kInterrupted);
+  EXPECT_EQ(outcome_.exit_code(), sim::kInterrupted);
 }
 
 TEST_F(SweepOutcomeTest, AnIncompleteSweepFailsInJUnit) {
-  const auto fails = [](const SweepOutcome& outcome) {
+  const auto fails = [](const sim::SweepOutcome& outcome) {
     return SweepJUnit(outcome).find("<failure") != std::string::npos;
   };
   EXPECT_FALSE(fails(outcome_));
-  std::vector<SweepOutcome> incomplete(3, outcome_);
+  std::vector<sim::SweepOutcome> incomplete(3, outcome_);
   incomplete[0].interrupted = true;
   incomplete[1].lost = {{0, 5}};
   incomplete[2].missing.emplace_back();
-  for (const SweepOutcome& outcome : incomplete) EXPECT_TRUE(fails(outcome));
+  for (const sim::SweepOutcome& outcome : incomplete)
+    EXPECT_TRUE(fails(outcome));
 }
 
 TEST_F(SweepOutcomeTest, AMarkOneRunReachedIsNotMissed) {
-  EXPECT_EQ(MarksMissed(plan_, tally_),
+  EXPECT_EQ(sim::MarksMissed(plan_, tally_),
             std::vector<std::string>{"a.toml: wal.torn_tail"});
   tally_.scenarios["a.toml"].marks["wal.torn_tail"] = 1;
-  EXPECT_TRUE(MarksMissed(plan_, tally_).empty());
+  EXPECT_TRUE(sim::MarksMissed(plan_, tally_).empty());
 }
 
 TEST_F(SweepOutcomeTest, InconclusiveRunsMissNoMark) {
   tally_.scenarios["a.toml"].inconclusive = 10;
-  EXPECT_TRUE(MarksMissed(plan_, tally_).empty());
+  EXPECT_TRUE(sim::MarksMissed(plan_, tally_).empty());
 }
 
 TEST_F(SweepOutcomeTest, AScenarioThatNeverRanMissesNoMark) {
   tally_.scenarios.clear();
-  EXPECT_TRUE(MarksMissed(plan_, tally_).empty());
+  EXPECT_TRUE(sim::MarksMissed(plan_, tally_).empty());
 }
 
 // The only scenario of the plan uses primary-backup.
 TEST_F(SweepOutcomeTest, MarksOfOtherProtocolsAreNotAskedFor) {
   std::size_t possible = 0;
   const std::vector<std::string> missing =
-      MarksNotReached(plan_, tally_, &possible);
+      sim::MarksNotReached(plan_, tally_, &possible);
   EXPECT_EQ(missing.size(), possible);
   EXPECT_LT(possible, kMarkCount);
   for (const std::string& mark : missing) {

@@ -52,6 +52,16 @@ TEST(StreamCalls, FewCallsShowAnOutageOnlyIfTheyWait) {
   }
 }
 
+TEST(StreamCalls, OneSlowTransactionDoesNotBlameAGroup) {
+  StreamCalls calls;
+  calls.IgnoreSingleCalls();
+  const reports::Interval run{0, 20 * kSecond};
+  calls.Add(5 * kSecond, 15 * kSecond, /*answered=*/false);
+  EXPECT_TRUE(calls.Outages(run, 4 * kSecond).empty());
+  calls.Add(6 * kSecond, 15 * kSecond, /*answered=*/false);
+  EXPECT_EQ(calls.Outages(run, 4 * kSecond).size(), 1u);
+}
+
 TEST(StreamCalls, LostMessagesMayExplainFewCallsButNotMany) {
   for (const Nanos every : {3 * kSecond, kOften}) {
     StreamCalls calls =

@@ -25,10 +25,10 @@
 #include "sim/scenario/names.h"
 #include "sim/systems/kv/doctor/self_test.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 namespace {
 
-constexpr std::uint64_t kSeed = 7;
+constexpr std::uint64_t kDoctorSeed = 7;
 constexpr std::uint64_t kCanaryRuns = 20;
 
 Diagnosis Fact(std::string name, std::string text) {
@@ -126,12 +126,11 @@ std::vector<Diagnosis> MachineFacts() {
 }
 
 Diagnosis CheckRepeat() {
-  const sim::Scenario scenario =
-      sim::ScenarioForCheck(sim::FaultKind::kPowerLoss);
-  sim::RunOptions options;
-  options.seed = kSeed;
-  const auto first = sim::Run(scenario, options);
-  const auto second = sim::Run(scenario, options);
+  const Scenario scenario = ScenarioForCheck(FaultKind::kPowerLoss);
+  RunOptions options;
+  options.seed = kDoctorSeed;
+  const auto first = Run(scenario, options);
+  const auto second = Run(scenario, options);
   const bool same =
       first.ok() && second.ok() && first->digest == second->digest;
   return Judged(
@@ -144,8 +143,8 @@ Diagnosis CheckRepeat() {
 
 std::vector<Diagnosis> CheckFaultKinds() {
   std::vector<Diagnosis> all;
-  for (const sim::FaultKind kind : sim::CheckedKinds()) {
-    const sim::FaultCheck check = sim::CheckFault(kind);
+  for (const FaultKind kind : CheckedKinds()) {
+    const FaultCheck check = CheckFault(kind);
     const std::string name = absl::StrCat("fault ", settings::NameOf(kind));
     if (!check.had_effect) {
       all.push_back(
@@ -164,26 +163,26 @@ Diagnosis CheckCanary() {
 #ifndef WR_MUTANTS_ENABLED
   return {Health::kUnknown, "canary", "planted bugs are not compiled in"};
 #else
-  const sim::Scenario sick = sim::CanaryScenario();
-  sim::Scenario sound = sick;
+  const Scenario sick = CanaryScenario();
+  Scenario sound = sick;
   sound.mutants.clear();
   const std::string name(Info(sick.mutants.at(0)).name);
   std::string caught;
   for (std::uint64_t seed = 1; seed <= kCanaryRuns; ++seed) {
-    const sim::RunRecord clean = sim::RunAndJudge({sound, seed, ""});
-    if (clean.verdict == sim::RunVerdict::kInconclusive) {
+    const RunRecord clean = RunAndJudge({sound, seed, ""});
+    if (clean.verdict == RunVerdict::kInconclusive) {
       return Judged(false, "canary",
                     absl::StrCat("a run without a bug proves nothing, seed ",
                                  seed, ": ", clean.summary));
     }
-    if (clean.verdict != sim::RunVerdict::kPassed) {
+    if (clean.verdict != RunVerdict::kPassed) {
       return Judged(false, "canary",
                     absl::StrCat("false alarm without a bug, seed ", seed, ": ",
                                  clean.violation, " ", clean.summary));
     }
     if (!caught.empty()) continue;
-    const sim::RunRecord record = sim::RunAndJudge({sick, seed, ""});
-    if (record.verdict != sim::RunVerdict::kFailed) continue;
+    const RunRecord record = RunAndJudge({sick, seed, ""});
+    if (record.verdict != RunVerdict::kFailed) continue;
     caught = absl::StrCat("planted ", name, " caught after ",
                           Counted(seed, "run"), ": ", record.violation);
   }
@@ -198,10 +197,10 @@ Diagnosis CheckCanary() {
 }
 
 Diagnosis CheckWorkers() {
-  std::map<std::uint64_t, sim::JobFate> fates;
+  std::map<std::uint64_t, JobFate> fates;
   const auto run = [&fates](std::uint64_t from, std::uint64_t to,
                             std::int64_t limit) {
-    sim::WorkerPool pool(
+    WorkerPool pool(
         {.workers = 2, .job_real_ns = limit, .worker_bytes = kWorkerBytes},
         Misbehave);
     pool.Run(
@@ -209,15 +208,15 @@ Diagnosis CheckWorkers() {
           if (from == to) return std::nullopt;
           return from++;
         },
-        [&](const sim::JobResult& r) { fates[r.job] = r.fate; },
+        [&](const JobResult& r) { fates[r.job] = r.fate; },
         [] { return true; });
   };
   run(kAnswer, kSleepLong, kPatienceNs);
   run(kSleepLong, kJobs, kHangNs);
-  const bool good = fates[kAnswer] == sim::JobFate::kAnswered &&
-                    fates[kAbort] == sim::JobFate::kCrashed &&
-                    fates[kSleepLong] == sim::JobFate::kHung &&
-                    fates[kGrow] == sim::JobFate::kOutOfMemory;
+  const bool good = fates[kAnswer] == JobFate::kAnswered &&
+                    fates[kAbort] == JobFate::kCrashed &&
+                    fates[kSleepLong] == JobFate::kHung &&
+                    fates[kGrow] == JobFate::kOutOfMemory;
   return Judged(good, "workers",
                 good ? "a crash, a hang and excessive memory use are detected"
                      : "a worker that failed was not detected",
@@ -242,8 +241,7 @@ Diagnosis CheckStoredDigests() {
     if (!loaded.ok())
       return Judged(false, "digests", row[0] + " cannot be loaded");
     ++checked;
-    const sim::RunRecord record =
-        sim::RunAndJudge({*loaded.scenario, *seed, ""});
+    const RunRecord record = RunAndJudge({*loaded.scenario, *seed, ""});
     if (record.digest != digest) wrong.push_back(row[0]);
   }
   return Judged(wrong.empty() && checked > 0, "digests",
@@ -278,4 +276,4 @@ Diagnosis CheckMatrix() {
                 ended.code == 1 ? kNotDeterministic : kToolFailed);
 }
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim

@@ -8,7 +8,7 @@
 
 #include "sim/explain/report/exit_code.h"
 
-namespace wringer::cli {
+namespace wringer::sim {
 
 enum class Health : std::uint8_t {
   kFact,  // information only
@@ -45,6 +45,6 @@ Diagnosis CheckStoredDigests();
 // and without fused multiply-add (FMA). Takes minutes.
 Diagnosis CheckMatrix();
 
-}  // namespace wringer::cli
+}  // namespace wringer::sim
 
 #endif  // WR_SIM_SYSTEMS_KV_DOCTOR_DOCTOR_CHECKS_H_

@@ -1,6 +1,6 @@
 wringer_test(
   sim_library_test
-  SOURCES library_test.cc
+  SOURCES collections_test.cc library_test.cc
   DEPS sim_library
   LABEL sim)
 

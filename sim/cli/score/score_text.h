@@ -1,0 +1,24 @@
+// Prints the score as a table and as JSON.
+#ifndef WR_SIM_CLI_SCORE_SCORE_TEXT_H_
+#define WR_SIM_CLI_SCORE_SCORE_TEXT_H_
+
+#include <string>
+#include <vector>
+
+#include "reports/render/style.h"
+#include "sim/campaign/score/score_board.h"
+
+namespace wringer::cli {
+
+// `settings` are those of --set.
+std::string ScoreText(const sim::ScoreBoard& board,
+                      const std::vector<std::string>& settings,
+                      const reports::Style& style);
+
+// `passed` is true if the command succeeds. `complete` is true if every mutant
+// was detected or had its maximum number of runs.
+std::string ScoreJson(const sim::ScoreBoard& board, bool passed, bool complete);
+
+}  // namespace wringer::cli
+
+#endif  // WR_SIM_CLI_SCORE_SCORE_TEXT_H_
