@@ -22,7 +22,6 @@ wringer_library(
     run_index.cc
     run_record.cc
     seed_corpus.cc
-    seed_guide.cc
     seed_plan.cc
     parts/part_runner.cc
     shrink/ddmin.cc

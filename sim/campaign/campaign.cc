@@ -162,28 +162,8 @@ bool Campaign::InTime() const {
          (!options_.real_ns || HostNanos() - began_ns_ < *options_.real_ns);
 }
 
-// True if runs were put back into the queue for a retry, or if the guide may
-// propose more seeds after the latest results.
-bool Campaign::Unfinished() const {
-  if (!failure_.ok()) return false;
-  const bool more = !options_.runs || next_job_ < *options_.runs;
-  return !again_.empty() || (options_.guide != nullptr && more && InTime());
-}
-
-std::optional<std::uint64_t> Campaign::NextGuided() {
-  SeedGuide& guide = *options_.guide;
-  while (InTime()) {
-    if (options_.runs && next_job_ >= *options_.runs) return std::nullopt;
-    if (in_round_ == guide.round().size()) {
-      if (!guide.Advance()) return std::nullopt;
-      in_round_ = 0;
-    }
-    ++next_job_;
-    const std::uint64_t job = plan_.NumberOf(guide.round()[in_round_++]);
-    if (completed_.count(*plan_.At(job)) == 0) return job;
-  }
-  return std::nullopt;
-}
+// True if runs were put back into the queue for a retry.
+bool Campaign::Unfinished() const { return failure_.ok() && !again_.empty(); }
 
 std::optional<std::uint64_t> Campaign::Next() {
   if (!again_.empty() && failure_.ok()) {
@@ -191,7 +171,6 @@ std::optional<std::uint64_t> Campaign::Next() {
     again_.pop_front();
     return job;
   }
-  if (options_.guide != nullptr) return NextGuided();
   while (InTime()) {
     if (options_.runs && next_job_ >= *options_.runs) return std::nullopt;
     const std::optional<PlannedRun> run = plan_.At(next_job_);
@@ -239,16 +218,9 @@ void Campaign::Take(const RunRecord& record, const OnRecord& on_record) {
   const bool new_kind = tally_.Add(record);
   if (index_ != nullptr) Fail(index_->Add(record));
   if (on_record) on_record(record, new_kind);
-  if (options_.guide == nullptr) return;
-  std::vector<std::string> marks = {record.model};
-  for (const auto& [mark, count] : record.marks) marks.push_back(mark);
-  options_.guide->Learn(record.seed, std::move(marks));
 }
 
-void Campaign::Lose(const PlannedRun& run) {
-  lost_.push_back(run);
-  if (options_.guide != nullptr) options_.guide->Learn(run.seed, {});
-}
+void Campaign::Lose(const PlannedRun& run) { lost_.push_back(run); }
 
 std::optional<RunRecord> Campaign::Written(const JobResult& result) const {
   std::optional<RunRecord> found;

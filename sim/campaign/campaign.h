@@ -35,7 +35,6 @@
 #include "sim/campaign/results_dir.h"
 #include "sim/campaign/run_index.h"
 #include "sim/campaign/run_record.h"
-#include "sim/campaign/seed_guide.h"
 #include "sim/campaign/seed_plan.h"
 #include "sim/campaign/tally.h"
 #include "sim/campaign/worker_pool.h"
@@ -47,10 +46,7 @@ struct CampaignOptions {
   std::optional<std::int64_t> real_ns;  // time budget for starting runs
   std::optional<std::uint64_t> runs;    // execute at most this many runs
   std::optional<Part> part;             // execute only this part's runs
-  // Chooses the seeds. If null, all seeds run in order. A guide requires a plan
-  // that supports SeedPlan::NumberOf.
-  SeedGuide* guide = nullptr;
-  std::string build;  // written into each record
+  std::string build;                    // written into each record
 };
 
 class Campaign {
@@ -102,9 +98,6 @@ class Campaign {
 
  private:
   std::optional<std::uint64_t> Next();
-  // Returns the next job that the guide chooses. Returns nullopt at the end,
-  // and also while the guide waits for results.
-  std::optional<std::uint64_t> NextGuided();
   void FindLostBefore(std::uint64_t end, const Part& part);
   bool Unfinished() const;
   bool InTime() const;
@@ -131,7 +124,6 @@ class Campaign {
   const Judge judge_;
   std::int64_t began_ns_ = 0;
   std::uint64_t next_job_ = 0;
-  std::size_t in_round_ = 0;  // index in SeedGuide::round()
   std::uint64_t resumed_ = 0;
   std::uint64_t torn_ = 0;
   // Runs loaded by Resume or Collect.

@@ -165,6 +165,10 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Key("waivers");
   WriteCounts(r.waivers, &json);
   if (!r.unfired.empty()) json.Field("unfired", r.unfired);
+  if (!r.sites.empty()) {
+    json.Key("sites");
+    WriteCounts(r.sites, &json);
+  }
   json.Key("marks");
   WriteCounts(r.marks, &json);
   json.Key("mutants");
@@ -221,6 +225,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   if (const Json* unfired = json->Find("unfired")) {
     for (const Json& id : unfired->items) r.unfired.push_back(id.text);
   }
+  r.sites = ReadCounts(json->Find("sites"));
   r.marks = ReadCounts(json->Find("marks"));
   r.mutants = ReadCounts(json->Find("mutants"));
   Reader host(json->Find("environment"));

@@ -95,6 +95,9 @@ struct RunRecord {
   // The ids of the faults that the scenario lists in [[faults.timeline]], but
   // that were never started in this run.
   std::vector<std::string> unfired;
+  // The triggers of planned faults that wait for a syscall ("rename db/*.tmp"),
+  // with how many of these faults fired.
+  NamedCounts sites;
   NamedCounts marks;    // marks that were reached
   NamedCounts mutants;  // active mutants, with their number of executions
 

@@ -47,11 +47,6 @@ class SeedPlan {
   const std::vector<PlannedScenario>& scenarios() const { return scenarios_; }
   // Returns run number `n`, counted from 0, or nullopt if the plan is shorter.
   std::optional<PlannedRun> At(std::uint64_t n) const;
-  // The number of the run with this seed. REQUIRES: exactly one scenario of the
-  // plan is not pinned, and `seed` is not below the plan's first seed.
-  std::uint64_t NumberOf(std::uint64_t seed) const {
-    return named_.size() + (seed - first_);
-  }
   // True if run `n` equals an earlier run. This happens if an explicitly
   // requested seed is also in the range.
   bool Repeats(std::uint64_t n) const;

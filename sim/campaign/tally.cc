@@ -74,6 +74,7 @@ bool Tally::Add(const RunRecord& record) {
     ++marks[mark];
     ++scenario.marks[mark];
   }
+  for (const auto& [site, count] : record.sites) sites[site] += count;
   for (const std::string& id : record.unfired) ++scenario.unfired[id];
   for (const auto& [mutant, count] : record.mutants) {
     if (count > 0) ++mutants[mutant];

@@ -100,6 +100,8 @@ class Tally {
   std::map<std::string, FaultCounts> faults;
   // Number of runs that reached the mark.
   std::map<std::string, std::uint64_t> marks;
+  // Number of faults that fired at each site that some run aimed at.
+  std::map<std::string, std::uint64_t> sites;
   // Number of runs that executed the mutant.
   std::map<std::string, std::uint64_t> mutants;
   std::map<std::string, ScenarioTally> scenarios;

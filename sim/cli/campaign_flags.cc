@@ -105,9 +105,6 @@ void AddSweep(CommandLine* line) {
   AddSettings(app, &sweep->settings);
   AddMutants(app, &sweep->settings);
   AddSwarm(app, &sweep->swarm);
-  app->add_flag("--guided", sweep->guided,
-                "With --swarm: prefer seeds that may reach something new")
-      ->needs("--swarm");
   app->add_option("--resume", sweep->resume,
                   "Continue the interrupted sweep of this results directory");
   app->add_flag("--force", sweep->force, "Resume although the build differs");

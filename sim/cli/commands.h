@@ -77,7 +77,6 @@ struct SweepOptions {
   std::optional<std::int64_t> run_ns;
   std::vector<std::string> settings;
   bool seeds_from_commit = false;
-  bool guided = false;  // choose seeds by the coverage of earlier runs
   sim::PartFlags parts;
   std::string resume;    // continue the campaign of this results directory
   bool force = false;    // --resume even if the build is different

@@ -237,8 +237,6 @@ int Main(int argc, char** argv, const Extras& extras) {
 int MainOfOneSystem(int argc, char** argv) {
   Extras extras;
   extras.describe = [](CLI::App* top) {
-    CLI::App* const sweep = top->get_subcommand("sweep");
-    sweep->remove_option(sweep->get_option("--guided"));
     top->description("Tests this system in a simulated world with faults.");
     top->footer(absl::StrCat(
         "To begin:\n  ", sim::ProgramName(),

@@ -16,6 +16,17 @@
 namespace wringer::sim {
 namespace {
 
+NamedCounts SitesOf(const Ledger& ledger) {
+  std::map<std::string, std::uint64_t> sites;
+  for (const LedgerEntry& entry : ledger.entries()) {
+    const FaultTrigger& trigger = entry.fault.trigger;
+    if (trigger.kind != FaultTrigger::Kind::kCall) continue;
+    sites[trigger.text + " " + (trigger.file.empty() ? "*" : trigger.file)] +=
+        entry.fired;
+  }
+  return {sites.begin(), sites.end()};
+}
+
 void Count(const RunResult& result, RunRecord* record) {
   record->digest = result.digest;
   record->events = result.events;
@@ -115,6 +126,7 @@ RunRecord RunAndJudge(const OneRun& run) {
     const LedgerEntry* entry = result->ledger.Find(fault.id);
     if (entry != nullptr && !entry->fired) record.unfired.push_back(fault.id);
   }
+  record.sites = SitesOf(result->ledger);
   Verdict verdict = Judge(run.scenario, *result);
   const JudgedRun judged{run.scenario, *result, verdict};
   ListRules(*result, verdict, &record);

@@ -53,6 +53,9 @@ struct RunOptions {
   // Called between events with the simulated time since the load began, so that
   // a long run can show how far it is. Must not change the run.
   std::function<void(Nanos elapsed)> on_progress;
+  // Guests only: called before each syscall at which a fault could strike (see
+  // guest::SiteCall). `at` is unset before the load. Does not change the run.
+  std::function<void(Slice call, Slice file, std::optional<Nanos> at)> on_site;
   bool oracles = true;
   OwnPart own;  // options that only this system has
   // For self-tests: faults of this kind do nothing, and the ledger must show

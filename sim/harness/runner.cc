@@ -116,6 +116,13 @@ absl::Status Runner::RunControl(Nanos until,
   return Collect();
 }
 
+absl::Status Runner::RunProbe() {
+  WR_RETURN_IF_ERROR(Deploy());
+  WR_RETURN_IF_ERROR(Boot());
+  if (!loop_.over()) RunLoad(scenario_.run.length);
+  return Collect();
+}
+
 absl::Status Runner::RunWithIntervention(const Intervention& intervention,
                                          const Outage& outage) {
   constexpr Nanos kSample = 500 * kMillisecond;

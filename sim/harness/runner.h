@@ -49,6 +49,9 @@ class Runner {
   absl::Status RunWithIntervention(const Intervention& intervention,
                                    const Outage& outage);
 
+  // Only boot and load, with the faults of the plan.
+  absl::Status RunProbe();
+
   // The following REQUIRE that the run has succeeded.
   RunResult& result() { return result_; }
   Deployment& deployment() { return *deployment_; }

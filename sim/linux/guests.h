@@ -95,6 +95,27 @@ struct DiskMoment {
   std::string path{};  // on the disk: "/db/wal"; of a rename, the new one
 };
 
+// A syscall that changes or syncs the node's disk, or sends on a TCP or UDP
+// socket. It has not been made yet.
+struct SiteCall {
+  NodeId node{};
+  Nanos at = 0;  // World::now() is earlier while the node's CPU is busy
+  Slice call{};  // "fdatasync"
+  // Relative to kDataFolder, which is "."; of a rename, the old path. Or
+  // kSocketFile.
+  std::string file{};
+  std::uint64_t ticket = 0;  // for Guests::Release
+};
+inline constexpr char kSocketFile[] = "socket";
+
+// The names of the syscalls that a SiteCall can have.
+inline constexpr Slice kSiteCalls[] = {
+    "write",     "writev",   "pwrite64",  "pwritev",   "pwritev2",
+    "sendto",    "sendmsg",  "fsync",     "fdatasync", "ftruncate",
+    "fallocate", "truncate", "open",      "openat",    "creat",
+    "rename",    "renameat", "renameat2", "link",      "linkat",
+    "unlink",    "unlinkat", "mkdir",     "mkdirat",   "rmdir"};
+
 struct GuestOptions {
   // Guests see /usr, /etc, /opt and the like, and these folders of the host at
   // their own paths. They cannot change any of them.
@@ -115,6 +136,11 @@ struct GuestOptions {
   std::function<void(const ProcessCrash&)> on_crash{};
   // The thread that has made the call waits until this has returned.
   std::function<void(const DiskMoment&)> on_disk_moment{};
+  // Unlike the others, this is called during a turn of the node, and may call
+  // no function of Guests. If it returns true, the thread waits for Release
+  // while all others go on. It is not called during `setup`. Slows a run by
+  // about 10 %.
+  std::function<bool(const SiteCall&)> on_site{};
 };
 
 // Something that a guest did and the supervisor cannot simulate. A run with
@@ -193,6 +219,10 @@ class Guests {
   virtual void Pause(NodeId node) = 0;
   virtual void Resume(NodeId node) = 0;
   virtual bool Paused(NodeId node) const = 0;
+  // Lets the thread of a SiteCall go on. Does nothing if it has died.
+  virtual void Release(NodeId node, std::uint64_t ticket) = 0;
+  // Sends SIGTERM to all processes. REQUIRES: Up.
+  virtual void Terminate(NodeId node) = 0;
   // True if a guest accepts TCP connections on this port of the node.
   virtual bool IsListening(NodeId node, std::uint16_t port) const = 0;
   // Resets the node's TCP connections with others, and returns their number.

@@ -62,8 +62,9 @@ struct FaultKindInfo {
   Slice name;   // in scenario files
   Slice about;  // a few words for the reference page
   FaultTargets hits = FaultTargets::kNodes;
-  bool instant = false;  // has no duration, so it takes no `for`
-  bool at_end = false;   // does its damage only when it ends
+  bool instant = false;       // has no duration, so it takes no `for`
+  bool at_end = false;        // does its damage only when it ends
+  bool needs_guests = false;  // only for unmodified programs
   FaultClass breaks;
   // The state of the target nodes while the fault is active.
   NodeState causes = NodeState::kRunning;

@@ -41,6 +41,12 @@ struct FaultTrigger {
     kRole,   // `node` gets `role`
     kFault,  // fault `fault` fired
     kEnd,    // fault `fault` ended
+    // The rest is for systems that the simulator cannot look into.
+    kOwnMark,  // a "sometimes" assertion with the name `text` holds on `node`
+    kLog,      // `node` prints a line that contains `text`
+    // A thread of `node` is about to make the syscall `text` on `file`. It
+    // waits until the fault has fired.
+    kCall,
   };
   Kind kind = Kind::kAt;
   Nanos at = 0;
@@ -48,6 +54,8 @@ struct FaultTrigger {
   FaultEvent event = FaultEvent::kWriteAcked;
   Role role = Role::kLeader;
   std::string fault;
+  std::string text;
+  std::string file;  // kCall: a pattern for MatchesPattern; empty: any
   std::optional<Target> node;  // unset: on any node
   // Earlier occurrences do not count. Unset: those during the boot count too.
   std::optional<Nanos> from;
@@ -59,6 +67,11 @@ struct FaultTrigger {
 inline bool WaitsForFault(const FaultTrigger& trigger) {
   return trigger.kind == FaultTrigger::Kind::kFault ||
          trigger.kind == FaultTrigger::Kind::kEnd;
+}
+
+// True if only the nodes of a black box can set the trigger off.
+inline bool WatchesProgram(const FaultTrigger& trigger) {
+  return trigger.kind >= FaultTrigger::Kind::kOwnMark;
 }
 
 // True if the trigger waits for any node to become leader.
@@ -168,6 +181,7 @@ struct FaultSpec {
   bool snapshot = false;
   // io-error, io-hang, bit-rot, bad-sector, lost-write, misdirected-read
   FileClass files = FileClass::kAny;
+  std::string path;           // the same kinds: see IoFault::path; empty: any
   NodeId disk_of{1};          // foreign-disk
   std::uint32_t factor = 10;  // slow-disk, slow-cpu
   CountRange bits{1, 1};      // bit-rot
@@ -182,6 +196,20 @@ struct FaultSpec {
 
   bool operator==(const FaultSpec&) const = default;
 };
+
+// Calls `visit(Target&)` for every target of the fault, except its trigger's.
+template <typename Visit>
+void ForEachTarget(FaultSpec* fault, Visit visit) {
+  PartitionParams& cut = fault->partition;
+  std::vector<std::vector<Target>*> lists = {
+      &fault->nodes, &cut.isolate,         &cut.except,       &cut.from,
+      &cut.to,       &fault->link.between, &fault->link.from, &fault->link.to};
+  for (std::vector<Target>& side : cut.sides) lists.push_back(&side);
+  for (std::vector<Target>* list : lists) {
+    for (Target& target : *list) visit(target);
+  }
+  if (cut.bridge) visit(*cut.bridge);
+}
 
 // One kind of random fault. Weight 0: never drawn.
 struct RandomFault {

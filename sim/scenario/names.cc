@@ -47,7 +47,7 @@ WR_ENUM_NAMES(AfterFsyncError, kReverts, "rule after a failed sync",
               {"stays-dirty", "the next sync writes the pages again"},
               {"sticky", "every later sync fails as well"},
               {"reverts", "pages go back to their last durable bytes"})
-WR_ENUM_NAMES(Role, kLeaders, "role", {"leader", "leader or primary"},
+WR_ENUM_NAMES(Role, kSame, "role", {"leader", "leader or primary"},
               {"old-leader", "the leader before the present one"},
               {"followers", "every replica except the leader"},
               {"others", "every replica that the fault does not name"},
@@ -56,7 +56,8 @@ WR_ENUM_NAMES(Role, kLeaders, "role", {"leader", "leader or primary"},
               {"clients", "every client"},
               {"config", "every member of the config service"},
               {"config-leader", "the member that leads the config group"},
-              {"leaders", "every node that leads a group"})
+              {"leaders", "every node that leads a group"},
+              {"same", "the node on which the trigger occurred"})
 template <>
 const EnumNames& NamesOf<FaultKind>() {
   static constexpr auto kNames = [] {

@@ -59,12 +59,6 @@ int ExitCodeOf(const absl::Status& status) {
   }
 }
 
-bool CanBeGuided(const SweepOptions& sweep) {
-  return (sweep.runs || sweep.real_ns) && !sweep.last_seed &&
-         sweep.parts.parts == 0 && sweep.parts.part.empty() &&
-         sweep.corpus.empty() && sweep.scenarios.size() <= 1;
-}
-
 class Sweep {
  public:
   Sweep(const CommonOptions& common, SweepOptions options)
@@ -78,14 +72,6 @@ class Sweep {
     if (const int code = Prepare(); code != sim::kHeld) return code;
     if (only_prepare) return PrintFolder();
     CatchInterrupts();
-    if (options_.guided) {
-      const sim::Scenario& base = plan_->scenarios().front().scenario;
-      guide_ = std::make_unique<sim::SeedGuide>(
-          options_.first_seed, [this, &base](std::uint64_t seed) {
-            return sim::ScenarioOfSeed(options_.swarm, base, options_.settings,
-                                       seed);
-          });
-    }
     campaign_ = std::make_unique<sim::Campaign>(
         CampaignLimits(), &*plan_, &*results_,
         [this](const sim::PlannedScenario& s, std::uint64_t seed) {
@@ -261,11 +247,6 @@ class Sweep {
           ReadInvocation(results_->File("invocation.json"), &options_);
       if (!read.ok()) return Complain(read.message());
     }
-    if (options_.guided && !CanBeGuided(options_)) {
-      return Complain(
-          "--guided chooses the seeds itself: give --runs or --for, at most "
-          "one scenario, and neither --seeds, --parts nor --corpus");
-    }
     if (options_.seeds_from_commit) {
       const auto seed = SeedOfCommit();
       if (!seed.ok()) return Complain(seed.status().message());
@@ -301,10 +282,6 @@ class Sweep {
     }
     plan_ = PlanSweep(common_, options_);
     if (!plan_) return sim::kUsage;
-    if (options_.guided && plan_->scenarios().size() > 1) {
-      return Complain("--guided takes at most one scenario",
-                      "name one file of the folder");
-    }
     return options_.resume.empty() ? MakeResults() : sim::kHeld;
   }
 
@@ -345,7 +322,6 @@ class Sweep {
     limits.runs = options_.runs;
     limits.part = PartOf(options_.parts);
     limits.build = sim::BuildId();
-    limits.guide = guide_.get();
     return limits;
   }
 
@@ -527,8 +503,7 @@ class Sweep {
   SweepOptions options_;
   std::optional<sim::SeedPlan> plan_;
   std::optional<sim::ResultsDir> results_;
-  SweepBaseline baseline_;                 // given by --baseline
-  std::unique_ptr<sim::SeedGuide> guide_;  // --guided
+  SweepBaseline baseline_;  // given by --baseline
   std::unique_ptr<sim::Campaign> campaign_;
   std::vector<sim::Part> missing_;  // parts that did not end
   bool unfinished_ = false;         // see SweepOutcome

@@ -151,16 +151,8 @@ std::string RepeatLine(const SweepOptions& options,
   for (const auto& [path, scenario] : o.tally->scenarios) {
     seeds = std::max(seeds, scenario.runs);
   }
-  if (options.guided) {
-    // --guided takes no --seeds. The first seed determines all its choices.
-    absl::StrAppend(&line, " --guided --runs ", o.tally->runs + o.lost.size(),
-                    options.first_seed == SweepOptions().first_seed
-                        ? ""
-                        : " --seeds-from commit");
-  } else {
-    absl::StrAppend(&line, " --seeds ", options.first_seed, "..",
-                    options.last_seed.value_or(options.first_seed + seeds - 1));
-  }
+  absl::StrAppend(&line, " --seeds ", options.first_seed, "..",
+                  options.last_seed.value_or(options.first_seed + seeds - 1));
   line += sim::SetFlags(options.settings);
   if (options.run_ns) {
     absl::StrAppend(&line, " --run-limit ", *options.run_ns, "ns");

@@ -60,6 +60,8 @@ void WriteCoverage(const sim::SweepOutcome& o, JsonWriter* json) {
     json->Key(model).Object().Field("runs", judged.runs);
     json->Field("share_ppm", judged.share()).End();
   }
+  json->End().Key("sites").Object();
+  for (const auto& [site, faults] : o.tally->sites) json->Field(site, faults);
   json->End().Key("marks").Object();
   for (const auto& [mark, runs] : o.tally->marks) json->Field(mark, runs);
   json->End();

@@ -209,7 +209,6 @@ std::string InvocationJson(const SweepOptions& options,
   if (options.worker_bytes) json.Field("worker_bytes", *options.worker_bytes);
   json.Field("swarm", options.swarm.on);
   json.Field("beyond", options.swarm.beyond);
-  json.Field("guided", options.guided);
   json.Field("model", options.swarm.model);
   json.Field("feature", options.swarm.feature);
   json.Field("baseline", options.baseline);
@@ -262,7 +261,6 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   };
   options->swarm.on = flag("swarm");
   options->swarm.beyond = flag("beyond");
-  options->guided = flag("guided");
   const auto fill = [&](const char* name, std::string* option) {
     const Json* value = json->Find(name);
     if (value != nullptr && option->empty()) *option = value->text;

@@ -73,6 +73,19 @@ std::string FaultsLine(const sim::SweepOutcome& o) {
   return line + "\n";
 }
 
+std::string SitesLine(const sim::SweepOutcome& o) {
+  const auto& sites = o.tally->sites;
+  if (sites.empty()) return "";
+  std::vector<std::string> missed;
+  for (const auto& [site, faults] : sites) {
+    if (faults == 0) missed.push_back(site);
+  }
+  return absl::StrCat(" sites    ", sites.size(), " aimed at, ",
+                      sites.size() - missed.size(), " struck",
+                      missed.empty() ? "" : "   not reached: " + SomeOf(missed),
+                      "\n");
+}
+
 std::string MarksLine(const sim::SweepOutcome& o) {
   std::size_t possible = 0;
   const std::vector<std::string> missing =
@@ -369,7 +382,8 @@ std::string SweepText(const sim::SweepOutcome& o, const Style& style,
   if (o.tally->runs > 0) {
     if (verbose)
       absl::StrAppend(&text, SpeedLines(o), MarksLine(o), ChecksLine(o));
-    absl::StrAppend(&text, FaultsLine(o), JudgedLine(o), UntestedLine(o));
+    absl::StrAppend(&text, FaultsLine(o), SitesLine(o), JudgedLine(o),
+                    UntestedLine(o));
   }
   absl::StrAppend(&text, ResultsLine(o));
   for (const ComparedKind& kind : o.kinds) {

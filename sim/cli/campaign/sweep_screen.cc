@@ -30,7 +30,7 @@ SweepScreen::SweepScreen(const CommonOptions& common, const sim::Tally* tally,
       style_(StyleFor(common, STDERR_FILENO)),
       simulated_before_ns_(tally->simulated_ns),
       status_(common, StatusLine::kEveryHalfMinute),
-      marks_(tally->marks.size()) {}
+      marks_(tally->marks.size() + tally->sites.size()) {}
 
 // Shows the progress against the time budget if there is one, else in runs.
 std::string SweepScreen::Progress() const {
@@ -51,8 +51,7 @@ std::string SweepScreen::Line() const {
       " ", Progress(), "   ", PerSecond(tally_.runs - resumed_, real), "/s   ",
       sim::CountText(static_cast<std::uint64_t>(simulated / real)),
       "x real time");
-  absl::StrAppend(&line, "   no new probe for ",
-                  ClockText(real - new_mark_ns_));
+  absl::StrAppend(&line, "   nothing new for ", ClockText(real - new_mark_ns_));
   if (!note_.empty()) absl::StrAppend(&line, "   ", note_);
   const std::size_t kinds = tally_.kinds.size();
   if (kinds > 0) {
@@ -70,8 +69,9 @@ void SweepScreen::Tick() {
 }
 
 void SweepScreen::OnRecord(const sim::RunRecord& record, bool new_kind) {
-  if (tally_.marks.size() > marks_) {
-    marks_ = tally_.marks.size();
+  if (const std::size_t seen = tally_.marks.size() + tally_.sites.size();
+      seen > marks_) {
+    marks_ = seen;
     new_mark_ns_ = real_ns();
   }
   if (!new_kind) return;

@@ -173,7 +173,19 @@ void BlackBox::Trace(NodeId node, Slice word, Slice detail) {
   }
 }
 
-void BlackBox::Log(NodeId node, Slice text) { Trace(node, kLogWord, text); }
+void BlackBox::Log(NodeId node, Slice text) {
+  Trace(node, kLogWord, text);
+  if (testbed_.driver != nullptr)
+    testbed_.driver->OnText(FaultTrigger::Kind::kLog, text, node);
+}
+
+void BlackBox::Assert(const Assertion& assertion, NodeId node) {
+  assertions().Check(assertion, node);
+  if (testbed_.driver != nullptr && assertion.rule == Rule::kSometimes &&
+      assertion.holds) {
+    testbed_.driver->OnText(FaultTrigger::Kind::kOwnMark, assertion.name, node);
+  }
+}
 
 void BlackBox::Note(NodeId node, NodeEventKind kind, Slice note) {
   if (IsClient(node)) return;

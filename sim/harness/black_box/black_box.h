@@ -21,8 +21,10 @@ class BlackBox : public Deployment, public FaultTarget {
   // `extra_clients` more, which no fault hits. Call it once, first.
   absl::Status CreateMachines(std::uint32_t extra_clients = 0);
 
-  // ---- what processes report; none of these yields or changes the digest ----
+  // ---- what processes report; none of these yields, but faults may wait for
+  // them ----
   void Log(NodeId node, Slice text);
+  void Assert(const Assertion& assertion, NodeId node);
   // The report shows the state until the next one. Faults can aim at the states
   // "leader" and "follower".
   void NoteState(NodeId node, Slice state);

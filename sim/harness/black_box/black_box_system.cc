@@ -26,8 +26,22 @@ void RefuseCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     }
     if (fault.trigger.kind == FaultTrigger::Kind::kMark) {
       diagnostics->Error(path + ".when",
-                         "marks exist only in Wringer's own database",
-                         "wait for a time, an event or a role");
+                         "this mark belongs to Wringer's own database",
+                         "name one of your own `sometimes` assertions");
+    }
+    const bool waits_for_call = fault.trigger.kind == FaultTrigger::Kind::kCall;
+    if ((waits_for_call || InfoOf(fault.kind).needs_guests) &&
+        !SystemOf(scenario).NemesisFactsOf(scenario).has_guests) {
+      diagnostics->Error(
+          path,
+          "only unmodified programs have syscalls, signals and connections",
+          "use another trigger or kind of fault");
+    } else if (fault.kind == FaultKind::kStall &&
+               (!waits_for_call ||
+                fault.nodes != std::vector{Target::Of(Role::kSame)})) {
+      diagnostics->Error(path,
+                         "a stall holds the thread that sets off its trigger",
+                         "write when = { call = \"fsync\" }, node = \"same\"");
     }
   }
 }
@@ -65,9 +79,12 @@ const Recorders& BlackBoxSystem::recorders() const {
 NemesisFacts BlackBoxSystem::NemesisFactsOf(const Scenario& scenario) const {
   // The nemesis' own times suit a load of this length.
   constexpr Nanos kUsualLength = 4 * kSecond;
-  return {.time_scale_percent =
-              std::max<Nanos>(1, scenario.run.length / (kUsualLength / 100)),
-          .long_fault = 2 * scenario.run.settle + 2 * kSecond};
+  // A load that is longer than this gets more faults, instead of longer ones.
+  constexpr Nanos kMaxLength = 30 * kSecond;
+  const Nanos length = std::min(scenario.run.length, kMaxLength);
+  return {
+      .time_scale_percent = std::max<Nanos>(1, length / (kUsualLength / 100)),
+      .long_fault = 2 * scenario.run.settle + 2 * kSecond};
 }
 
 Scenario BlackBoxSystem::DrawSwarm(const Scenario& base, std::uint64_t seed,

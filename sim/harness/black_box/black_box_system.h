@@ -21,7 +21,7 @@ class BlackBoxSystem : public System {
   const Recorders& recorders() const override;
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override;
   Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                     const SwarmChoice& choice) const final;
+                     const SwarmChoice& choice) const override;
 };
 
 }  // namespace wringer::sim

@@ -3,6 +3,7 @@
 #ifndef WR_SIM_HARNESS_NEMESIS_CHOOSER_H_
 #define WR_SIM_HARNESS_NEMESIS_CHOOSER_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -28,6 +29,15 @@ class Chooser {
   template <typename T, std::size_t N>
   T Of(const T (&choices)[N]) {
     return choices[random_.Below(N)];
+  }
+  // A number from `low` to `high`, each power of two being equally likely. It
+  // is at least 1, and a `high` below `low` counts as both.
+  std::int64_t LogUniform(std::int64_t low, std::int64_t high) {
+    high = std::max<std::int64_t>(high, 1);
+    low = std::clamp<std::int64_t>(low, 1, high);
+    const auto from =
+        std::int64_t(Doubling(std::uint64_t(low), std::uint64_t(high)));
+    return Between(from, std::min(2 * from - 1, high));
   }
   // Returns one of low, 2 * low, 4 * low, ... up to `high`, all equally likely.
   std::uint64_t Doubling(std::uint64_t low, std::uint64_t high) {

@@ -33,6 +33,9 @@ enum class SwarmGroup : std::uint8_t {
   kCore,           // nodes that fail permanently after the load
   kMoments,        // faults triggered by events; power loss of all nodes
   kFeature,        // the feature of the run, its options and its faults
+  kPatterns,       // patterns.h
+  kSites,          // sites.h
+  kOptions,        // the options that a user's scenario lists
 };
 
 namespace swarm {

@@ -13,6 +13,7 @@ struct NemesisFacts {
   bool leader_changes = false;      // another node takes over after a fault
   bool several_groups = false;      // each with its own leader
   bool has_marks = false;           // faults can wait for coverage probes
+  bool has_guests = false;          // see FaultKindInfo::needs_guests
   bool reports_disk_writes = true;  // FaultEvent::kDiskWrite
   // If false, a fault that waits for an event counts events from the boot on,
   // and expects hundreds of them. If true, it counts from a random time of the

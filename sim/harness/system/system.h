@@ -146,10 +146,6 @@ class System {
   virtual Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
                              const SwarmChoice& choice) const = 0;
   virtual SwarmNames swarm_names() const { return {}; }
-  // Short labels of a drawn scenario, by which `sweep --guided` prefers seeds.
-  virtual std::vector<std::string> PropertiesOf(const Scenario&) const {
-    return {};
-  }
   // False if no run of the scenario can reach this mark (coverage probe).
   virtual bool CanReach(const Scenario&, Slice /*mark*/) const { return false; }
 

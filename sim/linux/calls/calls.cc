@@ -12,6 +12,7 @@ CallTable MakeCallTable() {
     add(&table);
   }
   table.data_of = DataOfCall;
+  table.site_of = SiteOfCall;
   return table;
 }
 

@@ -51,6 +51,9 @@ Outcome RunOnDisk(Thread& thread);
 std::shared_ptr<DiskRequest> EndOnDisk(Thread& thread, const TracedCall& call,
                                        std::int64_t result);
 
+// See CallTable::site_of.
+std::string SiteOfCall(const Thread& thread);
+
 // The absolute path that the guest means by the text at `path`, relative to
 // the descriptor `folder`. Symbolic links are not followed.
 std::string GuestPath(const Thread& thread, int folder, std::uint64_t path);

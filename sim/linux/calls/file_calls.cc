@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "sim/linux/calls/calls.h"
+#include "sim/linux/calls/internet_socket.h"
 #include "sim/linux/calls/proc_files.h"
 
 namespace wringer::sim::guest {
@@ -200,7 +201,78 @@ Outcome ControlFile(Thread& thread) {
   return Outcome::Pass();
 }
 
+// The simulated disk reserves the space of an fallocate. The real file needs
+// only the size, so it gets the last byte.
+std::int64_t RunSparsely(Thread& thread) {
+  const auto offset = std::int64_t(thread.arg(2));
+  const auto length = std::int64_t(thread.arg(3));
+  if (thread.call.number != SYS_fallocate || thread.int_arg(1) != 0 ||
+      offset < 0 || length <= 0) {
+    return thread.tracee.Run();
+  }
+  return thread.tracee.RunAs(
+      SYS_fallocate, {thread.arg(0), 0, thread.arg(2) + thread.arg(3) - 1, 1});
+}
+
+// -------------------------------------------------------------------- sites
+
+// The path that the call changes or syncs; "" if there is none. Keep the cases
+// equal to kSiteCalls.
+std::string ChangedPath(const Thread& thread) {
+  const auto path_in = [&thread](std::size_t argument, bool at) {
+    return GuestPath(thread, at ? thread.int_arg(argument - 1) : AT_FDCWD,
+                     thread.arg(argument));
+  };
+  constexpr int kChanges = O_CREAT | O_TRUNC;
+  switch (thread.call.number) {
+    case SYS_write:
+    case SYS_writev:
+    case SYS_pwrite64:
+    case SYS_pwritev:
+    case SYS_pwritev2:
+    case SYS_sendto:
+    case SYS_sendmsg:
+    case SYS_fsync:
+    case SYS_fdatasync:
+    case SYS_ftruncate:
+    case SYS_fallocate: {
+      const OpenFile file(thread, thread.int_arg(0));
+      if (file.As<InternetSocket>() != nullptr) return kSocketFile;
+      const bool on_disk = file.valid() && file.status.st_nlink > 0 &&
+                           thread.kernel.data()->Find(file.status) != nullptr;
+      return on_disk ? GuestPath(thread, thread.int_arg(0), "") : "";
+    }
+    case SYS_open:
+      return (thread.int_arg(1) & kChanges) != 0 ? path_in(0, false) : "";
+    case SYS_openat:
+      return (thread.int_arg(2) & kChanges) != 0 ? path_in(1, true) : "";
+    case SYS_creat:
+    case SYS_truncate:
+    case SYS_rename:
+    case SYS_link:
+    case SYS_unlink:
+    case SYS_mkdir:
+    case SYS_rmdir:
+      return path_in(0, false);
+    case SYS_renameat:
+    case SYS_renameat2:
+    case SYS_linkat:
+    case SYS_unlinkat:
+    case SYS_mkdirat:
+      return path_in(1, true);
+    default:
+      return "";
+  }
+}
+
 }  // namespace
+
+std::string SiteOfCall(const Thread& thread) {
+  const std::string path = ChangedPath(thread);
+  if (path == kSocketFile) return path;
+  const std::optional<std::string> on_disk = PathOnDisk(path);
+  return !on_disk ? "" : *on_disk == "/" ? "." : on_disk->substr(1);
+}
 
 std::string GuestPath(const Thread& thread, int folder,
                       const std::string& path) {
@@ -274,7 +346,7 @@ Outcome RunOnDisk(Thread& thread, Admission admit) {
     if (call.disk != nullptr && !call.disk->done) return thread.WaitForDisk();
     if (call.disk != nullptr && call.disk->error != 0) return -call.disk->error;
     call.begun = true;
-    call.result = thread.tracee.Run();
+    call.result = RunSparsely(thread);
     call.disk =
         call.result < 0 ? nullptr : EndOnDisk(thread, traced, call.result);
   }

@@ -52,6 +52,13 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
     }
     Trigger(FaultEvent::kDiskChange, moment.node);
   };
+  const auto waits_for_call = [](const FaultSpec& fault) {
+    return fault.trigger.kind == FaultTrigger::Kind::kCall;
+  };
+  if (testbed().options.on_site ||
+      absl::c_any_of(testbed().plan, waits_for_call)) {
+    options.on_site = [this](const auto& site) { return OnSite(site); };
+  }
   WR_RETURN_IF_ERROR(guest::CheckMachine());
   WR_ASSIGN_OR_RETURN(
       guests_,
@@ -76,6 +83,7 @@ void GuestDeployment::StartServer(Machine* host) {
 
 DeathReport GuestDeployment::StopServer(Machine* host, Death death,
                                         const PowerLossChoice& choice) {
+  terminated_.erase(host->id());
   DeathReport report;
   if (death != Death::kProcess) {
     guests_->PowerOff(host->id(),
@@ -92,7 +100,26 @@ void GuestDeployment::SetPaused(Machine* host, bool paused) {
   paused ? guests_->Pause(host->id()) : guests_->Resume(host->id());
 }
 
+void GuestDeployment::Terminate(NodeId node) {
+  terminated_.insert(node);
+  guests_->Terminate(node);
+}
+
 // ---- what the programs do ----
+
+bool GuestDeployment::OnSite(const guest::SiteCall& site) {
+  FaultDriver* const driver = testbed().driver;
+  if (driver == nullptr) return false;
+  if (const auto& observe = testbed().options.on_site) {
+    observe(site.call, site.file,
+            driver->started() ? std::optional(world().scenario_now())
+                              : std::nullopt);
+  }
+  return driver->OnCall(site.call, site.file, site.node, site.at,
+                        [this, node = site.node, ticket = site.ticket] {
+                          guests_->Release(node, ticket);
+                        });
+}
 
 void GuestDeployment::OnLine(const guest::OutputLine& line) {
   if (TakeMessage(line)) return;
@@ -100,7 +127,7 @@ void GuestDeployment::OnLine(const guest::OutputLine& line) {
   Log(node, line.text);
   output_[node].Add(line.at, line.text, !run_options_.keep_in.empty());
   if (const std::optional<Assertion> assertion = FindAssertion(line.text)) {
-    assertions().Check(*assertion, node);
+    Assert(*assertion, node);
   }
   OnLogLine(line);
 }
@@ -116,7 +143,7 @@ void GuestDeployment::OnExit(const guest::CommandExit& exit) {
   const NodeId node = exit.command.node;
   const bool setup = exit.command.role == guest::Command::Role::kSetup;
   if (IsClient(node) || exit.command.role == guest::Command::Role::kExtra ||
-      (setup && exit.code == 0) || !Up(node) ||
+      (setup && exit.code == 0) || !Up(node) || terminated_.contains(node) ||
       (!setup && exit.command.id != guests_->MainCommand(node))) {
     return;
   }

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,6 +35,10 @@ class GuestDeployment : public BlackBox {
  public:
   bool Up(NodeId node) const override;
   bool Paused(NodeId node) const override;
+  void Terminate(NodeId node) override;
+  std::uint64_t ResetConnections(NodeId node) override {
+    return guests_->ResetConnections(node);
+  }
   // Fails if a program made a syscall that the supervisor cannot simulate, or
   // if Abort was called.
   absl::Status Report() override;
@@ -73,6 +78,7 @@ class GuestDeployment : public BlackBox {
 
  private:
   void OnLine(const guest::OutputLine& line);
+  bool OnSite(const guest::SiteCall& site);
   void OnCrash(const guest::ProcessCrash& crash);
   void AddHalt(Halt halt);
   void KeepNodes();
@@ -80,6 +86,7 @@ class GuestDeployment : public BlackBox {
   const GuestRunOptions& run_options_;
   std::map<NodeId, NodeOutput> output_;
   std::unique_ptr<guest::Guests> guests_;
+  std::set<NodeId> terminated_;  // their programs may exit
   std::optional<Halt> last_exit_;
   absl::Status status_;
 };

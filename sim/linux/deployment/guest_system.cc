@@ -19,6 +19,7 @@ std::vector<std::pair<std::string, std::string>> GuestSystem::Remarks(
 
 NemesisFacts GuestSystem::NemesisFactsOf(const Scenario& scenario) const {
   NemesisFacts facts = BlackBoxSystem::NemesisFactsOf(scenario);
+  facts.has_guests = true;
   facts.reports_disk_writes = false;
   // Real programs need long to recover, so leave more time between faults.
   facts.time_scale_percent *= 2;

@@ -115,6 +115,9 @@ class CallTable {
   // Returns the bytes that a successful call has read or written, for the
   // audit.
   std::string (*data_of)(const Thread&, std::int64_t result) = nullptr;
+  // Returns SiteCall::file for a call that has not begun, or "" if it is no
+  // site.
+  std::string (*site_of)(const Thread&) = nullptr;
 
  private:
   struct Row {

@@ -41,6 +41,8 @@ struct RunState {
   std::function<void(OutputLine)> on_line;
   std::function<void(CommandExit)> on_exit;
   std::function<void(ProcessCrash)> on_crash;
+  std::function<bool(const SiteCall&)> on_site;  // may be empty
+  std::uint64_t last_ticket = 0;
 };
 
 class Kernel {
@@ -85,6 +87,7 @@ class Kernel {
   // Does nothing unless the thread is blocked.
   void Wake(Thread& thread);
   void WakeAll(Change change);
+  void Release(std::uint64_t ticket);  // see GuestOptions::on_site
   // Call it outside a turn when a descriptor may have become ready.
   void ScheduleTurn();
 
@@ -123,6 +126,8 @@ class Kernel {
   void TakeTurn();
   void Settle();
   void RunThread(Thread& thread);
+  // Returns true if the thread now waits before its call.
+  bool HoldAtSite(Thread& thread);
   // Charges CPU time to the node, the thread and its process.
   void Charge(Thread& thread, Nanos cost);
   // Both return false if the thread's turn is over.

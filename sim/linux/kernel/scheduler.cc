@@ -40,7 +40,7 @@ void Kernel::ScheduleTurn() {
 }
 
 void Kernel::Wake(Thread& thread) {
-  if (thread.state != Thread::State::kBlocked) return;
+  if (thread.state != Thread::State::kBlocked || thread.held_with != 0) return;
   thread.state = Thread::State::kRunnable;
   thread.awaited.clear();
   thread.timeout.Cancel();
@@ -54,6 +54,31 @@ void Kernel::WakeAll(Change change) {
       if (thread->call.awaits == change) Wake(*thread);
     }
   }
+}
+
+void Kernel::Release(std::uint64_t ticket) {
+  for (const auto& process : processes_) {
+    for (const auto& thread : process->threads) {
+      if (thread->held_with != ticket) continue;
+      thread->held_with = 0;
+      Wake(*thread);
+    }
+  }
+}
+
+bool Kernel::HoldAtSite(Thread& thread) {
+  if (!run_.on_site || data_ == nullptr) return false;
+  std::string file = run_.calls.site_of(thread);
+  if (file.empty() || !run_.on_site({.node = runtime()->id(),
+                                     .at = runtime()->busy_until(),
+                                     .call = CallName(thread.call.number),
+                                     .file = std::move(file),
+                                     .ticket = ++run_.last_ticket})) {
+    return false;
+  }
+  thread.held_with = run_.last_ticket;
+  Block(thread, kNever);
+  return true;
 }
 
 void Kernel::Block(Thread& thread, Nanos deadline) {
@@ -110,6 +135,7 @@ void Kernel::RunThread(Thread& thread) {
     run_.audit.Add(std::uint64_t{runtime()->id().value()} << 48 |
                    std::uint64_t(thread.id) << 16 |
                    std::uint16_t(thread.call.number));
+    if (HoldAtSite(thread)) return;
     if (order_.Below(kCallsPerTurn) == 0) return runnable_.push_back(&thread);
   }
   if (thread.state != Thread::State::kGone && thread.tracee.ended()) {

@@ -98,6 +98,7 @@ struct Thread {
   enum class State : std::uint8_t { kRunnable, kBlocked, kGone };
   State state = State::kRunnable;
   bool in_call = false;
+  std::uint64_t held_with = 0;  // not 0: the ticket of its SiteCall
   Call call;
 
   // The thread is woken when one of these descriptors is ready. They are

@@ -112,6 +112,14 @@ class Supervisor final : public Guests {
   bool Paused(NodeId node) const override {
     return Up(node) && KernelOf(node).paused();
   }
+  void Release(NodeId node, std::uint64_t ticket) override {
+    if (Up(node)) KernelOf(node).Release(ticket);
+  }
+  void Terminate(NodeId node) override {
+    Kernel& kernel = KernelOf(node);
+    for (const auto& process : kernel.processes())
+      kernel.Signal(*process, SIGTERM);
+  }
   bool IsListening(NodeId node, std::uint16_t port) const override {
     return Up(node) && Of(node).network->IsListening({kAnyAddress, port});
   }
@@ -205,6 +213,13 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
     if (!options_.on_crash) return;
     Post(crash.node, crash.at, [this, crash] { options_.on_crash(crash); });
   };
+  if (options_.on_site) {
+    run_.on_site = [this](const SiteCall& site) {
+      const Machine& machine = Of(site.node);
+      return (machine.is_set_up || machine.node.setup.empty()) &&
+             options_.on_site(site);
+    };
+  }
   filter_ = run_.calls.MakeFilter(options_.audit);
 }
 

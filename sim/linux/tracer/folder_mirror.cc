@@ -434,7 +434,13 @@ void FolderMirror::NoteChanges(MirrorFile& file, std::uint64_t low,
                                std::uint64_t high) {
   high = std::min(high, file.bytes.size());
   std::string known;
+  const std::uint64_t known_end = file.bytes.EndOfData();
   for (low = low / kPageBytes * kPageBytes; low < high; low += kChunk) {
+    if (low >= known_end) {
+      // Where both have a hole, there is nothing to compare.
+      const off_t data = ::lseek(file.descriptor, off_t(low), SEEK_DATA);
+      if (data < 0 ? errno == ENXIO : std::uint64_t(data) >= high) break;
+    }
     const std::string now = ReadBytes(file, low, std::min(high, low + kChunk));
     file.bytes.Read(low, now.size(), &known);
     if (now == known) continue;

@@ -46,7 +46,8 @@ absl::Status WriteContents(const PageTable& bytes, const std::string& path) {
   if (file < 0) return SystemError(path);
   std::string chunk;
   bool good = true;
-  for (std::uint64_t at = 0; good && at < bytes.size(); at += kWriteChunk) {
+  const std::uint64_t end = bytes.EndOfData();
+  for (std::uint64_t at = 0; good && at < end; at += kWriteChunk) {
     bytes.Read(at, kWriteChunk, &chunk);
     if (chunk.find_first_not_of('\0') == std::string::npos) continue;
     good = ::pwrite(file, chunk.data(), chunk.size(), off_t(at)) ==

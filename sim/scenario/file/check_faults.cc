@@ -114,13 +114,21 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
       break;
     case FaultTrigger::Kind::kMark:
     case FaultTrigger::Kind::kEvent:
+    case FaultTrigger::Kind::kOwnMark:
+    case FaultTrigger::Kind::kLog:
+    case FaultTrigger::Kind::kCall:
       break;
+  }
+  if (!trigger.file.empty() && trigger.kind != FaultTrigger::Kind::kCall) {
+    diagnostics->Error(when + ".file", "`file` needs `call`",
+                       "add the syscall: call = \"fsync\"");
   }
   if (trigger.node) {
     CheckTarget(s, *trigger.node, when + ".node", diagnostics);
     if (trigger.node->kind == Target::Kind::kRole &&
         (trigger.node->role == Role::kOthers ||
-         trigger.node->role == Role::kMinority)) {
+         trigger.node->role == Role::kMinority ||
+         trigger.node->role == Role::kSame)) {
       diagnostics->Error(when + ".node",
                          absl::StrCat("a trigger cannot watch \"",
                                       NameOf(trigger.node->role), "\""),
@@ -180,6 +188,11 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
           absl::StrCat("a ", NameOf(fault.kind), " fault cannot hit clients"),
           "partition, link and pause faults can: they take \"c1\" and "
           "\"clients\"");
+    } else if (target == Target::Of(Role::kSame) &&
+               fault.trigger.kind == FaultTrigger::Kind::kAt) {
+      diagnostics->Error(
+          at, "\"same\" is the node of the trigger, and a time has none",
+          "write `when` in place of `at`, or name a node");
     } else if (NeedsLeader(target) && !HasRoles(s)) {
       diagnostics->Warning(
           at,
@@ -225,7 +238,8 @@ void CheckCalls(const FaultSpec& fault, const std::string& path,
                 DiagnosticsByPath* diagnostics) {
   if (fault.kind == FaultKind::kIoHang) {
     CheckHungCalls(fault.on, path, diagnostics);
-  } else if (fault.on.journal && fault.files != FileClass::kAny) {
+  } else if (fault.on.journal &&
+             (fault.files != FileClass::kAny || !fault.path.empty())) {
     diagnostics->Error(path + ".files",
                        "a file system has one journal for all its files",
                        "leave `files` out, or \"journal\"");

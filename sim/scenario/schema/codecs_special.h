@@ -102,6 +102,17 @@ using OnFaultCodec = TriggerCodec<FaultTrigger::Kind::kFault, FaultIdCodec,
                                   &FaultTrigger::fault>;
 using OnEndCodec =
     TriggerCodec<FaultTrigger::Kind::kEnd, FaultIdCodec, &FaultTrigger::fault>;
+using OnLogCodec =
+    TriggerCodec<FaultTrigger::Kind::kLog, TextCodec, &FaultTrigger::text>;
+using OnCallCodec =
+    TriggerCodec<FaultTrigger::Kind::kCall, TextCodec, &FaultTrigger::text>;
+
+// Text that is left out of a dumped scenario if it is empty.
+struct OptionalTextCodec : TextCodec {
+  static std::optional<std::string> Write(const Type& value) {
+    return value.empty() ? std::nullopt : TextCodec::Write(value);
+  }
+};
 
 // --- The matrix ---
 using Settings = std::vector<std::pair<std::string, std::string>>;

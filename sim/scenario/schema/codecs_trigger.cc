@@ -12,19 +12,24 @@ void OnMarkCodec::Read(const DocValue& value, const Field& field,
               "write it in quotes, like \"wal.torn_tail\"", log);
     return;
   }
-  out->kind = FaultTrigger::Kind::kMark;
+  // The system's checks decide whether it may have marks of its own.
   if (auto mark = FindMark(value.text)) {
+    out->kind = FaultTrigger::Kind::kMark;
     out->mark = *mark;
   } else {
-    UnknownWord(value, "mark", MarkNames(), log);
+    out->kind = FaultTrigger::Kind::kOwnMark;
+    out->text = value.text;
   }
 }
 std::optional<std::string> OnMarkCodec::Write(const FaultTrigger& value) {
+  if (value.kind == FaultTrigger::Kind::kOwnMark) return Quoted(value.text);
   return value.kind == FaultTrigger::Kind::kMark
              ? std::optional(Quoted(Info(value.mark).name))
              : std::nullopt;
 }
-std::string OnMarkCodec::Json(const Field&) { return JsonChoice(MarkNames()); }
+std::string OnMarkCodec::Json(const Field& field) {
+  return TextCodec::Json(field);
+}
 
 void OnRoleCodec::Read(const DocValue& value, const Field& field,
                        FaultTrigger* out, DiagnosticLog* log) {

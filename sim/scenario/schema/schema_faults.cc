@@ -52,7 +52,8 @@ std::uint32_t KindsOfFault(const void* fault) {
 }
 
 // The keys that say what a trigger waits for.
-constexpr Slice kMilestones[] = {"mark", "event", "role", "fault", "ended"};
+constexpr Slice kMilestones[] = {"mark",  "event", "role", "fault",
+                                 "ended", "log",   "call"};
 
 void FinishTrigger(const DocValue& table, void*, DiagnosticLog* log) {
   int found = 0;
@@ -63,7 +64,8 @@ void FinishTrigger(const DocValue& table, void*, DiagnosticLog* log) {
     log->Error(table.span,
                found == 0 ? "this trigger waits for nothing"
                           : "this trigger waits for several things",
-               "name one of mark, event, role, fault, ended: when = { event = "
+               "name one of mark, event, role, fault, ended, log, call: when = "
+               "{ event = "
                "\"disk-sync\", node = \"n1\", count = 3 }");
   }
 }
@@ -72,15 +74,28 @@ const Table& TriggerTable() {
   using S = FaultTrigger;
   static const Table kTable = InlineTable<S>(
       "What makes a fault fire, instead of a time. Takes one of the first "
-      "five keys.",
-      {Whole<OnMarkCodec>("mark",
-                          "a coverage probe (a mark in the code) is reached",
-                          "\"wal.torn_tail\""),
+      "seven keys.",
+      {Whole<OnMarkCodec>(
+           "mark",
+           "a coverage probe (a mark in the code) is reached; for your own "
+           "system, a `sometimes` assertion of this name holds",
+           "\"wal.torn_tail\""),
        Whole<OnEventCodec>("event", "an event happens", "\"disk-sync\""),
        Whole<OnRoleCodec>("role", "a node becomes leader or follower",
                           "\"leader\""),
        Whole<OnFaultCodec>("fault", "the fault with this id fires", "\"cut\""),
        Whole<OnEndCodec>("ended", "the fault with this id ends", "\"cut\""),
+       Whole<OnLogCodec>("log", "your own system: a node prints this text",
+                         "\"sending snapshot\""),
+       Whole<OnCallCodec>("call",
+                          "programs: a thread is about to make this syscall, "
+                          "and waits until the fault has fired",
+                          "\"rename\""),
+       Value<OptionalTextCodec, &S::file>(
+           "file",
+           "call: only on this path below /data, where * matches anything; or "
+           "\"socket\"",
+           "\"wal/*.log\""),
        Value<Maybe<TargetCodec>, &S::node>(
            "node", "only on this node; unset: on any node", "\"old-leader\""),
        Value<Maybe<DurationCodec>, &S::from>(
@@ -289,6 +304,12 @@ const std::vector<Field>& DiskFields() {
           .For(Of(K::kOldDisk)),
       Value<ChoiceCodec<FileClass>, &S::files>("files", "only these files",
                                                "\"wal\"")
+          .For(Of(K::kIoError, K::kIoHang, K::kBitRot, K::kBadSector,
+                  K::kLostWrite, K::kMisdirectedRead)),
+      Value<OptionalTextCodec, &S::path>("path",
+                                         "only files whose path contains this "
+                                         "text, or matches it if it has a *",
+                                         "\"wal/*.log\"")
           .For(Of(K::kIoError, K::kIoHang, K::kBitRot, K::kBadSector,
                   K::kLostWrite, K::kMisdirectedRead)),
       Value<NodeCodec, &S::disk_of>("from", "whose disk the node gets",

@@ -73,14 +73,6 @@ bool HasSecondUse(const Scenario& scenario, Slice path) {
   return path == "storage.memory.checkpoint_every" || path == "storage.scrub";
 }
 
-// The id of a fault without its number: "swarm-rot" for "swarm-rot-2".
-std::string SituationOf(const FaultSpec& fault) {
-  std::string id = fault.id;
-  const std::size_t last = id.find_last_not_of("0123456789-");
-  id.resize(last == std::string::npos ? 0 : last + 1);
-  return id;
-}
-
 }  // namespace
 
 std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
@@ -148,33 +140,6 @@ bool CanReachMark(const Scenario& scenario, Slice mark) {
     return model != Kv(scenario).replication.model &&
            absl::StartsWith(mark, absl::StrCat(NameOf(model), "."));
   });
-}
-
-std::vector<std::string> DrawnPropertiesOf(const Scenario& s) {
-  std::set<std::string> traits = {
-      std::string(NameOf(Kv(s).replication.model)),
-      Kv(s).storage.engine,
-      absl::StrCat(Kv(s).storage.engine, " with ",
-                   NameOf(Kv(s).replication.model)),
-      absl::StrCat("sync ", NameOf(Kv(s).wal.sync)),
-      absl::StrCat("reads ", static_cast<int>(s.workload.levels.read.kind)),
-      absl::StrCat("writes ", static_cast<int>(s.workload.levels.write.kind))};
-  traits.insert(s.tags.begin(), s.tags.end());  // the feature is one of them
-  const auto add = [&traits](bool has, const char* trait) {
-    if (has) traits.insert(trait);
-  };
-  add(Kv(s.cluster).groups > 1, "several groups");
-  add(Kv(s.cluster).sessions < KvCluster().sessions, "few sessions");
-  add(s.workload.through == ClientPath::kResp, "Redis clients");
-  add(s.workload.mix.transfer > 0, "transfers");
-  add(s.workload.mix.scan > 0, "scans");
-  add(swarm::HasLargeState(s.workload), "large state");
-  add(Kv(s).storage.scrub > 0, "scrub");
-  for (const FaultSpec& fault : s.faults.timeline) {
-    traits.insert(SituationOf(fault));
-    traits.insert(std::string(NameOf(fault.kind)));
-  }
-  return {traits.begin(), traits.end()};
 }
 
 }  // namespace wringer::sim

@@ -1,4 +1,4 @@
-// What the shrinker and guided sweeps must know of the scenarios of our
+// What the shrinker and sweeps must know of the scenarios of our
 // database. sim/harness/system/system.h describes these functions.
 #ifndef WR_SIM_SYSTEMS_KV_FOR_CAMPAIGNS_H_
 #define WR_SIM_SYSTEMS_KV_FOR_CAMPAIGNS_H_
@@ -22,9 +22,6 @@ bool RemoveReplica(NodeId node, Scenario* scenario);
 std::vector<std::pair<std::string, Scenario>> WithOtherEngines(
     const Scenario& scenario);
 bool CanReachMark(const Scenario& scenario, Slice mark);
-// Short labels for the features of a scenario: "raft", "lsm", "several groups",
-// "swarm-moment-late".
-std::vector<std::string> DrawnPropertiesOf(const Scenario& scenario);
 
 }  // namespace wringer::sim
 

@@ -134,10 +134,6 @@ class KvSystem final : public System {
       names.features.emplace_back(one.name);
     return names;
   }
-  std::vector<std::string> PropertiesOf(
-      const Scenario& scenario) const override {
-    return DrawnPropertiesOf(scenario);
-  }
   bool CanReach(const Scenario& scenario, Slice mark) const override {
     return CanReachMark(scenario, mark);
   }

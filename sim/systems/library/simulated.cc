@@ -133,7 +133,7 @@ class LibraryDeployment final : public BlackBox,
   void OnState(NodeId node, Slice state) override { NoteState(node, state); }
   void OnCheck(Rule rule, Slice name, bool condition, NodeId node,
                Slice detail) override {
-    assertions().Check({rule, condition, name, detail}, node);
+    Assert({rule, condition, name, detail}, node);
   }
   std::optional<Nanos> TrueTime() override { return world().now(); }
   CallRecorder* recorder() override { return &calls(); }

@@ -14,6 +14,7 @@ wringer_library(
     connection_log.cc
     operator_commands.cc
     programs_deployment.cc
+    programs_swarm.cc
     programs_system.cc
     spec/programs_checks.cc
     spec/programs_schema.cc

@@ -15,11 +15,19 @@ std::string SuccessOf(const CommandSpec& spec) {
   return absl::StrCat("\"", spec.name, "\" succeeds");
 }
 
+bool IsRandom(const CommandSpec& spec) {
+  return spec.at.phase == CommandTime::Phase::kRandom;
+}
+
 }  // namespace
 
 OperatorCommands::OperatorCommands(const Scenario* scenario, BlackBox* run,
                                    guest::Guests* guests, Later* later)
-    : scenario_(*scenario), run_(*run), guests_(*guests), later_(*later) {
+    : scenario_(*scenario),
+      run_(*run),
+      guests_(*guests),
+      later_(*later),
+      random_(run->world().seed(), Purpose("programs.commands")) {
   for (const CommandSpec& spec : Programs(scenario_).commands) {
     for (const NodeId node : spec.node == "all"
                                  ? run_.Replicas()
@@ -34,6 +42,10 @@ void OperatorCommands::Begin(CommandTime::Phase phase) {
   for (Command& command : commands_) {
     const CommandTime& at = command.spec->at;
     if (at.phase != phase || command.state != State::kNew) continue;
+    if (IsRandom(*command.spec)) {
+      ScheduleAtRandom(&command);
+      continue;
+    }
     Schedule(&command, at.since_load);
     if (phase != CommandTime::Phase::kLoad) return;
   }
@@ -41,7 +53,8 @@ void OperatorCommands::Begin(CommandTime::Phase phase) {
 
 bool OperatorCommands::busy() const {
   return absl::c_any_of(commands_, [](const Command& command) {
-    return command.state == State::kDue || command.state == State::kRunning;
+    return !IsRandom(*command.spec) &&
+           (command.state == State::kDue || command.state == State::kRunning);
   });
 }
 
@@ -50,12 +63,25 @@ void OperatorCommands::Schedule(Command* command, Nanos delay) {
   later_.Call(delay, [this, command] { Launch(command); });
 }
 
+void OperatorCommands::ScheduleAtRandom(Command* command) {
+  const Nanos gap = random_.Between(0, 2 * command->spec->every);
+  command->state = State::kDone;
+  if (run_.world().scenario_now() + gap < scenario_.run.length)
+    Schedule(command, gap);
+}
+
+NodeId OperatorCommands::NodeFor(const Command& command) {
+  if (command.target != kNoNode) return command.target;
+  if (command.spec->node == "leader") return run_.Leader();
+  return run_.Replicas()[random_.Below(run_.Replicas().size())];
+}
+
 void OperatorCommands::Launch(Command* command) {
   if (command->state != State::kDue) return;
   const CommandSpec& spec = *command->spec;
-  const NodeId node =
-      command->target == kNoNode ? run_.Leader() : command->target;
+  const NodeId node = NodeFor(*command);
   if (node == kNoNode || !guests_.Up(node)) {
+    if (IsRandom(spec)) return ScheduleAtRandom(command);
     return Schedule(command, kLookForNodeEvery);
   }
   command->node = node;
@@ -72,6 +98,8 @@ void OperatorCommands::Launch(Command* command) {
 }
 
 void OperatorCommands::Succeed(Command* command, Slice how) {
+  ++command->successes;
+  if (IsRandom(*command->spec)) return ScheduleAtRandom(command);
   const CommandTime::Phase phase = command->spec->at.phase;
   command->state = State::kDone;
   command->result = absl::StrCat(
@@ -101,6 +129,7 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit) {
   const std::string said = found->output.LastLine();
   found->result = absl::StrCat("exit code ", exit.code,
                                said.empty() ? "" : " after: ", said);
+  if (IsRandom(spec)) return ScheduleAtRandom(&*found);
   if (spec.retry) return Schedule(&*found, kSecond);
   found->state = State::kFailed;
   run_.assertions().Check(
@@ -111,7 +140,8 @@ void OperatorCommands::OnNodeStopped(NodeId node) {
   for (Command& command : commands_) {
     if (command.state != State::kRunning || command.node != node) continue;
     command.result = "a fault has killed it";
-    Schedule(&command, kLookForNodeEvery);
+    IsRandom(*command.spec) ? ScheduleAtRandom(&command)
+                            : Schedule(&command, kLookForNodeEvery);
   }
 }
 
@@ -133,7 +163,19 @@ std::vector<std::pair<std::string, std::string>> OperatorCommands::Conclude()
   for (const Command& command : commands_) {
     const CommandSpec& spec = *command.spec;
     const bool done = command.state == State::kDone;
-    if (command.state == State::kDue || command.state == State::kRunning) {
+    if (IsRandom(spec)) {
+      // A sweep fails if the command never works, as when it has a typo.
+      run_.assertions().Check(
+          {Rule::kSometimes, command.successes > 0, SuccessOf(spec)}, kNoNode);
+      remarks.emplace_back(
+          spec.name,
+          absl::StrCat("succeeded in ", command.successes, " of ",
+                       Counted(std::uint64_t(command.starts), "attempt"),
+                       command.successes == 0 && command.starts > 0
+                           ? "; " + command.result
+                           : ""));
+    } else if (command.state == State::kDue ||
+               command.state == State::kRunning) {
       run_.assertions().Check(
           {Rule::kInTheEnd, false, SuccessOf(spec), command.result}, kNoNode);
     } else if (done && spec.at.phase == CommandTime::Phase::kEnd) {

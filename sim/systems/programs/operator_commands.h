@@ -1,6 +1,7 @@
 // Runs the [[commands]] of a scenario.
 //
 // A command waits until its node is up. If a fault kills it, it runs again.
+// A command at random times may fail, because it may meet any fault.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_OPERATOR_COMMANDS_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_OPERATOR_COMMANDS_H_
 
@@ -8,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/random.h"
 #include "sim/harness/black_box/black_box.h"
 #include "sim/harness/black_box/later.h"
 #include "sim/linux/deployment/node_output.h"
@@ -22,8 +24,8 @@ class OperatorCommands {
   OperatorCommands(const Scenario* scenario, BlackBox* run,
                    guest::Guests* guests, Later* later);
 
-  // The commands of the load begin at their times, counted from now. Those of
-  // another phase begin at once, each after the one before has succeeded.
+  // The commands of the load begin at their times, counted from now. Those
+  // before and after it begin at once, each after the one before has succeeded.
   void Begin(CommandTime::Phase phase);
   // True while a command that was begun has neither succeeded nor failed.
   bool busy() const;
@@ -43,16 +45,19 @@ class OperatorCommands {
   enum class State : std::uint8_t { kNew, kDue, kRunning, kDone, kFailed };
   struct Command {
     const CommandSpec* spec = nullptr;
-    NodeId target{};  // kNoNode: the leader
+    NodeId target{};  // kNoNode: the leader, or any node
     State state = State::kNew;
     NodeId node{};
     guest::CommandId id{};
     int starts = 0;
+    int successes = 0;
     NodeOutput output{};
     std::string result{};  // of its last start: "exit code 1"
   };
 
   void Schedule(Command* command, Nanos delay);
+  void ScheduleAtRandom(Command* command);
+  NodeId NodeFor(const Command& command);
   void Launch(Command* command);
   void Succeed(Command* command, Slice how);
 
@@ -60,6 +65,7 @@ class OperatorCommands {
   BlackBox& run_;
   guest::Guests& guests_;
   Later& later_;
+  RandomStream random_;
   std::vector<Command> commands_;
 };
 

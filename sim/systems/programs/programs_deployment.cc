@@ -114,7 +114,8 @@ guest::GuestOptions ProgramsDeployment::OptionsForGuests() const {
   if (spec_.client) show(spec_.client->folders);
   options.host_folders.assign(folders.begin(), folders.end());
   options.files[guest::kPythonClientName] = guest::kPythonClientText;
-  for (const FileSpec& file : spec_.files) options.files[file.name] = file.text;
+  for (const FileSpec& file : spec_.files)
+    options.files[file.name] = WithOptions(scenario(), file.text);
   return options;
 }
 
@@ -228,6 +229,7 @@ void ProgramsDeployment::OnLoadBegins() {
     }
   }
   commands_->Begin(Phase::kLoad);
+  commands_->Begin(Phase::kRandom);
 }
 
 // A wrapper that restarts the server hides its exits, but not its closed port.

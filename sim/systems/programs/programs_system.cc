@@ -6,6 +6,7 @@
 #include "sim/linux/deployment/guest_system.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/programs/programs_deployment.h"
+#include "sim/systems/programs/programs_swarm.h"
 #include "sim/systems/programs/spec/programs_checks.h"
 #include "sim/systems/programs/spec/programs_schema.h"
 #include "sim/systems/programs/spec/programs_spec.h"
@@ -69,6 +70,11 @@ class ProgramsSystem final : public GuestSystem {
     NemesisFacts facts = GuestSystem::NemesisFactsOf(scenario);
     facts.has_leader = facts.leader_changes = KnowsLeader(scenario);
     return facts;
+  }
+
+  Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
+                     const SwarmChoice& choice) const override {
+    return DrawProgramsSwarm(base, seed, choice);
   }
 
   // Commands and configuration files name the nodes.

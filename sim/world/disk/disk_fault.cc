@@ -7,10 +7,36 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/random.h"
 #include "sim/world/disk/sim_disk.h"
 
 namespace wringer::sim {
+
+bool MatchesPattern(Slice text, Slice pattern) {
+  std::size_t star = pattern.find('*');
+  if (star == Slice::npos) return text == pattern;
+  if (!absl::ConsumePrefix(&text, pattern.substr(0, star))) return false;
+  for (;;) {
+    pattern.remove_prefix(star + 1);
+    star = pattern.find('*');
+    if (star == Slice::npos) return absl::EndsWith(text, pattern);
+    const std::size_t found = text.find(pattern.substr(0, star));
+    if (found == Slice::npos) return false;
+    text.remove_prefix(found + star);
+  }
+}
+
+namespace {
+
+// See IoFault::path.
+bool SelectsPath(Slice selector, Slice path) {
+  return absl::StrContains(selector, '*')
+             ? MatchesPattern(absl::StripPrefix(path, "/"), selector)
+             : absl::StrContains(path, selector);
+}
+
+}  // namespace
 
 IoFaultId FaultTable::Add(IoFault fault) {
   if (fault.id == IoFaultId()) {
@@ -36,7 +62,7 @@ const IoFault* FaultTable::CheckSlow(DiskOp op, Slice path, bool hangs) {
   for (Rule& rule : rules_) {
     const IoFault& fault = rule.fault;
     if (!rule.active || fault.op != op || fault.hangs != hangs) continue;
-    if (!absl::StrContains(path, fault.path)) continue;
+    if (!SelectsPath(fault.path, path)) continue;
     const std::uint64_t match = rule.count.matched++;
     if (hit != nullptr || match < fault.skip) continue;
     const Random draws(seed_, Purpose("disk.io_fault"), disk_,
@@ -56,7 +82,7 @@ const IoFault* FaultTable::CheckSlow(DiskOp op, Slice path, bool hangs) {
 bool FaultTable::Eager(Slice path) const {
   return std::any_of(rules_.begin(), rules_.end(), [path](const Rule& rule) {
     return rule.active && rule.fault.eager &&
-           absl::StrContains(path, rule.fault.path);
+           SelectsPath(rule.fault.path, path);
   });
 }
 
@@ -204,7 +230,7 @@ Inode* SimDisk::DrawPlace(Slice path_part, std::uint64_t key,
   std::vector<Inode*> files;
   for (const auto& inode : tree_.inodes()) {
     if (!inode || inode->is_directory || inode->names == 0) continue;
-    if (!absl::StrContains(inode->path, path_part)) continue;
+    if (!SelectsPath(path_part, inode->path)) continue;
     if (inode->durable_size == 0) continue;
     files.push_back(inode.get());
     total += std::min(inode->durable_size, inode->bytes.size());

@@ -38,10 +38,15 @@ enum class DiskOp : std::uint8_t {
   kMisdirectRead,  // the device returns the bytes of another page, silently
 };
 
+// True if all of `text` matches `pattern`, in which * stands for any bytes.
+bool MatchesPattern(Slice text, Slice pattern);
+
 struct IoFault {
   IoFaultId id;  // 0: the disk chooses; one id may have several rules
   DiskOp op = DiskOp::kRead;
-  std::string path;               // matches paths that contain it
+  // Matches the paths that contain it. If it has a *, it is a pattern for the
+  // whole path without the leading slash.
+  std::string path;
   std::uint64_t skip = 0;         // matching operations to let pass first
   std::uint64_t count = 1;        // times to fire; 0: for ever
   std::uint32_t ppm = 1'000'000;  // chance to fire on a matching operation

@@ -5,6 +5,7 @@
 #ifndef WR_SIM_WORLD_DISK_PAGE_TABLE_H_
 #define WR_SIM_WORLD_DISK_PAGE_TABLE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -94,6 +95,12 @@ class PageTable {
   std::uint64_t Digest() const;
   // Pages that hold bytes; holes do not count.
   std::uint64_t pages_held() const;
+  // The offset from which on the file has only holes.
+  std::uint64_t EndOfData() const {
+    std::uint64_t n = pages_.size();
+    while (n > 0 && !pages_[n - 1]) --n;
+    return std::min(size_, n * kPageBytes);
+  }
 
  private:
   // Returns the page for writing, after copying it if it is shared. If

@@ -180,7 +180,8 @@ void SimDisk::SetSize(Inode& file, std::uint64_t size) {
   FileUnit& unit = file.units.back();
   unit.journaled = size < old_size || !waits;
   if (size < old_size) {
-    file.bytes.Read(size, old_size - size, &unit.before);
+    file.bytes.Read(size, std::max(size, file.bytes.EndOfData()) - size,
+                    &unit.before);
     // An undo pads with zeros, so trailing zeros need not be stored.
     unit.before.resize(unit.before.find_last_not_of('\0') + 1);
     const std::uint64_t pages = PagesFor(size);

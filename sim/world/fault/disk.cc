@@ -25,8 +25,9 @@ namespace {
 
 // The part of a path that identifies its class of files; see engine/log_store
 // for the layout.
-std::string PathPart(FileClass files) {
-  switch (files) {
+std::string PathPart(const FaultSpec& fault) {
+  if (!fault.path.empty()) return fault.path;
+  switch (fault.files) {
     case FileClass::kWal:
       return "/log/wal";
     case FileClass::kStorage:
@@ -179,7 +180,7 @@ class FailingCalls : public DiskFault {
       if (!wanted) continue;
       IoFault rule;
       rule.op = op;
-      rule.path = PathPart(fault.files);
+      rule.path = PathPart(fault);
       rule.hangs = hangs_;
       rule.eager = op == DiskOp::kWriteBack;
       rule.count = hangs_ ? 0 : fault.errors;
@@ -235,7 +236,7 @@ class LostWrite : public DiskFault {
   LostWrite(const FaultSpec& fault, NodeDisk* disk) : disk_(disk) {
     IoFault rule;
     rule.op = fault.misdirected ? DiskOp::kMisdirect : DiskOp::kLoseWrite;
-    rule.path = PathPart(fault.files);
+    rule.path = PathPart(fault);
     rule.count = fault.writes;
     rule_ = disk->disk().AddFault(std::move(rule));
   }
@@ -275,7 +276,7 @@ class MisdirectedRead : public DiskFault {
   MisdirectedRead(const FaultSpec& fault, NodeDisk* disk) : disk_(disk) {
     IoFault rule;
     rule.op = DiskOp::kMisdirectRead;
-    rule.path = PathPart(fault.files);
+    rule.path = PathPart(fault);
     rule.count = fault.reads;
     rule.sticky = fault.sticky;
     rule_ = disk->disk().AddFault(std::move(rule));
@@ -312,7 +313,7 @@ class DamagedPlace : public DiskFault {
                                         std::uint64_t key) {
     const IoFaultId id(key);
     RandomDraw draw(key, 0);
-    const std::string files = PathPart(fault.files);
+    const std::string files = PathPart(fault);
     const bool rots = fault.kind == FaultKind::kBitRot;
     const std::uint64_t bits =
         !rots

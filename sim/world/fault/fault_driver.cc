@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/counted.h"
 #include "sim/scenario/names.h"
+#include "sim/world/disk/disk_fault.h"
 
 namespace wringer::sim {
 namespace {
@@ -37,6 +39,8 @@ FaultDriver::FaultDriver(FaultTarget* cluster, std::vector<FaultSpec> plan,
     } else if (spec.trigger.kind == FaultTrigger::Kind::kMark) {
       by_mark_[std::size_t(spec.trigger.mark)].push_back(faults_.size());
       waits_for_mark_ = true;
+    } else if (WatchesProgram(spec.trigger)) {
+      by_text_.push_back(faults_.size());
     }
     waits_for_fault_ |= spec.trigger.kind == FaultTrigger::Kind::kFault ||
                         spec.trigger.kind == FaultTrigger::Kind::kEnd;
@@ -95,7 +99,7 @@ void FaultDriver::HealAllBut(const std::set<NodeId>& lost) {
       if (HitsOnly(faults_[i], lost)) continue;
       End(i);
     }
-    faults_[i].state = State::kOver;
+    Retire(&faults_[i]);
   }
 }
 
@@ -116,7 +120,7 @@ bool FaultDriver::HealAllButPermanent(Nanos load) {
     if (permanent(faults_[i]) || repairs(faults_[i])) continue;
     world_->Cancel(faults_[i].event);
     End(i);
-    faults_[i].state = State::kOver;
+    Retire(&faults_[i]);
   }
   return true;
 }
@@ -129,7 +133,7 @@ void FaultDriver::Withdraw(const std::vector<std::string>& ids) {
       continue;
     }
     world_->Cancel(fault.event);
-    fault.state = State::kOver;
+    Retire(&fault);
   }
   for (std::size_t i = 0; i < faults_.size(); ++i) {
     if (named.contains(faults_[i].spec.id)) End(i);
@@ -198,6 +202,34 @@ void FaultDriver::OnRole(Role role, NodeId node) {
   }
 }
 
+void FaultDriver::OnText(FaultTrigger::Kind kind, Slice text, NodeId node) {
+  for (const std::size_t i : by_text_) {
+    const FaultTrigger& trigger = faults_[i].spec.trigger;
+    if (trigger.kind != kind) continue;
+    if (kind == FaultTrigger::Kind::kLog ? absl::StrContains(text, trigger.text)
+                                         : text == trigger.text) {
+      Occurred(i, node);
+    }
+  }
+}
+
+// A thread waits for one fault only, so the others miss this call.
+bool FaultDriver::OnCall(Slice call, Slice file, NodeId node, Nanos at,
+                         std::function<void()> release) {
+  for (const std::size_t i : by_text_) {
+    const FaultTrigger& trigger = faults_[i].spec.trigger;
+    if (trigger.kind != FaultTrigger::Kind::kCall || trigger.text != call ||
+        (!trigger.file.empty() && !MatchesPattern(file, trigger.file)) ||
+        !Occurred(i, node, at - world_->now())) {
+      continue;
+    }
+    faults_[i].release = std::move(release);
+    ledger_.entries()[i].interrupted = absl::StrCat(call, " ", file);
+    return true;
+  }
+  return false;
+}
+
 bool FaultDriver::Matches(const FaultTrigger& trigger, NodeId node) const {
   if (!trigger.node) return true;
   if (trigger.node->kind == Target::Kind::kNode) {
@@ -211,23 +243,30 @@ bool FaultDriver::Matches(const FaultTrigger& trigger, NodeId node) const {
   return std::binary_search(wanted.nodes.begin(), wanted.nodes.end(), node);
 }
 
-void FaultDriver::Occurred(std::size_t index, NodeId node) {
+bool FaultDriver::Occurred(std::size_t index, NodeId node, Nanos delay) {
   Fault& fault = faults_[index];
-  if (healed_ || fault.state != State::kArmed) return;
+  if (healed_ || fault.state != State::kArmed) return false;
   const FaultTrigger& trigger = fault.spec.trigger;
   if (trigger.from && (!started_ || world_->scenario_now() < *trigger.from)) {
-    return;
+    return false;
   }
-  if (!Matches(trigger, node)) return;
+  if (!Matches(trigger, node)) return false;
   // The target "leader" means the leader of the first group. So elections in
   // other groups do not trigger a fault with this target.
   if (WaitsForAnyElection(trigger) && AimsAt(kNoNode, fault.spec) &&
       node != cluster_->Leader()) {
-    return;
+    return false;
   }
   ledger_.entries()[index].occurred = ++fault.seen;
-  if (fault.seen < fault.spec.trigger.count) return;
-  ScheduleFire(index, world_->now() + fault.spec.trigger.after);
+  if (fault.seen < trigger.count) return false;
+  fault.triggered_on = node;
+  ScheduleFire(index, world_->now() + delay + trigger.after);
+  return true;
+}
+
+void FaultDriver::Retire(Fault* fault) {
+  fault->state = State::kOver;
+  if (fault->release) std::exchange(fault->release, nullptr)();
 }
 
 void FaultDriver::TriggerDependents(FaultTrigger::Kind kind,
@@ -277,9 +316,18 @@ void FaultDriver::Fire(std::size_t index) {
   LedgerEntry& entry = ledger_.entries()[index];
   WR_CHECK(fault.state == State::kScheduled);
   fault.event = EventId();
-  fault.resolved = Resolve(fault.spec, *cluster_, OldLeader(), fault.key);
+  FaultSpec aimed = fault.spec;
+  ForEachTarget(&aimed, [&fault](Target& target) {
+    if (target == Target::Of(Role::kSame) && fault.triggered_on != kNoNode) {
+      target = Target::Node(fault.triggered_on);
+    }
+  });
+  fault.resolved = Resolve(aimed, *cluster_, OldLeader(), fault.key);
+  if (fault.spec.kind == FaultKind::kStall) {
+    fault.resolved.pinned.nodes = fault.spec.nodes;  // it can have no other
+  }
   const NodeId leader = cluster_->Leader();
-  if (leader != kNoNode && AimsAt(leader, fault.spec)) leader_hit_ = leader;
+  if (leader != kNoNode && AimsAt(leader, aimed)) leader_hit_ = leader;
   entry.fault = fault.resolved.pinned;
   entry.nodes = fault.resolved.nodes;
   entry.target = fault.resolved.target;
@@ -296,6 +344,9 @@ void FaultDriver::Fire(std::size_t index) {
         inert ? NewInertInjector()
               : NewInjector({cluster_, &fault.resolved, fault.key, &by_node_});
     fault.injector->Begin();
+  }
+  if (fault.release && fault.spec.kind != FaultKind::kStall) {
+    std::exchange(fault.release, nullptr)();
   }
   TriggerDependents(FaultTrigger::Kind::kFault, fault);
   if (entry.instantaneous) {
@@ -317,7 +368,7 @@ void FaultDriver::End(std::size_t index) {
   Fault& fault = faults_[index];
   LedgerEntry& entry = ledger_.entries()[index];
   if (fault.state != State::kInForce) return;
-  fault.state = State::kOver;
+  Retire(&fault);
   world_->Cancel(fault.event);
   entry.ended_at = world_->scenario_now();
   ++changes_;
@@ -353,6 +404,10 @@ const Ledger& FaultDriver::Audit() {
     if (faults_[i].injector == nullptr) continue;
     LedgerEntry& entry = ledger_.entries()[i];
     entry.effect = faults_[i].injector->effect();
+    if (!entry.interrupted.empty() && !entry.effect.text.empty()) {
+      absl::StrAppend(&entry.effect.text, "; the next syscall was ",
+                      entry.interrupted);
+    }
     if (entry.effect.masked.empty() && entry.nodes.empty() &&
         entry.fault.kind != FaultKind::kLink &&
         !IsShardFault(entry.fault.kind)) {

@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -76,8 +77,7 @@ class FaultDriver {
   // Grows whenever a fault fires or ends.
   std::uint64_t changes() const { return changes_; }
 
-  // ---- triggers: sim/systems/kv/cluster reports them; cheap if no fault uses
-  // them
+  // ---- triggers, which the deployment reports; cheap if no fault uses them
   // ----
   bool WaitsFor(FaultEvent event) const {
     return !by_event_[std::size_t(event)].empty();
@@ -85,6 +85,16 @@ class FaultDriver {
   void OnEvent(FaultEvent event, NodeId node);
   // `node` became the leader, or a follower, of one of its groups.
   void OnRole(Role role, NodeId node);
+
+  // A node has printed a line (kLog), or reached a mark of its own (kOwnMark).
+  void OnText(FaultTrigger::Kind kind, Slice text, NodeId node);
+  // A thread of `node` will make the syscall `call` on `file` at the world's
+  // time `at`. Returns true if it must wait until `release` is called, from a
+  // later event. That may never happen if the run ends first.
+  bool OnCall(Slice call, Slice file, NodeId node, Nanos at,
+              std::function<void()> release);
+  // False until Start.
+  bool started() const { return started_; }
 
   // Updates the effects in the ledger; call it before reading them.
   const Ledger& Audit();
@@ -97,6 +107,8 @@ class FaultDriver {
     State state = State::kArmed;
     std::uint64_t seen = 0;  // occurrences of its trigger
     EventId event;           // fires or ends the fault
+    NodeId triggered_on;
+    std::function<void()> release;  // set while it holds a thread
     ResolvedFault resolved;
     std::unique_ptr<Injector> injector;
   };
@@ -110,7 +122,10 @@ class FaultDriver {
   bool Suffers(NodeId node, bool (*of)(FaultKind)) const;
   static bool HitsOnly(const Fault& fault, const std::set<NodeId>& nodes);
   bool Matches(const FaultTrigger& trigger, NodeId node) const;
-  void Occurred(std::size_t index, NodeId node);
+  // Returns true if the fault is now scheduled, for `delay` + trigger.after.
+  bool Occurred(std::size_t index, NodeId node, Nanos delay = 0);
+  // Gives up a fault that has not fired, or has ended.
+  void Retire(Fault* fault);
   void ScheduleFire(std::size_t index, Nanos at);
   void Fire(std::size_t index);
   void End(std::size_t index);
@@ -130,6 +145,7 @@ class FaultDriver {
   std::vector<std::size_t>
       by_event_[std::size_t(FaultEvent::kShardGranted) + 1];
   std::vector<std::size_t> by_mark_[kMaxMarks];
+  std::vector<std::size_t> by_text_;  // those that satisfy WatchesProgram
   bool waits_for_mark_ = false;
   bool waits_for_fault_ = false;  // some fault waits for another one
   bool started_ = false;

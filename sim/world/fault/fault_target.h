@@ -103,6 +103,12 @@ class FaultTarget {
   // Paused(node).
   virtual std::uint64_t Resume(NodeId node) = 0;
 
+  // Both are only for guests. REQUIRES: Up(node).
+  // Sends SIGTERM to all processes. The node stays up until it is killed.
+  virtual void Terminate(NodeId) {}
+  // Returns how many TCP connections were reset.
+  virtual std::uint64_t ResetConnections(NodeId) { return 0; }
+
   // ---- parts of the world ----
   virtual World& world() = 0;
   virtual SimNetwork& network() = 0;

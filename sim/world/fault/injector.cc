@@ -25,6 +25,9 @@ std::unique_ptr<Injector> NewInjector(const InjectorContext& context) {
     case FaultKind::kOsCrash:
     case FaultKind::kPause:
     case FaultKind::kWipe:
+    case FaultKind::kStall:
+    case FaultKind::kShutdown:
+    case FaultKind::kResetConnections:
       return NewProcessInjector(context);
     case FaultKind::kSlowCpu:
       return NewCpuInjector(context);

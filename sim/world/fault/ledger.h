@@ -55,6 +55,9 @@ struct LedgerEntry {
   std::string target;
   // How often the trigger occurred before the fault fired.
   std::uint64_t occurred = 0;
+  // The syscall that was about to be made: "rename db/meta.tmp". Only for a
+  // FaultTrigger::Kind::kCall.
+  std::string interrupted;
   bool fired = false;
   Nanos fired_at = -1;
   Nanos ended_at = -1;  // -1 while in force, or if it never ended

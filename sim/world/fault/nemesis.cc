@@ -373,6 +373,7 @@ class Nemesis {
       case Role::kAll:
       case Role::kOthers:
       case Role::kLeaders:
+      case Role::kSame:
         break;
     }
     return replicas;

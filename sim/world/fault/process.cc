@@ -1,5 +1,6 @@
 // crash, power-loss, os-crash, wipe: kill the node, and restart it when the
 // fault ends. pause: the node runs nothing while time passes for the others.
+// For guests, also stall, shutdown and reset-connections.
 #include <algorithm>
 #include <vector>
 
@@ -55,6 +56,10 @@ class DeathInjector : public Injector {
         continue;
       }
       ended_process_ |= cluster.Up(node);
+      if (shuts_down()) {
+        cluster.Terminate(node);
+        continue;
+      }
       const DeathReport report = cluster.Kill(
           node, DeathOf(fault.kind),
           {.key = RandomKey(context_.key, Purpose("fault.death"), node.value()),
@@ -80,6 +85,9 @@ class DeathInjector : public Injector {
       NodeFaults& faults = context_.FaultsOn(node);
       if (IsOldestDeath(faults)) faults.oldest_death_ended = now();
       faults.Remove(&context_.fault->pinned);
+      if (shuts_down() && context_.cluster->Up(node)) {
+        context_.cluster->Kill(node, Death::kProcess, {});
+      }
       // Another fault may still keep the node down.
       if (StateOf(faults) >= NodeState::kCrashed) continue;
       if (!context_.cluster->Up(node)) context_.cluster->Restart(node);
@@ -112,6 +120,8 @@ class DeathInjector : public Injector {
                  "sectors torn");
     }
     AppendPart(&effect.text, total_.messages, "message lost", "messages lost");
+    if (shuts_down() && ended_process_)
+      effect.text = "the processes got SIGTERM";
     if (effect.text.empty()) {
       effect.text =
           ended_process_ ? "the process was killed" : "the node stayed down";
@@ -121,6 +131,9 @@ class DeathInjector : public Injector {
 
  private:
   bool wipes() const { return context_.fault->pinned.kind == FaultKind::kWipe; }
+  bool shuts_down() const {
+    return context_.fault->pinned.kind == FaultKind::kShutdown;
+  }
   Nanos now() const { return context_.cluster->world().now(); }
   // True if the fault can destroy something on the node. A node that is down
   // may still have a page cache or a disk to lose.
@@ -215,13 +228,54 @@ class PauseInjector : public Injector {
   std::uint64_t waited_ = 0;
 };
 
+// The thread is already waiting, and the FaultDriver releases it.
+class StallInjector : public Injector {
+ public:
+  void Begin() override {}
+  void End() override {}
+  FaultEffect effect() const override {
+    return {.count = 1, .text = "one thread waited", .masked = ""};
+  }
+};
+
+class ResetInjector : public Injector {
+ public:
+  explicit ResetInjector(const InjectorContext& context) : context_(context) {}
+
+  void Begin() override {
+    for (const NodeId node : context_.fault->nodes) {
+      const std::uint64_t count = context_.cluster->Up(node)
+                                      ? context_.cluster->ResetConnections(node)
+                                      : 0;
+      if (count == 0) Mask(node, " had no connections");
+      reset_ += count;
+    }
+  }
+  void End() override {}
+  FaultEffect effect() const override {
+    return {.count = reset_,
+            .text = reset_ == 0 ? "" : Counted(reset_, "connection") + " reset",
+            .masked = masked_};
+  }
+
+ private:
+  InjectorContext context_;
+  std::uint64_t reset_ = 0;
+};
+
 }  // namespace
 
 std::unique_ptr<Injector> NewProcessInjector(const InjectorContext& context) {
-  if (context.fault->pinned.kind == FaultKind::kPause) {
-    return std::make_unique<PauseInjector>(context);
+  switch (context.fault->pinned.kind) {
+    case FaultKind::kPause:
+      return std::make_unique<PauseInjector>(context);
+    case FaultKind::kStall:
+      return std::make_unique<StallInjector>();
+    case FaultKind::kResetConnections:
+      return std::make_unique<ResetInjector>(context);
+    default:
+      return std::make_unique<DeathInjector>(context);
   }
-  return std::make_unique<DeathInjector>(context);
 }
 
 }  // namespace wringer::sim

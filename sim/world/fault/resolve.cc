@@ -138,8 +138,9 @@ class Resolver {
       }
       case Role::kLeaders:
         return cluster_.Leaders();
-      case Role::kOthers:
-        break;  // ResolveOthers handles this role
+      case Role::kOthers:  // ResolveOthers handles this role
+      case Role::kSame:    // the trigger had no node
+        break;
     }
     return {};
   }

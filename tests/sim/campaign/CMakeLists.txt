@@ -8,7 +8,6 @@ wringer_test(
     materialise_test.cc
     record_test.cc
     results_dir_test.cc
-    seed_guide_test.cc
     seed_plan_test.cc
     self_test_test.cc
     part_test.cc

@@ -82,7 +82,7 @@ foreach(
   wringer_cli_test(${name})
 endforeach()
 # verdicts_test.py reads tests/testdata/cases/guests and tests/testdata/sweeps.
-foreach(name programs collections maelstrom course verdicts)
+foreach(name programs collections search maelstrom course verdicts)
   wringer_cli_test(${name} NEEDS_GUESTS)
 endforeach()
 

@@ -47,11 +47,6 @@ model = "raft"
 
 
 class Results(InScratch):
-    def test_the_page_of_a_guided_sweep_repeats_it_guided(self):
-        self.sweep_json("--swarm", "--guided", "--runs", "2")
-        with open(self.latest("report.html"), encoding="utf-8") as page:
-            self.assertIn("sweep --swarm --guided --runs 2<", page.read())
-
     def test_a_directory_holds_records_index_and_summaries(self):
         code, doc = self.sweep_json(self.tiny, "--seeds", "1..6", "-j", "2")
         self.assertEqual(code, 0, doc)
@@ -194,20 +189,9 @@ class Resume(InScratch):
         self.assertEqual(done.returncode, 1, done.stdout)
         self.assertIn("its replay may differ", done.stderr)
 
-    def test_a_guided_sweep_takes_one_scenario(self):
-        done = self.sweep("--swarm", "--guided", "--runs", "2",
-                          os.path.join(house.SOURCE, "scenarios/swarm"))
-        self.assertEqual(done.returncode, 2, done.stdout)
-
     def test_a_swarm_keeps_the_time_limit_that_was_set(self):
         done = self.sweep("--swarm", "--seeds", "392..392", "--set", "run.limits.wall=1ms")
         self.assertIn("engine/hang", done.stdout)
-
-    def test_a_guided_sweep_has_no_parts(self):
-        self.sweep("--swarm", "--guided", "--for", "0s")
-        for words in (["--parts", "2"], ["--part", "1/2"]):
-            done = self.sweep("--resume", self.latest(), *words)
-            self.assertEqual(done.returncode, 2, done.stdout)
 
     def test_the_newest_campaign_is_named_if_a_run_moved_latest(self):
         self.sweep(self.tiny, "--runs", "1")

@@ -377,6 +377,7 @@ void DrawFaults(Draw* d, Scenario* s) {
     f.id = absl::StrCat("f", s->faults.timeline.size());
     do {
       f.kind = d->Any<FaultKind>();
+      if (InfoOf(f.kind).needs_guests) f.kind = FaultKind::kCrash;
     } while (f.kind == FaultKind::kConfig || IsShardFault(f.kind) ||
              (f.kind == FaultKind::kMembership &&
               Kv(*s).replication.model != ReplicationModel::kRaft));

@@ -2,7 +2,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/group.h"
+#include "engine/base/suggest.h"
 #include "sim/scenario/check/target.h"
+#include "sim/scenario/schema/codecs_special.h"
 #include "sim/systems/kv/check/checks.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
@@ -85,12 +87,36 @@ void CheckGroup(const Scenario& s, const FaultSpec& fault,
   }
 }
 
+void RefuseFaultsOfPrograms(const FaultSpec& fault, const std::string& path,
+                            DiagnosticsByPath* diagnostics) {
+  const FaultTrigger& trigger = fault.trigger;
+  if (trigger.kind == FaultTrigger::Kind::kOwnMark) {
+    const std::string similar = DidYouMean(trigger.text, MarkNames(), "");
+    diagnostics->Error(
+        path + ".when.mark",
+        absl::StrCat("unknown mark \"", trigger.text, "\""),
+        similar.empty() ? "name a mark of engine/base/marks.def" : similar);
+  } else if (WatchesProgram(trigger)) {
+    diagnostics->Error(
+        path + ".when",
+        "the built-in database has no log lines or syscalls to wait for",
+        "wait for a mark or an event");
+  }
+  if (InfoOf(fault.kind).needs_guests) {
+    diagnostics->Error(path + ".do",
+                       absl::StrCat(InfoOf(fault.kind).name,
+                                    " is a fault of unmodified programs"),
+                       "use crash, pause or partition");
+  }
+}
+
 }  // namespace
 
 void CheckOwnFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
   for (std::size_t i = 0; i < s.faults.timeline.size(); ++i) {
     const FaultSpec& fault = s.faults.timeline[i];
     const std::string path = absl::StrCat("faults.timeline.", i);
+    RefuseFaultsOfPrograms(fault, path, diagnostics);
     CheckLostWrite(s, fault, path, diagnostics);
     const bool config = fault.kind == FaultKind::kConfig;
     if (config || fault.kind == FaultKind::kMembership) {

@@ -46,7 +46,9 @@ FaultSpec FaultOf(FaultKind kind) {
 std::vector<FaultKind> CheckedKinds() {
   std::vector<FaultKind> kinds;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    if (FaultKind(i) != FaultKind::kHeal) kinds.push_back(FaultKind(i));
+    if (FaultKind(i) == FaultKind::kHeal || kFaultKinds[i].needs_guests)
+      continue;
+    kinds.push_back(FaultKind(i));
   }
   return kinds;
 }

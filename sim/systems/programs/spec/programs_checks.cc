@@ -4,6 +4,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "sim/linux/guests.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/codecs_special.h"
 #include "sim/systems/programs/spec/programs_spec.h"
@@ -42,6 +44,39 @@ void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                      "name n1, n2 and so on once each");
 }
 
+void CheckSparedKinds(const Scenario& scenario,
+                      DiagnosticsByPath* diagnostics) {
+  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  for (std::size_t i = 0; i < guests.size(); ++i) {
+    for (const std::string& name : guests[i].spare_from) {
+      if (name == "*" || FindName<FaultKind>(name)) continue;
+      diagnostics->Error(
+          absl::StrCat("guests.", i, ".spare_from"),
+          absl::StrCat("unknown fault \"", name, "\""),
+          "use the names that `do` takes, such as \"crash\", or \"*\"");
+    }
+  }
+}
+
+void CheckOptions(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  StringSet names = {"node", "number", "ip", "servers", "variant", "here"};
+  const std::vector<OptionSpec>& options = Programs(scenario).options;
+  for (std::size_t i = 0; i < options.size(); ++i) {
+    const OptionSpec& option = options[i];
+    const std::string path = absl::StrCat("options.", i);
+    if (!IsIdentifier(option.name) || !names.insert(option.name).second) {
+      diagnostics->Error(
+          path + ".name",
+          absl::StrCat("\"", option.name, "\" cannot name this option"),
+          "use a new name, with letters, digits, '-' and '_'");
+    }
+    if (option.values.empty()) {
+      diagnostics->Error(path + ".values", "there is nothing to choose from",
+                         "list at least one value");
+    }
+  }
+}
+
 void CheckFiles(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   StringSet names = {".", ".."};
   const std::vector<FileSpec>& files = Programs(scenario).files;
@@ -62,16 +97,25 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     const std::string path = absl::StrCat("commands.", i);
     if (command.node == "leader"
             ? !KnowsLeader(scenario)
-            : command.node != "all" && !IsServer(scenario, command.node)) {
+            : command.node != "all" && command.node != "any" &&
+                  !IsServer(scenario, command.node)) {
       diagnostics->Error(
           path + ".node",
           absl::StrCat("no node is known as \"", command.node, "\""),
-          "name a node of [[guests]], or \"all\"; \"leader\" needs "
+          "name a node of [[guests]], \"any\" or \"all\"; \"leader\" needs "
           "guests.leader_says");
     }
     if (command.run.empty() != command.reset_connections) {
       diagnostics->Error(path, "a command must do exactly one thing",
                          "give it either `run` or `reset_connections = true`");
+    }
+    const bool random = command.at.phase == CommandTime::Phase::kRandom;
+    if (random ? command.retry : command.every != CommandSpec{}.every) {
+      diagnostics->Error(
+          path,
+          random ? "a command at random times is not retried"
+                 : "`every` needs at = \"random\"",
+          random ? "remove `retry`" : "change `at`, or remove `every`");
     }
     if (command.at.since_load >= scenario.run.length) {
       diagnostics->Error(path + ".at", "the load has ended by then",
@@ -174,14 +218,22 @@ void CheckFaultsOfGuests(const Scenario& scenario,
     }
     if (fault.trigger.kind == FaultTrigger::Kind::kEvent &&
         fault.trigger.event == FaultEvent::kDiskWrite) {
-      diagnostics->Error(
-          path + ".when", "a fault cannot wait for a single write of a program",
-          "use \"disk-sync\", or \"disk-change\" for renames too");
+      diagnostics->Error(path + ".when",
+                         "a fault cannot wait for a single write of a program",
+                         "use call = \"write\", or the event \"disk-sync\"");
     }
     if (fault.files != FileClass::kAny) {
       diagnostics->Error(path + ".files",
                          "Wringer does not know what a program's files are for",
-                         "remove `files`, so that the fault can hit any");
+                         "select them with `path` instead");
+    }
+    if (fault.trigger.kind == FaultTrigger::Kind::kCall &&
+        !absl::c_linear_search(guest::kSiteCalls, fault.trigger.text)) {
+      diagnostics->Error(
+          path + ".when.call",
+          absl::StrCat("a fault cannot wait for the syscall \"",
+                       fault.trigger.text, "\""),
+          "use one of " + absl::StrJoin(guest::kSiteCalls, ", "));
     }
   }
 }
@@ -190,6 +242,8 @@ void CheckFaultsOfGuests(const Scenario& scenario,
 
 std::vector<CrossCheck> ProgramsChecks() {
   return {{CheckGuests, {"guests"}},
+          {CheckSparedKinds, {"guests"}},
+          {CheckOptions, {"options"}},
           {CheckFiles, {"files"}},
           {CheckCommands, {"commands", "guests", "run"}},
           {CheckClient, {"client", "guests"}},

@@ -13,12 +13,14 @@ namespace {
 struct CommandTimeCodec {
   using Type = CommandTime;
   using Phase = CommandTime::Phase;
-  static constexpr Slice kType = "duration, \"start\" or \"end\"";
+  static constexpr Slice kType = "duration, \"start\", \"random\" or \"end\"";
   static constexpr bool kTextual = true;
   static void Read(const DocValue& value, const Field& field, Type* out,
                    DiagnosticLog* log) {
     if (value.text == "start" || value.text == "end") {
       out->phase = value.text == "end" ? Phase::kEnd : Phase::kStart;
+    } else if (value.text == "random") {
+      out->phase = Phase::kRandom;
     } else {
       DurationCodec::Read(value, field, &out->since_load, log);
     }
@@ -26,6 +28,7 @@ struct CommandTimeCodec {
   static std::optional<std::string> Write(const Type& value) {
     if (value.phase == Phase::kStart) return "\"start\"";
     if (value.phase == Phase::kEnd) return "\"end\"";
+    if (value.phase == Phase::kRandom) return "\"random\"";
     return DurationCodec::Write(value.since_load);
   }
   static std::string Json(const Field& field) { return TextCodec::Json(field); }
@@ -38,6 +41,23 @@ const Table& FileTable() {
       {Value<TextCodec, &S::name>("name", "its name", "\"server.conf\"")
            .Required(),
        Value<BlockTextCodec, &S::text>("text", "its contents").Required()});
+  return kTable;
+}
+
+const Table& OptionTable() {
+  using S = OptionSpec;
+  static const Table kTable = Section<S>(
+      "A setting of your system that the swarm varies. {NAME} stands for it in "
+      "commands and files.",
+      {Value<TextCodec, &S::name>("name", "its name", "\"snapshot_count\"")
+           .Required(),
+       Value<StringListCodec, &S::values>(
+           "values", "to choose from; without --swarm, the first is used",
+           "[\"10000\", \"10\"]")
+           .Required(),
+       Value<Maybe<TextCodec>, &S::value>(
+           "value", "fixes the choice; a capsule has the swarm's here",
+           "\"10\"")});
   return kTable;
 }
 
@@ -72,6 +92,11 @@ const Table& GuestTable() {
        Value<TextCodec, &S::leader_says>(
            "leader_says", "a node that prints this text has become the leader",
            "\"became leader\""),
+       Value<StringListCodec, &S::spare_from>(
+           "spare_from",
+           "kinds of faults that the swarm never aims at these nodes; \"*\": "
+           "all",
+           "[\"power-loss\"]"),
        SubTable<&S::ready>("ready", ReadyTable)});
   return kTable;
 }
@@ -79,15 +104,20 @@ const Table& GuestTable() {
 const Table& CommandTable() {
   using S = CommandSpec;
   static const Table kTable = Section<S>(
-      "What an operator does on a node. It must succeed.",
+      "What an operator does on a node. It must succeed, unless its time is "
+      "random.",
       {Value<TextCodec, &S::name>("name", "for reports", "\"add n4\"")
            .Required(),
        Value<CommandTimeCodec, &S::at>(
-           "at", "before the load, at a time of it, or after the final reads",
+           "at",
+           "before the load, at a time of it, repeatedly at random times of "
+           "it, or after the final reads",
            "\"5s\"")
            .Required(),
+       Value<DurationCodec, &S::every>("every", "at random times: the mean gap")
+           .AtLeast(kMillisecond),
        Value<TextCodec, &S::node>(
-           "node", "where: a node, \"leader\" or \"all\"", "\"n1\"")
+           "node", "where: a node, \"leader\", \"any\" or \"all\"", "\"n1\"")
            .Required(),
        Value<BlockTextCodec, &S::run>("run", "shell command"),
        Value<FlagCodec, &S::retry>(
@@ -177,6 +207,8 @@ const Table& ProgramsTable() {
     fields.insert(
         place("workload"),
         {Rows<kOwn, kAs<S>, &S::guests>("guests", GuestTable, "the programs"),
+         Rows<kOwn, kAs<S>, &S::options>(
+             "options", OptionTable, "their settings that the swarm varies"),
          Rows<kOwn, kAs<S>, &S::files>("files", FileTable, "their files"),
          Rows<kOwn, kAs<S>, &S::commands>("commands", CommandTable,
                                           "what an operator does"),

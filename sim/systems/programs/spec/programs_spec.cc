@@ -54,6 +54,17 @@ std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party) {
   return servers;
 }
 
+std::string WithOptions(const Scenario& scenario, Slice text) {
+  std::vector<std::pair<std::string, std::string>> replacements;
+  for (const OptionSpec& option : Programs(scenario).options) {
+    const std::string name = absl::StrCat("{", option.name, "}");
+    replacements.emplace_back(name,
+                              option.value.value_or(option.values.front()));
+    replacements.emplace_back("$" + name, "$" + name);
+  }
+  return absl::StrReplaceAll(text, replacements);
+}
+
 std::string Filled(const Scenario& scenario, NodeId party, Slice text,
                    const std::vector<NodeId>& servers) {
   std::vector<std::string> names;
@@ -73,7 +84,7 @@ std::string Filled(const Scenario& scenario, NodeId party, Slice text,
     replacements.emplace_back(name, value);
     replacements.emplace_back("$" + name, "$" + name);
   }
-  return absl::StrReplaceAll(text, replacements);
+  return absl::StrReplaceAll(WithOptions(scenario, text), replacements);
 }
 
 }  // namespace wringer::sim

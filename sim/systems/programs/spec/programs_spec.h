@@ -32,11 +32,12 @@ struct GuestSpec {
   std::vector<std::string> folders;
   std::string leader_says;
   ReadySpec ready;
+  std::vector<std::string> spare_from;  // names of kinds of faults
   bool operator==(const GuestSpec&) const = default;
 };
 
 struct CommandTime {
-  enum class Phase : std::uint8_t { kStart, kLoad, kEnd };
+  enum class Phase : std::uint8_t { kStart, kLoad, kRandom, kEnd };
   Phase phase = Phase::kLoad;
   Nanos since_load = 0;  // for kLoad
   bool operator==(const CommandTime&) const = default;
@@ -45,11 +46,19 @@ struct CommandTime {
 struct CommandSpec {
   std::string name;
   CommandTime at;
+  Nanos every = 2 * kSecond;  // Phase::kRandom: the mean gap
   std::string node;
   std::string run;
   bool retry = false;
   bool reset_connections = false;
   bool operator==(const CommandSpec&) const = default;
+};
+
+struct OptionSpec {
+  std::string name;
+  std::vector<std::string> values;
+  std::optional<std::string> value;  // unset: the swarm's choice, or the first
+  bool operator==(const OptionSpec&) const = default;
 };
 
 struct GuestClientSpec {
@@ -69,6 +78,7 @@ struct GuestClientSpec {
 struct ProgramsSpec {
   std::string variant;
   bool sync_before_load = true;
+  std::vector<OptionSpec> options;
   std::vector<FileSpec> files;
   std::vector<GuestSpec> guests;
   std::vector<CommandSpec> commands;
@@ -91,7 +101,10 @@ const GuestSpec& GuestOf(const Scenario& scenario, NodeId node);
 // The nodes that clients connect to. The list of client i begins with the i-th.
 std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party);
 
-// Replaces {node}, {number}, {ip}, {servers}, {variant} and {here}, except
+// Replaces {NAME} by the value of each option, except after a dollar sign.
+std::string WithOptions(const Scenario& scenario, Slice text);
+
+// Also replaces {node}, {number}, {ip}, {servers}, {variant} and {here}, except
 // after a dollar sign, where the shell means a variable. Empty `servers`: those
 // of ServersFor.
 std::string Filled(const Scenario& scenario, NodeId party, Slice text,

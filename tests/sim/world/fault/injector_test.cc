@@ -66,7 +66,8 @@ TEST_P(EveryKind, MadeInertIsNoticed) {
 std::vector<FaultKind> AllKinds() {
   std::vector<FaultKind> kinds;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    kinds.push_back(FaultKind(i));
+    // tests/sim/cli/search_test.py has the others.
+    if (!kFaultKinds[i].needs_guests) kinds.push_back(FaultKind(i));
   }
   return kinds;
 }

@@ -1,0 +1,24 @@
+// Probe runs, which discover the sites of a system
+// (sim/harness/nemesis/sites.h).
+#ifndef WR_SIM_HARNESS_BLACK_BOX_PROBE_H_
+#define WR_SIM_HARNESS_BLACK_BOX_PROBE_H_
+
+#include <vector>
+
+#include "sim/harness/nemesis/sites.h"
+
+namespace wringer::sim {
+
+// Runs each scenario with a fixed seed: the first start, the load without
+// faults, and then a restart of all nodes under load. Returns the sites, the
+// rarest first. A site of the load is not listed again for the other phases.
+//
+// The result depends only on the arguments, so every worker and machine gets
+// the same. It is remembered, so only the first call is slow. A scenario that
+// cannot run contributes what was seen until then. Not thread-safe.
+const std::vector<swarm::Site>& DiscoverSites(
+    const std::vector<Scenario>& probes);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_BLACK_BOX_PROBE_H_

@@ -1,0 +1,254 @@
+#include "sim/harness/nemesis/patterns.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim::swarm {
+namespace {
+
+// Patterns are sized for at most this much time. A longer run gets more of
+// them.
+constexpr Nanos kMaxScale = 12 * kSecond;
+
+class Schedule {
+ public:
+  Schedule(std::uint64_t seed, const NemesisFacts& facts,
+           const std::vector<Site>& sites, const Scenario& s)
+      : draw_(seed, SwarmGroup::kPatterns),
+        facts_(facts),
+        sites_(sites),
+        s_(s),
+        scale_(std::min(s.run.length, kMaxScale)) {
+    // Restarting a node that is stuck would hide its bug.
+    if (draw_.Percent(20)) only_victim_ = AnyNode();
+  }
+
+  std::vector<FaultSpec> Faults() && {
+    const std::vector<Pattern> patterns = ChoosePatterns();
+    for (now_ = draw_.Between(scale_ / 30, scale_ / 6); now_ < s_.run.length;) {
+      const Nanos length = (this->*patterns[Index(patterns.size())])();
+      // The next pattern may meet a system that has not recovered yet.
+      now_ += length * draw_.Between(50, 120) / 100 +
+              draw_.LogUniform(scale_ / 100, scale_ / 5);
+    }
+    std::erase_if(faults_, [this](const FaultSpec& fault) {
+      return fault.trigger.at >= s_.run.length;
+    });
+    DropDependents(&faults_);
+    return std::move(faults_);
+  }
+
+ private:
+  // Adds faults from now_ on, and returns how long they take.
+  using Pattern = Nanos (Schedule::*)();
+
+  std::vector<Pattern> ChoosePatterns() {
+    std::vector<Pattern> all = {&Schedule::KillOne, &Schedule::KillInRecovery,
+                                &Schedule::Pause, &Schedule::ResetConnections};
+    if (!only_victim_)
+      all.insert(all.end(), {&Schedule::KillAll, &Schedule::PowerLossAtAck});
+    if (!only_victim_ && !sites_.empty()) all.push_back(&Schedule::StrikeSite);
+    if (s_.cluster.nodes > 1) {
+      all.insert(all.end(),
+                 {&Schedule::Isolate, &Schedule::Isolate, &Schedule::CutOneWay,
+                  &Schedule::Hold, &Schedule::DelayThenIsolate,
+                  &Schedule::DelayThenIsolate});
+      if (!only_victim_) all.push_back(&Schedule::RollingRestart);
+    }
+    std::vector<Pattern> chosen(draw_.Count(1, 4));
+    for (Pattern& pattern : chosen) pattern = all[Index(all.size())];
+    return chosen;
+  }
+
+  std::size_t Index(std::size_t size) {
+    return draw_.Count(0, std::uint32_t(size - 1));
+  }
+  Target AnyNode() {
+    return Target::Node(NodeId(draw_.Count(1, s_.cluster.nodes)));
+  }
+  Target Victim() {
+    if (only_victim_) return *only_victim_;
+    return facts_.has_leader && draw_.Percent(70) ? Target::Of(Role::kLeader)
+                                                  : AnyNode();
+  }
+  Nanos Short() { return draw_.LogUniform(scale_ / 200, scale_ / 6); }
+  // Mostly longer than an election.
+  Nanos Long() { return draw_.LogUniform(scale_ / 12, scale_ / 2); }
+
+  // The result is valid until the next call.
+  FaultSpec& Add(FaultKind kind, Nanos start, Nanos length) {
+    FaultSpec& fault = faults_.emplace_back();
+    fault.id = absl::StrCat(InfoOf(kind).name, "-", faults_.size());
+    fault.kind = kind;
+    fault.trigger.at = now_ + start;
+    if (!InfoOf(kind).instant) fault.duration = NanosRange{length, length};
+    return fault;
+  }
+  FaultSpec& AddDeath(const Target& victim, Nanos start, Nanos length) {
+    constexpr FaultKind kKinds[] = {
+        FaultKind::kCrash, FaultKind::kCrash, FaultKind::kPowerLoss,
+        FaultKind::kPowerLoss, FaultKind::kShutdown};
+    FaultSpec& fault = Add(draw_.Of(kKinds), start, length);
+    fault.nodes = {victim};
+    if (fault.kind == FaultKind::kPowerLoss && draw_.Percent(50))
+      fault.keep = 0;
+    return fault;
+  }
+  LinkParams& AddLink(const Target& victim, bool inbound, Nanos start,
+                      Nanos length) {
+    LinkParams& link = Add(FaultKind::kLink, start, length).link;
+    link.from = {victim};
+    link.to = {Target::Of(Role::kOthers)};
+    if (inbound) std::swap(link.from, link.to);
+    return link;
+  }
+  void AddIsolation(const Target& victim, Nanos start, Nanos length) {
+    PartitionParams& cut = Add(FaultKind::kPartition, start, length).partition;
+    cut.shape = PartitionShape::kIsolate;
+    cut.isolate = {victim};
+  }
+
+  // ---- the patterns ----
+
+  Nanos KillOne() {
+    const Nanos length = draw_.Percent(50) ? Short() : Long();
+    AddDeath(Victim(), 0, length);
+    return length;
+  }
+
+  Nanos KillAll() {
+    const Nanos length = Short();
+    AddDeath(Target::Of(Role::kAll), 0, length);
+    return length + scale_ / 8;
+  }
+
+  Nanos KillInRecovery() {
+    const Nanos length = Short();
+    const Nanos gap = draw_.LogUniform(kMillisecond, scale_ / 8);
+    const FaultSpec first = AddDeath(Victim(), 0, length);
+    FaultSpec& second = AddDeath(Target::Of(Role::kSame), 0, length);
+    second.trigger = {};
+    Follows(first, FaultTrigger::Kind::kEnd, gap, &second);
+    return 2 * length + gap;
+  }
+
+  Nanos RollingRestart() {
+    const Nanos step = Long() / 2;
+    const std::uint32_t nodes = s_.cluster.nodes;
+    const std::uint32_t first = draw_.Count(0, nodes - 1);
+    for (std::uint32_t i = 0; i < nodes; ++i) {
+      const Nanos length = step * draw_.Between(20, 120) / 100;
+      AddDeath(Target::Node(NodeId(1 + (first + i) % nodes)), i * step, length);
+    }
+    return nodes * step;
+  }
+
+  Nanos PowerLossAtAck() {
+    const Nanos length = Short();
+    FaultSpec& fault = Add(FaultKind::kPowerLoss, 0, length);
+    fault.nodes = {Target::Of(Role::kAll)};
+    fault.keep = 0;
+    fault.trigger = {};
+    fault.trigger.kind = FaultTrigger::Kind::kEvent;
+    fault.trigger.event = FaultEvent::kWriteAcked;
+    fault.trigger.from = now_;
+    return length + scale_ / 8;
+  }
+
+  Nanos StrikeSite() {
+    const Site& site = sites_[Index(sites_.size())];
+    const std::uint64_t round = draw_.Count(0, 99);
+    Scenario scaled = s_;
+    scaled.run.length = scale_;
+    absl::c_move(DrawStrike(&draw_, absl::StrCat("site-", faults_.size() + 1),
+                            site, round, now_, scaled),
+                 std::back_inserter(faults_));
+    return scale_ / 8;
+  }
+
+  Nanos Pause() {
+    const Nanos length = Long();
+    const Target victim = Victim();
+    Add(FaultKind::kPause, 0, length).nodes = {victim};
+    return length;
+  }
+
+  Nanos ResetConnections() {
+    const Target victim = Victim();
+    Add(FaultKind::kResetConnections, 0, 0).nodes = {victim};
+    return 0;
+  }
+
+  Nanos Isolate() {
+    const Nanos length = Long();
+    AddIsolation(Victim(), 0, length);
+    return length;
+  }
+
+  Nanos CutOneWay() {
+    const Nanos length = Long();
+    PartitionParams cut;
+    cut.shape = PartitionShape::kOneWay;
+    cut.from = {Victim()};
+    cut.to = {Target::Of(Role::kOthers)};
+    if (draw_.Percent(50)) std::swap(cut.from, cut.to);
+    Add(FaultKind::kPartition, 0, length).partition = cut;
+    return length;
+  }
+
+  Nanos Hold() {
+    const Nanos length = Long();
+    const bool inbound = draw_.Percent(65);
+    AddLink(Victim(), inbound, 0, length).hold = true;
+    return length;
+  }
+
+  // The delays add up in steps that are too small for a timeout. So the victim
+  // falls far behind without noticing, and old messages reach it after the cut.
+  Nanos DelayThenIsolate() {
+    const Nanos steps = draw_.Between(1, 6);
+    const Nanos delay = draw_.LogUniform(scale_ / 100, scale_ / 15);
+    const Nanos step = delay * draw_.Between(100, 200) / 100;
+    const Nanos cut = draw_.Percent(70) ? Long() : 0;
+    const bool inbound = draw_.Percent(75);
+    Target victim = Victim();
+    for (Nanos i = 0; i < steps; ++i) {
+      AddLink(victim, inbound, i * step, (steps - i + 1) * step + cut).delay = {
+          delay, delay, 0};
+      // The leader may change meanwhile.
+      if (victim == Target::Of(Role::kLeader))
+        victim = Target::Of(Role::kOldLeader);
+    }
+    if (cut > 0 && draw_.Percent(50)) {
+      AddIsolation(victim, (steps + 1) * step, cut);
+    } else if (cut > 0) {
+      AddLink(victim, !inbound, (steps + 1) * step, cut).loss = 1'000'000;
+    }
+    return (steps + 1) * step + cut;
+  }
+
+  Draw draw_;
+  const NemesisFacts& facts_;
+  const std::vector<Site>& sites_;
+  const Scenario& s_;
+  const Nanos scale_;
+  std::optional<Target> only_victim_;
+  Nanos now_ = 0;
+  std::vector<FaultSpec> faults_;
+};
+
+}  // namespace
+
+std::vector<FaultSpec> DrawPatterns(std::uint64_t seed,
+                                    const NemesisFacts& facts,
+                                    const std::vector<Site>& sites,
+                                    const Scenario& scenario) {
+  return Schedule(seed, facts, sites, scenario).Faults();
+}
+
+}  // namespace wringer::sim::swarm

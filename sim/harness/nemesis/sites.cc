@@ -1,0 +1,142 @@
+#include "sim/harness/nemesis/sites.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+
+namespace wringer::sim::swarm {
+namespace {
+
+enum class Action : std::uint8_t { kPowerLoss, kCrash, kStall, kError };
+constexpr std::uint64_t kActions = 4;
+constexpr std::uint64_t kMaxStrikes = 3;  // in one run
+
+FaultSpec OnSameNode(std::string id, FaultKind kind, Nanos length) {
+  FaultSpec fault;
+  fault.id = std::move(id);
+  fault.kind = kind;
+  fault.nodes = {Target::Of(Role::kSame)};
+  if (!InfoOf(kind).instant) fault.duration = NanosRange{length, length};
+  return fault;
+}
+
+Nanos DownTime(Draw* draw, const Scenario& s) {
+  return draw->LogUniform(20 * kMillisecond, s.run.length / 6);
+}
+
+// Replicas often hide what a single node loses, so all of them may die.
+FaultSpec Death(Draw* draw, std::string id, FaultKind kind, const Scenario& s) {
+  FaultSpec fault = OnSameNode(std::move(id), kind, DownTime(draw, s));
+  if (draw->Percent(40)) fault.nodes = {Target::Of(Role::kAll)};
+  if (kind == FaultKind::kPowerLoss && draw->Percent(65)) fault.keep = 0;
+  return fault;
+}
+
+// The power loss shows whether the failed call was taken for a success.
+std::vector<FaultSpec> IoError(Draw* draw, const std::string& id,
+                               const Site& site, const Scenario& s) {
+  FaultSpec error = OnSameNode(id, FaultKind::kIoError, 100 * kMillisecond);
+  if (site.call.ends_with("sync")) {
+    error.on = {.sync = true, .names = true};
+  } else {
+    error.on = {.write = true, .names = true};
+  }
+  if (site.file != ".") error.path = site.file;
+  FaultSpec loss =
+      OnSameNode(id + "-power", FaultKind::kPowerLoss, DownTime(draw, s));
+  loss.keep = 0;
+  Follows(error, FaultTrigger::Kind::kFault,
+          draw->LogUniform(5 * kMillisecond, s.run.length / 8), &loss);
+  return {error, loss};
+}
+
+// How often one node may reach the site before the strike.
+std::uint64_t DrawCount(Draw* draw, const Site& site, const Scenario& s) {
+  const std::uint64_t each =
+      std::max<std::uint64_t>(1, site.count / s.cluster.nodes);
+  return std::uint64_t(draw->LogUniform(1, std::int64_t(each)));
+}
+
+}  // namespace
+
+std::string PatternOf(Slice path) {
+  std::string pattern;
+  while (!path.empty()) {
+    const auto end = absl::c_find_if_not(
+        path, [](unsigned char c) { return absl::ascii_isalnum(c); });
+    const Slice word = path.substr(
+        0, std::max<std::size_t>(1, std::size_t(end - path.begin())));
+    absl::StrAppend(
+        &pattern, word.find_first_of("0123456789") == Slice::npos ? word : "*");
+    path.remove_prefix(word.size());
+  }
+  return pattern;
+}
+
+std::vector<FaultSpec> DrawStrike(Draw* draw, const std::string& id,
+                                  const Site& site, std::uint64_t round,
+                                  Nanos from, const Scenario& s) {
+  auto action = Action(round % kActions);
+  // A server may refuse to start on a failing disk, and a stall only delays it.
+  if (site.phase == Site::Phase::kFirstStart) action = Action(round % 2);
+  std::vector<FaultSpec> faults;
+  if (action == Action::kStall) {
+    faults = {OnSameNode(id, FaultKind::kStall,
+                         draw->LogUniform(5 * kMillisecond, s.run.length / 3))};
+  } else if (action != Action::kError) {
+    const bool power = action == Action::kPowerLoss;
+    faults = {
+        Death(draw, id, power ? FaultKind::kPowerLoss : FaultKind::kCrash, s)};
+    // Meanwhile the other threads may respond, as if the call were done.
+    if (draw->Percent(80))
+      faults[0].trigger.after =
+          draw->LogUniform(5 * kMillisecond, 200 * kMillisecond);
+  } else if (site.file == "socket") {
+    faults = {OnSameNode(id, FaultKind::kResetConnections, 0)};
+  } else {
+    faults = IoError(draw, id, site, s);
+  }
+  FaultTrigger& trigger = faults[0].trigger;
+  trigger.kind = FaultTrigger::Kind::kCall;
+  trigger.text = site.call;
+  trigger.file = site.file;
+  if (site.phase != Site::Phase::kFirstStart) trigger.from = from;
+  return faults;
+}
+
+std::vector<FaultSpec> DrawStrikes(std::uint64_t seed, const Site& site,
+                                   std::uint64_t round, const Scenario& s) {
+  Draw draw(seed, SwarmGroup::kSites);
+  const Nanos length = s.run.length;
+  std::vector<FaultSpec> faults;
+  if (site.phase == Site::Phase::kLoad && site.count >= 4 * kMaxStrikes) {
+    const Nanos slot = length / Nanos{kMaxStrikes};
+    for (Nanos i = 0; i < Nanos{kMaxStrikes}; ++i) {
+      absl::c_move(
+          DrawStrike(&draw, absl::StrCat("site-", i + 1), site, round,
+                     i * slot + draw.Between(slot / 4, slot * 3 / 4), s),
+          std::back_inserter(faults));
+    }
+    return faults;
+  }
+  const Nanos from = site.phase == Site::Phase::kRecovery
+                         ? draw.Between(length / 8, length / 2)
+                         : 0;
+  faults = DrawStrike(&draw, "site", site, round, from, s);
+  faults[0].trigger.count = DrawCount(&draw, site, s);
+  if (site.phase == Site::Phase::kRecovery) {
+    // As in the probe run. It is short, so that the load outlasts the recovery.
+    FaultSpec restart = OnSameNode(
+        "restart", draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPowerLoss,
+        20 * kMillisecond);
+    restart.nodes = {Target::Of(Role::kAll)};
+    restart.trigger.at = from;
+    faults.insert(faults.begin(), restart);
+  }
+  return faults;
+}
+
+}  // namespace wringer::sim::swarm

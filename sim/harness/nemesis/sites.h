@@ -1,0 +1,45 @@
+// Faults at sites. A site is a syscall with the file that it changes, such as
+// "fdatasync wal/*.log". Probe runs discover the sites of a system, and each
+// aimed run then strikes one of them. Sites need no symbols or instrumentation.
+// Compare Gunawi et al., FATE and DESTINI, NSDI 2011, section 3.
+#ifndef WR_SIM_HARNESS_NEMESIS_SITES_H_
+#define WR_SIM_HARNESS_NEMESIS_SITES_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/harness/nemesis/faults.h"
+
+namespace wringer::sim::swarm {
+
+struct Site {
+  enum class Phase : std::uint8_t { kLoad, kRecovery, kFirstStart };
+  Phase phase = Phase::kLoad;
+  std::string call;
+  std::string file;         // a pattern; or "socket"
+  std::uint64_t count = 0;  // how often all nodes made the call in that phase
+  std::size_t probe = 0;    // the probe run that saw it first
+  bool operator==(const Site&) const = default;
+};
+
+// Replaces each word that has a digit by *: "wal/0a7-1.log" gives
+// "wal/*-*.log".
+std::string PatternOf(Slice path);
+
+// Returns the faults of a run that aims at `site` for the `round`-th time.
+// Consecutive rounds use a power loss, a crash, a stall, and an I/O error or a
+// connection reset. A pure function.
+std::vector<FaultSpec> DrawStrikes(std::uint64_t seed, const Site& site,
+                                   std::uint64_t round,
+                                   const Scenario& scenario);
+
+// One strike at the first time from `from` on that a node reaches the site.
+// Their ids begin with `id`.
+std::vector<FaultSpec> DrawStrike(Draw* draw, const std::string& id,
+                                  const Site& site, std::uint64_t round,
+                                  Nanos from, const Scenario& scenario);
+
+}  // namespace wringer::sim::swarm
+
+#endif  // WR_SIM_HARNESS_NEMESIS_SITES_H_

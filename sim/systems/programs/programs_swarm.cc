@@ -1,0 +1,172 @@
+#include "sim/systems/programs/programs_swarm.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "sim/harness/black_box/probe.h"
+#include "sim/harness/nemesis/patterns.h"
+#include "sim/harness/nemesis/swarm.h"
+#include "sim/harness/run.h"
+#include "sim/scenario/names.h"
+#include "sim/systems/programs/spec/programs_spec.h"
+
+namespace wringer::sim {
+namespace {
+
+using swarm::Draw;
+using swarm::Site;
+
+constexpr std::size_t kMaxProbes = 3;
+
+std::vector<OptionSpec>& OptionsOf(Scenario* s) {
+  return s->own.As<ProgramsSpec>().options;
+}
+
+// Probe run i has the i-th value of every option.
+void SetOptionsOfProbe(std::size_t probe, Scenario* s) {
+  for (OptionSpec& option : OptionsOf(s)) {
+    if (!option.value)
+      option.value = option.values[probe % option.values.size()];
+  }
+}
+
+void DrawOptions(std::uint64_t seed, Scenario* s) {
+  Draw draw(seed, SwarmGroup::kOptions);
+  for (OptionSpec& option : OptionsOf(s)) {
+    const std::size_t drawn =
+        draw.Count(0, std::uint32_t(option.values.size() - 1));
+    if (!option.value) option.value = option.values[drawn];
+  }
+}
+
+const std::vector<Site>& SitesOf(Scenario s) {
+  s.seed.reset();
+  s.faults = {};
+  std::size_t count = 1;
+  for (const OptionSpec& option : OptionsOf(&s)) {
+    if (!option.value) count = std::max(count, option.values.size());
+  }
+  std::vector<Scenario> probes(std::min(count, kMaxProbes), s);
+  for (std::size_t i = 0; i < probes.size(); ++i)
+    SetOptionsOfProbe(i, &probes[i]);
+  return DiscoverSites(probes);
+}
+
+void DrawDisk(std::uint64_t seed, DiskSpec* disk) {
+  using Device = DiskDevice;
+  using FileSystem = FileSystemProfile;
+  constexpr Device kDevices[] = {Device::kNvmeDatacenter, Device::kNvmeConsumer,
+                                 Device::kCloudVolume, Device::kSataSsd,
+                                 Device::kHdd7200};
+  constexpr FileSystem kFileSystems[] = {
+      FileSystem::kExt4Ordered, FileSystem::kExt4Ordered, FileSystem::kXfsLike,
+      FileSystem::kCowLike};
+  Draw draw(seed, SwarmGroup::kDisk);
+  const Device device = draw.Of(kDevices);
+  const FileSystem file_system = draw.Of(kFileSystems);
+  if (disk->device == DiskSpec{}.device) disk->device = device;
+  if (disk->file_system == DiskSpec{}.file_system)
+    disk->file_system = file_system;
+}
+
+// `given` has the user's settings, and nothing drawn.
+void DrawAimedFaults(std::uint64_t seed, const Scenario& given, Scenario* s) {
+  std::vector<Site> of_load;
+  std::vector<Site> of_starts;
+  for (const Site& site : SitesOf(given)) {
+    (site.phase == Site::Phase::kLoad ? of_load : of_starts).push_back(site);
+  }
+  const std::vector<Site>& sites =
+      seed % 4 == 3 && !of_starts.empty() ? of_starts : of_load;
+  if (seed % 2 == 0 || sites.empty()) {
+    s->faults = {.timeline = swarm::DrawPatterns(
+                     seed, SystemOf(*s).NemesisFactsOf(*s), of_load, *s),
+                 .random = {}};
+    return;
+  }
+  const std::uint64_t turn = seed / 4;
+  const Site& site = sites[turn % sites.size()];
+  s->faults = {
+      .timeline = swarm::DrawStrikes(seed, site, turn / sites.size(), *s),
+      .random = {}};
+  // Most sites exist with any options, but this one may need those of its
+  // probe.
+  if (site.probe > 0 || turn / sites.size() < 4)
+    SetOptionsOfProbe(site.probe, s);
+  if (site.phase == Site::Phase::kFirstStart)
+    s->own.As<ProgramsSpec>().sync_before_load = false;
+}
+
+bool Spares(const GuestSpec& row, FaultKind kind) {
+  return absl::c_linear_search(row.spare_from, "*") ||
+         absl::c_linear_search(row.spare_from, InfoOf(kind).name);
+}
+
+// Returns false if the fault must be dropped.
+bool AvoidSparedNodes(Draw* draw, const Scenario& s, FaultSpec* fault) {
+  std::vector<Target> allowed;
+  bool any_leader = true;
+  for (const GuestSpec& row : Programs(s).guests) {
+    const bool spared = Spares(row, fault->kind);
+    any_leader &= !spared || row.leader_says.empty();
+    for (const std::string& name : row.nodes) {
+      if (!spared) allowed.push_back(Target::Node(ParseNodeName(name)));
+    }
+  }
+  if (allowed.size() == s.cluster.nodes) return true;
+  if (allowed.empty()) return false;
+  const Target drawn =
+      allowed[draw->Count(0, std::uint32_t(allowed.size() - 1))];
+  if (fault->nodes == std::vector{Target::Of(Role::kAll)})
+    fault->nodes = allowed;
+  FaultTrigger& trigger = fault->trigger;
+  bool safe = true;
+  ForEachTarget(fault, [&](Target& target) {
+    if (target.kind == Target::Kind::kNode) {
+      safe &= IsClient(target.node) || absl::c_linear_search(allowed, target);
+    } else if (target.role == Role::kLeader ||
+               target.role == Role::kOldLeader) {
+      safe &= any_leader;
+    } else if (target.role == Role::kSame) {
+      trigger.node = drawn;
+    } else if (target.role != Role::kOthers && target.role != Role::kClients) {
+      target = drawn;
+    }
+  });
+  return safe;
+}
+
+void SpareNodes(std::uint64_t seed, Scenario* s) {
+  const auto spares = [](const GuestSpec& row) {
+    return !row.spare_from.empty();
+  };
+  if (absl::c_none_of(Programs(*s).guests, spares)) return;
+  Draw draw(seed, SwarmGroup::kPatterns, 1);
+  std::vector<FaultSpec> kept;
+  for (FaultSpec& fault : PlanFaults(*s, seed)) {
+    if (AvoidSparedNodes(&draw, *s, &fault)) kept.push_back(std::move(fault));
+  }
+  swarm::DropDependents(&kept);
+  s->faults = {.timeline = std::move(kept), .random = {}};
+}
+
+}  // namespace
+
+Scenario DrawProgramsSwarm(const Scenario& base, std::uint64_t seed,
+                           const SwarmChoice& choice) {
+  Scenario given = base;
+  if (choice.adjust) choice.adjust(&given);
+  Scenario s = DrawWorldSwarm(base, seed, choice);
+  DrawDisk(seed, &s.disk);
+  if (base.faults == FaultsSpec{}) {
+    // Only the independent faults have disks that are corrupted, full or wiped.
+    if (seed % (choice.beyond ? 2 : 8) != 0) DrawAimedFaults(seed, given, &s);
+    SpareNodes(seed, &s);
+  }
+  DrawOptions(seed, &s);
+  if (choice.adjust) choice.adjust(&s);
+  return s;
+}
+
+}  // namespace wringer::sim

@@ -1,0 +1,157 @@
+"""Faults that wait for a program, and the swarm that aims them at the sites it discovers.
+
+    search_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import json
+import sys
+import tomllib
+import unittest
+
+import house
+
+# Replaces `data` and then `sum`. A crash in between leaves files that do not match.
+TWO_FILES = """
+[ "$(cat data)" = "$(cat sum)" ] || echo WRINGER always false the files match >&2
+echo WRINGER always true the files match >&2
+trap 'echo stopping; touch stopped; exit 0' TERM
+for i in $(seq 1000); do
+  sleep 0.3
+  [ {rewrite} = yes ] || continue
+  echo $i > data.tmp; echo $i > sum.tmp; sync data.tmp sum.tmp
+  mv data.tmp data
+  echo WRINGER sometimes true half done >&2
+  mv sum.tmp sum
+  echo rewritten
+done
+"""
+SCENARIO = f"""format = 1
+system = "programs"
+name = "two files"
+run = {{ length = "2s", settle = "200ms" }}
+%s
+[[options]]
+name = "rewrite"
+values = ["yes", "no"]
+
+[[guests]]
+nodes = ["n1", "n2"]
+setup = "echo 0 > data; echo 0 > sum"
+run = '''{TWO_FILES}'''
+%s
+"""
+BETWEEN = 'when = { call = "renameat2", file = "sum.*" }'
+
+
+class Scenarios(house.InScratch):
+    def scenario(self, faults="", more=""):
+        timeline = f"faults.timeline = [{faults}]" if faults else ""
+        return self.write("files.toml", SCENARIO % (timeline, more))
+
+    def call(self, code, *words):
+        done = house.wringer(*words)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return " ".join((done.stdout + done.stderr).split())
+
+    def run_with(self, code, faults, *words, more=""):
+        return self.call(code, "run", self.scenario(faults, more), "--seed", "1", "--no-keep", "--cause-runs", "0",
+                         "--ledger", *words)
+
+    def drawn(self, scenario, seed, *words):
+        done = house.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed), *words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+
+class Triggers(Scenarios):
+    def test_a_crash_comes_before_the_syscall(self):
+        output = self.run_with(1, f'{{ {BETWEEN}, do = "crash", node = "same", for = "10ms" }}')
+        self.assertIn("the next syscall was renameat2 sum.tmp", output)
+        self.assertIn("FAIL safety/always: the files match", output)
+        self.run_with(0, '{ when = { call = "renameat2", file = "data.*" }, do = "crash", node = "same", for = "10ms" }')
+
+    def test_the_thread_waits_until_the_fault_has_fired(self):
+        late = 'when = { call = "renameat2", file = "sum.*", after = "100ms" }'
+        self.run_with(1, f'{{ {late}, do = "crash", node = "same", for = "10ms" }}')
+
+    def test_a_stall_holds_the_thread_and_then_lets_it_go(self):
+        stall = f'{{ id = "s", {BETWEEN}, do = "stall", node = "same", for = "100ms" }}'
+        crash = '{ when = { fault = "s", after = "%s" }, do = "crash", node = "same", for = "10ms" }'
+        self.run_with(1, f"{stall}, {crash % '90ms'}")
+        self.run_with(0, f"{stall}, {crash % '150ms'}")
+
+    def test_marks_and_log_lines(self):
+        self.run_with(1, '{ when = { mark = "half done" }, do = "crash", node = "same", for = "10ms" }')
+        output = self.run_with(0, '{ when = { log = "rewritten", node = "n2" }, do = "crash", node = "same", for = "10ms" }')
+        self.assertIn("crash n2", output)
+
+    def test_a_program_that_is_shut_down_may_exit(self):
+        check = '[[commands]]\nname = "it saw the signal"\nat = "end"\nnode = "n1"\nrun = "test -e stopped"'
+        self.run_with(0, '{ at = "100ms", do = "shutdown", node = "n1", for = "500ms" }', more=check)
+        self.run_with(1, '{ at = "100ms", do = "crash", node = "n1", for = "500ms" }', more=check)
+
+    def test_an_io_error_selects_its_file(self):
+        error = '{ at = "1ms", do = "io-error", node = "n1", on = ["sync"], path = "%s", for = "1s" }'
+        self.assertIn("error syncing 'sum.tmp'", self.run_with(4, error % "sum.*", "--log", "node"))
+        self.assertNotIn("error syncing", self.run_with(4, error % "other*", "--log", "node"))
+
+    def test_mistakes_are_explained(self):
+        for fault, words in [
+            ('{ at = "1s", do = "crash", node = "same" }', "a time has none"),
+            ('{ at = "1s", do = "stall", node = "n1" }', "a stall holds the thread"),
+            ('{ when = { call = "getpid" }, do = "crash", node = "n1" }', "use one of write, writev"),
+            ('{ when = { log = "x", file = "y" }, do = "crash", node = "n1" }', "`file` needs `call`"),
+        ]:
+            with self.subTest(fault):
+                self.assertIn(words, self.run_with(2, fault))
+        self.assertIn('unknown fault "fire"', self.run_with(2, "", more='spare_from = ["fire"]'))
+
+
+class Swarm(Scenarios):
+    def sweep(self, code, scenario, *words):
+        done = house.wringer("sweep", scenario, "--swarm", "--out", self.results, "--jsonl", *words)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        records = [json.loads(line) for line in done.stdout.splitlines() if '"wringer-record-1"' in line]
+        return sorted(records, key=lambda record: int(record["seed"], 16))
+
+    def test_it_finds_the_window_with_any_number_of_workers(self):
+        scenario = self.scenario()
+        records = self.sweep(1, scenario, "--seeds", "1..32", "-j", "2")
+        self.assertTrue(any(record["verdict"] == "failed" and record.get("sites") for record in records))
+        alone = self.sweep(1, scenario, "--seeds", "1..32", "-j", "1")
+        self.assertEqual([record["digest"] for record in alone], [record["digest"] for record in records])
+
+    def test_a_longer_run_gets_more_faults(self):
+        short, long = (self.drawn(self.scenario(), 2, "--set", f"run.length={length}").count(" do = ")
+                       for length in ("10s", "100s"))
+        self.assertGreater(long, 4 * short)
+
+    def test_options_vary_unless_they_are_fixed(self):
+        def values(*words):
+            return {tomllib.loads(self.drawn(self.scenario(), seed, *words))["options"][0]["value"]
+                    for seed in range(8, 56, 8)}
+        self.assertEqual(values(), {"yes", "no"})
+        self.assertEqual(values("--set", "options.0.value=no"), {"no"})
+
+    def test_spared_nodes_get_no_faults(self):
+        spared = '[[guests]]\nnodes = ["n3"]\nrun = "exec sleep 999"\nspare_from = ["*"]'
+        scenario = self.scenario(more=spared)
+        for seed in range(1, 13):
+            for fault in tomllib.loads(self.drawn(scenario, seed)).get("faults", {}).get("timeline", []):
+                self.assertNotRegex(json.dumps(fault), '"(n3|all|any|minority)"', seed)
+
+
+class RandomCommands(Scenarios):
+    COMMAND = '[[commands]]\nname = "tidy"\nat = "random"\nevery = "200ms"\nnode = "any"\nrun = "%s"'
+
+    def test_they_recur_and_may_fail(self):
+        output = self.run_with(0, "", more=self.COMMAND % "test {node} = n1")
+        self.assertRegex(output, r"tidy succeeded in \d+ of \d+ attempts")
+
+    def test_a_sweep_does_not_pass_if_one_never_succeeds(self):
+        done = house.wringer("sweep", self.scenario(more=self.COMMAND % "typo"), "--seeds", "1..2", "--out", self.results)
+        self.assertIn('"tidy" succeeds', done.stdout)
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv))

@@ -1,0 +1,112 @@
+// The generators of patterns and of strikes at sites. They need no guests.
+#include <set>
+#include <string>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "sim/harness/nemesis/patterns.h"
+#include "sim/harness/nemesis/sites.h"
+#include "sim/world/disk/disk_fault.h"
+
+namespace wringer::sim::swarm {
+namespace {
+
+Scenario Cluster(std::uint32_t nodes, Nanos length = 10 * kSecond) {
+  Scenario scenario;
+  scenario.cluster.nodes = nodes;
+  scenario.run.length = length;
+  return scenario;
+}
+
+const NemesisFacts kFacts{.has_leader = true, .has_guests = true};
+
+TEST(Sites, APatternMatchesItsPathAndOtherNumbers) {
+  EXPECT_EQ(PatternOf("wal/00a7-0001.log"), "wal/*-*.log");
+  EXPECT_EQ(PatternOf("db/meta.inf"), "db/meta.inf");
+  EXPECT_EQ(PatternOf("."), ".");
+  EXPECT_TRUE(MatchesPattern("wal/9-f3.log", "wal/*-*.log"));
+  EXPECT_FALSE(MatchesPattern("wal/9-f3.log.tmp", "wal/*-*.log"));
+  EXPECT_FALSE(MatchesPattern("db/meta.inf.tmp", "db/meta.inf"));
+  EXPECT_FALSE(MatchesPattern("aba", "ab*ba"));
+  EXPECT_TRUE(MatchesPattern("", "*"));
+}
+
+TEST(Sites, FourRoundsUseFourKindsOfFault) {
+  const auto kinds = [](const Site& site) {
+    std::set<FaultKind> all;
+    for (std::uint64_t round = 0; round < 4; ++round) {
+      for (const FaultSpec& fault : DrawStrikes(1, site, round, Cluster(3))) {
+        if (fault.trigger.kind != FaultTrigger::Kind::kCall) continue;
+        EXPECT_EQ(fault.trigger.text, site.call);
+        EXPECT_EQ(fault.trigger.file, site.file);
+        EXPECT_EQ(fault.trigger.from.has_value(),
+                  site.phase != Site::Phase::kFirstStart);
+        all.insert(fault.kind);
+      }
+    }
+    return all;
+  };
+  using K = FaultKind;
+  EXPECT_EQ(kinds({Site::Phase::kLoad, "fsync", "log", 500}),
+            (std::set{K::kCrash, K::kPowerLoss, K::kStall, K::kIoError}));
+  EXPECT_EQ(
+      kinds({Site::Phase::kLoad, "write", "socket", 500}),
+      (std::set{K::kCrash, K::kPowerLoss, K::kStall, K::kResetConnections}));
+  EXPECT_EQ(kinds({Site::Phase::kFirstStart, "mkdir", "db", 1}),
+            (std::set{K::kCrash, K::kPowerLoss}));
+}
+
+TEST(Sites, ARareSiteGetsOneStrikeThatCanFire) {
+  for (std::uint64_t seed = 0; seed < 50; ++seed) {
+    const auto faults = DrawStrikes(
+        seed, {Site::Phase::kLoad, "rename", "a", 6}, 1, Cluster(3));
+    ASSERT_EQ(faults.size(), 1u);
+    EXPECT_EQ(faults[0].trigger.from, 0);
+    EXPECT_LE(faults[0].trigger.count, 2u);
+  }
+}
+
+TEST(Sites, ASiteOfRecoveryFollowsARestart) {
+  const auto faults =
+      DrawStrikes(7, {Site::Phase::kRecovery, "unlink", "a", 3}, 0, Cluster(3));
+  ASSERT_EQ(faults.size(), 2u);
+  EXPECT_TRUE(StopsNodes(faults[0].kind));
+  EXPECT_EQ(faults[1].trigger.from, faults[0].trigger.at);
+}
+
+TEST(Patterns, EverySeedHasFaultsThatFitTheRun) {
+  std::set<FaultKind> kinds;
+  const std::vector<Site> sites = {{Site::Phase::kLoad, "fsync", "log", 99}};
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    const auto faults = DrawPatterns(seed, kFacts, sites, Cluster(3));
+    EXPECT_FALSE(faults.empty()) << seed;
+    EXPECT_EQ(faults, DrawPatterns(seed, kFacts, sites, Cluster(3)));
+    std::set<std::string> ids;
+    for (const FaultSpec& fault : faults) {
+      EXPECT_LT(fault.trigger.at, 10 * kSecond);
+      EXPECT_TRUE(!WaitsForFault(fault.trigger) ||
+                  ids.contains(fault.trigger.fault));
+      EXPECT_TRUE(ids.insert(fault.id).second) << fault.id;
+      kinds.insert(fault.kind);
+    }
+  }
+  using K = FaultKind;
+  EXPECT_EQ(kinds, (std::set{K::kCrash, K::kPowerLoss, K::kPause, K::kPartition,
+                             K::kLink, K::kIoError, K::kStall, K::kShutdown,
+                             K::kResetConnections}));
+}
+
+TEST(Patterns, NeedNoLeaderAndNoSecondNode) {
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+    for (FaultSpec fault :
+         DrawPatterns(seed, {.has_guests = true}, {}, Cluster(1))) {
+      EXPECT_EQ(InfoOf(fault.kind).hits, FaultTargets::kNodes);
+      ForEachTarget(&fault, [](const Target& target) {
+        EXPECT_NE(target, Target::Of(Role::kLeader));
+      });
+    }
+  }
+}
+
+}  // namespace
+}  // namespace wringer::sim::swarm
