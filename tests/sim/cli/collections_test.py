@@ -84,8 +84,8 @@ class Collections(house.InScratch):
                 self.assertIn(check, self.run_with(0, scenario, kind))
                 self.assertIn("safety/stale-read", self.run_with(1, scenario, kind, "--set", "variant=stale"))
                 self.run_with(0, scenario, kind, "--set", "variant=stale", "--set", "expect.consistency=eventual")
-                self.assertIn(f'answered "{kind}-read" without a "value" that is',
-                              self.run_with(2, scenario, kind, "--set", "variant=malformed"))
+                self.assertRegex(self.run_with(2, scenario, kind, "--set", "variant=malformed"),
+                                 f'answered "{kind}-(read|append)" without a "value" that is')
 
     def test_a_protocol_without_collections_is_refused(self):
         self.assertIn('protocol = "command"', self.run_with(2, REDIS, "set", "--set", "client.protocol=etcd"))

@@ -126,7 +126,8 @@ export function scenarioLines(design: Design): Line[] {
   // The client reads from a random node right after a write, and that node may
   // not have the write yet.
   if (anywhere) choose('pace    = "closed 5ms"', 'route   = "random"');
-  else say('pace    = "closed 50ms"');
+  // Many clients are there to show a queue, so they hardly pause.
+  else say(`pace    = "closed ${design.clients >= 12 ? 5 : 50}ms"`);
   if (equal) say('route   = "sticky"', `levels  = { read = "${design.rule === 'clock' ? 'quorum' : 'strong'}" }`);
   else if (design.nodes > 1) {
     choose(`levels  = { read = "${{ leader: 'leader', any: 'local', session: 'session', strong: 'strong' }[design.reads]}" }`);

@@ -240,7 +240,7 @@ export const kLabs: Lab[] = [
       'The term tells old from new. When n1 hears of term 2, it steps back.'],
   },
   {
-    id: 'old-answers', name: 'Old answers', start: { rule: 'majority', reads: 'any' },
+    id: 'old-answers', name: 'Old answers', start: { rule: 'majority', reads: 'any', seed: 2 },
     text: ['Nothing is broken. To spread the load, clients read from any node.'],
     question: 'Can a client miss a write that was confirmed before?',
     answers: ['Never.', 'Only after a failure.', 'At any time.'], right: 2,
