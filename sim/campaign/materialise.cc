@@ -13,20 +13,12 @@ namespace {
 
 // True if `matches` holds for the role of a target of the fault.
 template <typename Matches>
-bool HasRole(const FaultSpec& fault, const Matches& matches) {
-  const auto holds = [&matches](const Target& target) {
-    return target.kind == Target::Kind::kRole && matches(target.role);
-  };
-  const PartitionParams& partition = fault.partition;
-  const LinkParams& link = fault.link;
-  std::vector<const std::vector<Target>*> lists = {
-      &fault.nodes,  &partition.isolate, &partition.except, &partition.from,
-      &partition.to, &link.between,      &link.from,        &link.to};
-  for (const auto& side : partition.sides) lists.push_back(&side);
-  return (partition.bridge && holds(*partition.bridge)) ||
-         absl::c_any_of(lists, [&holds](const auto* list) {
-           return absl::c_any_of(*list, holds);
-         });
+bool HasRole(FaultSpec fault, const Matches& matches) {
+  bool found = false;
+  ForEachTarget(&fault, [&](const Target& target) {
+    found |= target.kind == Target::Kind::kRole && matches(target.role);
+  });
+  return found;
 }
 
 bool IsDrawn(Role role) {
