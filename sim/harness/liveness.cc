@@ -146,8 +146,8 @@ Nanos Liveness::Grace(bool ready) const {
   });
   const Interval judged{period.time.from_ns + period.required.recovery_time,
                         now()};
-  return down || !HasEnoughCalls(calls, judged) ? policy_.max_grace
-                                                : policy_.grace;
+  return down || !IsConclusive(calls, judged) ? policy_.max_grace
+                                              : policy_.grace;
 }
 
 bool Liveness::StageIsOver() {

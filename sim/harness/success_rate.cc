@@ -182,6 +182,21 @@ bool HasEnoughCalls(const CallsByStream& streams, const Interval& time) {
          });
 }
 
+// Against a control run without errors, z squared is about the number of
+// failures.
+bool IsConclusive(const CallsByStream& streams, const Interval& time) {
+  constexpr std::uint64_t kEnoughFailures = kMinZSquared * 3 / 2;
+  constexpr std::uint64_t kEnoughCalls =
+      kEnoughFailures * kAll / kFailingDropIfClean;
+  return HasEnoughCalls(streams, time) &&
+         absl::c_all_of(streams, [&](const auto& one) {
+           const Tally calls = one.second.Completed(time);
+           return calls.OkPerMillion() >= kAll - kSuspiciousDropIfClean ||
+                  calls.all - calls.ok >= kEnoughFailures ||
+                  calls.all >= kEnoughCalls || calls.all == 0;
+         });
+}
+
 bool IsWorseThanControl(const CallsByStream& control, Outage* suspect) {
   const Tally& ours = suspect->calls;
   Tally& usual = suspect->control;

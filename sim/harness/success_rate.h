@@ -42,8 +42,12 @@ class SuccessRate {
   Nanos usual_length_ = 0;
 };
 
-// True if `calls` has enough calls in `time` to tell a suspect from bad luck.
+// True if `calls` has enough calls in `time` to measure a success rate.
 bool HasEnoughCalls(const CallsByStream& calls, const reports::Interval& time);
+
+// True if more calls would not turn a failure rate that matters into a
+// significant one.
+bool IsConclusive(const CallsByStream& calls, const reports::Interval& time);
 
 // Sets suspect->control from the calls of the control run. Returns true if the
 // suspect is clearly worse than that.
