@@ -133,6 +133,10 @@ void AddDataTypeChecks(const CallsOfType& calls,
       return add_collection(CheckCounter(calls), Collection::kCounter);
     case DataType::kLog:
       return checks->push_back(CheckLog(calls));
+    case DataType::kQueue:
+      return checks->push_back(CheckQueue(calls));
+    case DataType::kLock:
+      return checks->push_back(CheckLocks(calls));
     case DataType::kRegister:
       return checks->push_back(CheckRegisters(calls));
     case DataType::kRegisterTxns:

@@ -58,7 +58,8 @@ class LogChecker {
   }
 
   Proof Prove(Finding finding, const std::string& key) {
-    finding.title += " in the log " + Excerpt(key);
+    finding.title +=
+        key == "log" ? " in the log" : " in the log " + Excerpt(key);
     return Proof(&calls_.history(), std::move(finding));
   }
 
@@ -144,6 +145,8 @@ class LogChecker {
     for (const std::string& key : asked.names) {
       const auto& entries = logs_[key].entries;
       std::int64_t last = *IntegerMember(asked, key);
+      last = std::max(
+          last, IntegerMember(Member(reply, "starts"), key).value_or(last));
       auto next = entries.lower_bound(last);
       bool first = true;
       for (const Json& pair : Member(Member(reply, "msgs"), key).items) {

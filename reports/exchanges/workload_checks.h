@@ -54,8 +54,22 @@ CheckResult CheckSet(const CallsOfType& calls,
 // ---- log_check.cc ----
 // Each offset has one message, and each message one offset. A poll returns
 // ascending offsets without skipping any. It may end early, unless its request
-// has "to_end": true.
+// has "to_end": true. If its response has "starts": {KEY: OFFSET}, the system
+// has trimmed the entries before that offset.
 CheckResult CheckLog(const CallsOfType& calls);
+
+// ---- queue_check.cc ----
+// Only enqueued elements are dequeued. If a final dequeue finds the queue
+// empty, every acknowledged element has come out, except one for each dequeue
+// with an unknown outcome. With Requirements::fresh_reads, no element comes out
+// twice. The order is not checked.
+CheckResult CheckQueue(const CallsOfType& calls);
+
+// ---- lock_check.cc ----
+// An owner holds a lock from the response that grants it until its first
+// release is sent. No two owners hold a lock at once. With
+// Requirements::fresh_reads, a lock is refused only if someone may hold it.
+CheckResult CheckLocks(const CallsOfType& calls);
 
 // ---- jepsen_checks.cc: these use the checkers for Jepsen's histories ----
 CheckResult CheckRegisters(const CallsOfType& calls);

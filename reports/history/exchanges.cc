@@ -8,6 +8,10 @@ namespace {
 
 bool IsInteger(const Json& value) { return IntegerOf(value).has_value(); }
 bool IsList(const Json& value) { return value.type == Json::Type::kArray; }
+bool IsIntegerOrNull(const Json& value) {
+  return IsInteger(value) || value.type == Json::Type::kNull;
+}
+bool IsBoolean(const Json& value) { return value.type == Json::Type::kBool; }
 bool IsAnything(const Json&) { return true; }
 
 bool IsOffsets(const Json& value) {
@@ -36,6 +40,9 @@ ResponseField FieldOfResponse(DataType data_type, Slice type) {
   if (type == "generate") return {"id", IsAnything, "any value"};
   if (type == "send") return {"offset", IsInteger, "an integer"};
   if (type == "txn") return {"txn", IsList, "a list"};
+  if (type == "dequeue")
+    return {"value", IsIntegerOrNull, "an integer or null"};
+  if (type == "acquire") return {"granted", IsBoolean, "true or false"};
   if (type == "poll") {
     return {"msgs", IsPolled, "an object with lists of [offset, message]"};
   }
@@ -112,6 +119,11 @@ constexpr RequestForm kRequestForms[] = {
     {DataType::kLog, ExchangeKind::kCommitOffsets, "commit_offsets", "offsets",
      IsOffsets},
     {DataType::kLog, ExchangeKind::kListOffsets, "list_committed_offsets"},
+    {DataType::kQueue, ExchangeKind::kWrite, "enqueue", "element", IsInteger},
+    {DataType::kQueue, ExchangeKind::kDequeue, "dequeue"},
+    {DataType::kLock, ExchangeKind::kWrite, "acquire", "key", IsText},
+    {DataType::kLock, ExchangeKind::kWrite, "acquire", "owner", IsInteger},
+    {DataType::kLock, ExchangeKind::kRelease, "release", "owner", IsInteger},
     {DataType::kRegister, ExchangeKind::kWrite, "write"},
     {DataType::kRegister, ExchangeKind::kRead, "read"},
     {DataType::kRegister, ExchangeKind::kCas, "cas"},

@@ -24,11 +24,12 @@ constexpr std::array<const char*, 8> kReadLevels = {
 constexpr std::array<const char*, 9> kNodeEvents = {
     "up",       "down",      "paused",  "resumed", "leader",
     "follower", "candidate", "learner", "peer"};
-constexpr std::array<const char*, 9> kDataTypes = {
-    "echo", "unique-ids", "broadcast",   "set",        "counter",
-    "log",  "register",   "rw-register", "list-append"};
-constexpr std::array<const char*, 6> kExchangeKinds = {
-    "write", "read", "cas", "txn", "commit-offsets", "list-offsets"};
+constexpr std::array<const char*, 11> kDataTypes = {
+    "echo",  "unique-ids", "broadcast", "set",         "counter",    "log",
+    "queue", "lock",       "register",  "rw-register", "list-append"};
+constexpr std::array<const char*, 8> kExchangeKinds = {
+    "write",          "read",         "cas",     "txn",
+    "commit-offsets", "list-offsets", "dequeue", "release"};
 constexpr std::array<const char*, 3> kPhases = {"load", "recovery", "final"};
 
 template <typename Enum>

@@ -286,18 +286,22 @@ enum class DataType : std::uint8_t {
   kSet,
   kCounter,
   kLog,
+  kQueue,
+  kLock,
   kRegister,
   kRegisterTxns,
   kListTxns,
 };
 
 enum class ExchangeKind : std::uint8_t {
-  kWrite,  // also echo, generate, add and send
+  kWrite,  // also echo, generate, add, send, enqueue and acquire
   kRead,   // also poll
   kCas,
   kTxn,
   kCommitOffsets,
   kListOffsets,
+  kDequeue,
+  kRelease,
 };
 
 enum class Phase : std::uint8_t {

@@ -20,13 +20,22 @@ class NoEffect(Exception):
     """Raise this if the operation has not taken effect, and never will."""
 
 
+class Trimmed(list):
+    """The entries of a log whose entries before the offset `start` were removed on purpose."""
+
+    def __init__(self, start, entries):
+        super().__init__(entries)
+        self.start = start
+
+
 def serve(connect, servers=None):
     """Executes the operations on stdin, and prints their results.
 
     `connect(server)` returns a client with one method for each operation, such as
-    `get(key)`, `put(key, value)` and `cas(key, expected, value)`. A method gets the
-    fields of the operation that it names as parameters. It returns the value, if
-    there is one; `cas` returns whether it has stored the value. `prepare` is optional.
+    `get(key)`, `cas(key, expected, value)` and `set_add(key, value)`. A method gets the
+    fields of the operation that it names as parameters; the field "from" is `offset`.
+    It returns the value, if there is one; `cas` returns whether it has stored the
+    value. `log_read` may return a Trimmed. `prepare` is optional.
 
     An exception from `connect` means that the operation has failed. After any other
     exception except NoEffect, its outcome is unknown. The next operation then connects
@@ -48,7 +57,9 @@ def serve(connect, servers=None):
 
 
 def _execute(client, operation):
-    name = operation["op"]
+    name = operation["op"].replace("-", "_")
+    if "from" in operation:
+        operation["offset"] = operation["from"]
     if name == "prepare" and not hasattr(client, name):
         return {"type": "ok"}
     method = getattr(client, name)
@@ -56,6 +67,8 @@ def _execute(client, operation):
     value = method(**{field: operation[field] for field in parameters if field in operation})
     if name == "cas":
         return {"type": "ok" if value else "fail"}
+    if isinstance(value, Trimmed):
+        return {"type": "ok", "value": value, "start": value.start}
     return {"type": "ok", "value": value.decode() if isinstance(value, bytes) else value}
 
 

@@ -21,7 +21,7 @@ wringer_library(
     schema/schema_load.cc
     schema/schema_random.cc
     schema/schema_world.cc
-    check/target.cc
+    check/load_changes.cc check/target.cc
   HEADERS
     expect_spec.h
     cluster_spec.h

@@ -191,7 +191,7 @@ constexpr Slice kOfHistories[] = {
     "safety/conflict",          // regions dropped a write that they must keep
     "safety/divergence",        // replicas differ at the end
     "safety/late-convergence",  // replicas converged later than allowed
-    // Of programs that speak Maelstrom's protocol:
+    // Of operations that are recorded with their values:
     "safety/malformed-message",  // a line is no message, or a wrong reply
     "safety/no-init",            // a node does not answer `init`
     "safety/disagreement",       // two statements of one fact differ
@@ -200,6 +200,7 @@ constexpr Slice kOfHistories[] = {
     "safety/wrong-sum",          // a counter is not the sum of its adds
     "safety/offset-conflict",    // one offset of a log has two messages
     "safety/skipped-offset",     // a poll leaves a message out
+    "safety/mutual-exclusion",   // two clients hold one lock at once
 };
 // These end a run before it has a verdict.
 constexpr Slice kOfDeaths[] = {

@@ -2,6 +2,7 @@
 #ifndef WR_SIM_SCENARIO_WORKLOAD_SPEC_H_
 #define WR_SIM_SCENARIO_WORKLOAD_SPEC_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -44,14 +45,17 @@ struct MixSpec {
   std::uint32_t multi = 0;
   std::uint32_t pair = 0;
   std::uint32_t lock = 0;
-  // Writes and reads of one set, counter or log (sim/harness/workloads).
+  // Operations on one set, counter, log, queue or mutex
+  // (sim/harness/workloads/collection_client.h).
   std::uint32_t set = 0;
   std::uint32_t counter = 0;
   std::uint32_t log = 0;
+  std::uint32_t queue = 0;
+  std::uint32_t mutex = 0;  // written `lock`
 
   std::uint64_t total() const {
     return std::uint64_t{get} + put + del + cas + scan + merge + transfer +
-           multi + pair + lock + set + counter + log;
+           multi + pair + lock + set + counter + log + queue + mutex;
   }
   bool has_transactions() const { return transfer + multi + pair + lock > 0; }
   bool operator==(const MixSpec&) const = default;
@@ -188,6 +192,9 @@ struct ScriptedOp {
 
 struct WorkloadSpec {
   std::uint32_t clients = 8;
+  // The last so many clients each stay with one node, however often it fails
+  // them. Unset: the swarm's choice, or none.
+  std::optional<std::uint32_t> pinned_clients;
   KeysSpec keys;
   SizeRange values{16, 128};  // bytes
   bool records = false;       // puts write records of fields, not strings
@@ -226,6 +233,13 @@ struct WorkloadSpec {
   // The number is needed to draw the same values to write as in that run.
   std::uint32_t script_of = 0;
   bool operator==(const WorkloadSpec&) const = default;
+
+  // The clients that are not pinned. Availability is judged by their calls, so
+  // the first client always is one of them.
+  std::uint32_t roaming_clients() const {
+    if (clients == 0) return 0;
+    return clients - std::min(pinned_clients.value_or(0), clients - 1);
+  }
 };
 
 }  // namespace wringer::sim

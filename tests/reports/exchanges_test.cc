@@ -84,6 +84,8 @@ class CallSequence {
   }
   static ExchangeKind KindOf(Slice type) {
     if (type == "read" || type == "poll") return ExchangeKind::kRead;
+    if (type == "dequeue") return ExchangeKind::kDequeue;
+    if (type == "release") return ExchangeKind::kRelease;
     if (type == "cas") return ExchangeKind::kCas;
     if (type == "txn") return ExchangeKind::kTxn;
     if (type == "commit_offsets") return ExchangeKind::kCommitOffsets;
@@ -212,6 +214,94 @@ CallSequence Polled(CallSequence calls, int from, Slice log) {
   calls.Ask("poll", absl::StrCat("'offsets':{'k':", from, "}"),
             absl::StrCat("'msgs':{'k':", log, "}"));
   return calls;
+}
+
+TEST(Exchanges, APollMaySkipOnlyWhatWasTrimmed) {
+  const auto poll = [](int start) {
+    return Sends()
+        .Ask("poll", "'offsets':{'k':0}",
+             absl::StrCat("'msgs':{'k':[[9,3]]},'starts':{'k':", start, "}"))
+        .Verdict();
+  };
+  EXPECT_EQ(poll(6), "holds");
+  EXPECT_EQ(poll(5), "lost-ack");
+}
+
+// The elements 1 and 2 are acknowledged, 3 has no response, and 4 is refused.
+// Then come dequeues of `elements`, where "" has no response, and a final one
+// of nothing.
+CallSequence Drained(std::initializer_list<Slice> elements) {
+  CallSequence calls(DataType::kQueue);
+  calls.Ask("enqueue", "'element':1", kAck)
+      .Ask("enqueue", "'element':2", kAck)
+      .Ask("enqueue", "'element':3", "")
+      .Ask("enqueue", "'element':4", "'code':11");
+  for (const Slice element : elements) {
+    calls.Ask("dequeue", "",
+              element.empty() ? "" : absl::StrCat("'value':", element));
+  }
+  calls.Enter(Phase::kFinal).Ask("dequeue", "", "'value':null");
+  return calls;
+}
+
+TEST(Exchanges, AQueueReturnsWhatWasEnqueued) {
+  EXPECT_EQ(Drained({"2", "1"}).Verdict(), "holds");
+  EXPECT_EQ(Drained({"1", "null", "2", "3"}).Verdict(), "holds");
+  EXPECT_EQ(Drained({"1"}).Verdict(), "lost-ack");
+  EXPECT_EQ(Drained({"1", "2", "4"}).Verdict(), "dirty-read");
+  EXPECT_EQ(Drained({"1", "2", "9"}).Verdict(), "phantom");
+}
+
+TEST(Exchanges, EachDequeueWithoutAResponseMayTakeOneElement) {
+  EXPECT_EQ(Drained({"1", ""}).Verdict(), "holds");
+  EXPECT_EQ(Drained({"3", ""}).Verdict(), "lost-ack");
+}
+
+TEST(Exchanges, OnlyAnAtLeastOnceQueueMayRepeatAnElement) {
+  CallSequence calls = Drained({"1", "2", "1"});
+  EXPECT_EQ(calls.Verdict(), "holds");
+  calls.history.requirements().fresh_reads = true;
+  EXPECT_EQ(calls.Verdict(), "duplicate-apply");
+}
+
+TEST(Exchanges, AQueueThatWasNotDrainedIsUntested) {
+  EXPECT_EQ(CallSequence(DataType::kQueue)
+                .Ask("enqueue", "'element':1", kAck)
+                .Ask("enqueue", "'element':2", kAck)
+                .Ask("dequeue", "", "'value':1")
+                .Verdict(),
+            "not applicable");
+}
+
+// A step is "+1": the owner 1 is granted the lock, "x1": it is refused, "?1":
+// it gets no response, "-1": it releases the lock, "~1": that has no response.
+std::string LockVerdict(std::initializer_list<Slice> steps) {
+  CallSequence calls(DataType::kLock);
+  calls.history.requirements().fresh_reads = true;
+  for (const Slice step : steps) {
+    const char kind = step[0];
+    calls.Ask(kind == '-' || kind == '~' ? "release" : "acquire",
+              absl::StrCat("'key':'k','owner':", step.substr(1)),
+              kind == '+'   ? "'granted':true"
+              : kind == 'x' ? "'granted':false"
+              : kind == '-' ? kAck
+                            : "");
+  }
+  return calls.Verdict();
+}
+
+TEST(Exchanges, ALockHasOneHolder) {
+  EXPECT_EQ(LockVerdict({"+1", "x2", "-1", "+3", "-3"}), "holds");
+  EXPECT_EQ(LockVerdict({"+1", "+2", "-1", "-2"}), "mutual-exclusion");
+  EXPECT_EQ(LockVerdict({"+1", "+2", "-2", "-1"}), "mutual-exclusion");
+  EXPECT_EQ(LockVerdict({"+1", "~1", "+2", "-1", "x3", "-2"}), "holds");
+  EXPECT_EQ(LockVerdict({"+1", "-1", "+2", "-2"}), "not applicable");
+}
+
+TEST(Exchanges, ALockIsRefusedOnlyIfSomeoneMayHoldIt) {
+  EXPECT_EQ(LockVerdict({"+1", "-1", "x2"}), "stale-read");
+  EXPECT_EQ(LockVerdict({"+1", "~1", "x2"}), "holds");
+  EXPECT_EQ(LockVerdict({"+1", "-1", "?2", "x3"}), "holds");
 }
 
 TEST(Exchanges, APollIsAPieceOfItsLog) {

@@ -162,6 +162,25 @@ void BlackBox::ShutDown() {
 
 // ---- nodes ----
 
+bool BlackBox::WantsSites() const {
+  return testbed_.options.on_site ||
+         std::ranges::any_of(testbed_.plan, [](const FaultSpec& fault) {
+           return fault.trigger.kind == FaultTrigger::Kind::kCall;
+         });
+}
+
+bool BlackBox::OnSite(NodeId node, Slice call, Slice file, Nanos at,
+                      std::function<void()> release) {
+  FaultDriver* const driver = testbed_.driver;
+  if (driver == nullptr) return false;
+  if (const auto& observe = testbed_.options.on_site) {
+    observe(call, file,
+            driver->started() ? std::optional(world().scenario_now())
+                              : std::nullopt);
+  }
+  return driver->OnCall(call, file, node, at, std::move(release));
+}
+
 void BlackBox::Trigger(FaultEvent event, NodeId node) {
   if (testbed_.driver != nullptr) testbed_.driver->OnEvent(event, node);
 }

@@ -4,6 +4,7 @@
 #ifndef WR_SIM_HARNESS_BLACK_BOX_BLACK_BOX_H_
 #define WR_SIM_HARNESS_BLACK_BOX_BLACK_BOX_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -79,6 +80,12 @@ class BlackBox : public Deployment, public FaultTarget {
 
   // Fires the faults that wait for this event.
   void Trigger(FaultEvent event, NodeId node);
+  // True if a probe run or a fault needs the calls of OnSite.
+  bool WantsSites() const;
+  // `node` will make `call` on `file` at the world's time `at`. Returns true if
+  // it must wait until `release` is called, from a later event.
+  bool OnSite(NodeId node, Slice call, Slice file, Nanos at,
+              std::function<void()> release);
   // Writes a trace line of env::Component::kNode.
   void Trace(NodeId node, Slice word, Slice detail);
   Testbed& testbed() const { return testbed_; }

@@ -3,9 +3,12 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "sim/harness/black_box/probe.h"
 #include "sim/harness/nemesis/swarm.h"
 #include "sim/harness/record/recorders.h"
+#include "sim/scenario/check/load_changes.h"
 #include "sim/scenario/names.h"
+#include "sim/scenario/random_kinds.h"
 #include "sim/scenario/schema/schema.h"
 
 namespace wringer::sim {
@@ -30,12 +33,12 @@ void RefuseCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                          "name one of your own `sometimes` assertions");
     }
     const bool waits_for_call = fault.trigger.kind == FaultTrigger::Kind::kCall;
-    if ((waits_for_call || InfoOf(fault.kind).needs_guests) &&
-        !SystemOf(scenario).NemesisFactsOf(scenario).has_guests) {
+    const NemesisFacts facts = SystemOf(scenario).NemesisFactsOf(scenario);
+    if (InfoOf(fault.kind).needs_guests && !facts.has_guests &&
+        fault.kind != FaultKind::kStall) {
       diagnostics->Error(
-          path,
-          "only unmodified programs have syscalls, signals and connections",
-          "use another trigger or kind of fault");
+          path, "only unmodified programs have signals and connections",
+          "use another kind of fault");
     } else if (fault.kind == FaultKind::kStall &&
                (!waits_for_call ||
                 fault.nodes != std::vector{Target::Of(Role::kSame)})) {
@@ -56,6 +59,33 @@ void CheckWorkload(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("workload.pace", "these clients wait for each answer",
                        "use a closed pace: \"closed 50ms\"");
   }
+  if (workload.pinned_clients > 0 &&
+      workload.pinned_clients >= workload.clients &&
+      !diagnostics->IsWritten("capsule")) {
+    diagnostics->Error(
+        "workload.pinned_clients",
+        "availability is judged by the other clients, and none is left",
+        "raise workload.clients");
+  }
+  CheckLoadChanges(scenario, diagnostics);
+}
+
+// A user who sets the weight of a kind to 0 does not want it in any seed.
+void DropUnwantedKinds(const SwarmChoice& choice, Scenario* s) {
+  if (!choice.adjust) return;
+  Scenario all = *s;
+  for (auto& [kind, options] : RandomKindsOf(&all.faults.random.emplace())) {
+    options->weight = 1;
+  }
+  choice.adjust(&all);
+  if (!all.faults.random) return;
+  for (const auto& one : RandomKindsOf(&*all.faults.random)) {
+    if (one.second->weight > 0) continue;
+    std::erase_if(s->faults.timeline, [&](const FaultSpec& fault) {
+      return fault.kind == one.first;
+    });
+  }
+  swarm::DropDependents(&s->faults.timeline);
 }
 
 }  // namespace
@@ -87,9 +117,34 @@ NemesisFacts BlackBoxSystem::NemesisFactsOf(const Scenario& scenario) const {
       .long_fault = 2 * scenario.run.settle + 2 * kSecond};
 }
 
+std::vector<swarm::Site> BlackBoxSystem::SitesOf(Scenario scenario) const {
+  scenario.seed.reset();
+  scenario.faults = {};
+  for (const auto& [probed, sites] : sites_) {
+    if (probed == scenario) return sites;
+  }
+  std::vector<swarm::Site> sites = DiscoverSites(ProbesOf(scenario));
+  // A program may exit after an I/O error. Other code has no way to stop.
+  const bool may_fail = NemesisFactsOf(scenario).has_guests;
+  for (swarm::Site& site : sites) site.may_fail = may_fail;
+  return sites_.emplace_back(std::move(scenario), std::move(sites)).second;
+}
+
 Scenario BlackBoxSystem::DrawSwarm(const Scenario& base, std::uint64_t seed,
                                    const SwarmChoice& choice) const {
-  return DrawWorldSwarm(base, seed, choice);
+  Scenario given = base;
+  if (choice.adjust) choice.adjust(&given);
+  Scenario s = DrawWorldSwarm(base, seed, choice);
+  DrawnFaults faults{.drawn = base.faults == FaultsSpec{}};
+  if (faults.drawn) {
+    faults.aim = swarm::AimFaults(
+        seed, choice.beyond, NemesisFactsOf(s), [&] { return SitesOf(given); },
+        &s);
+    DropUnwantedKinds(choice, &s);
+  }
+  FinishSwarm(seed, faults, &s);
+  if (choice.adjust) choice.adjust(&s);
+  return s;
 }
 
 }  // namespace wringer::sim

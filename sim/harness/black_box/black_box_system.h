@@ -4,11 +4,20 @@
 #ifndef WR_SIM_HARNESS_BLACK_BOX_BLACK_BOX_SYSTEM_H_
 #define WR_SIM_HARNESS_BLACK_BOX_BLACK_BOX_SYSTEM_H_
 
+#include <optional>
+#include <utility>
 #include <vector>
 
+#include "sim/harness/nemesis/aimed.h"
 #include "sim/harness/system/system.h"
 
 namespace wringer::sim {
+
+// What the swarm has done to the faults of a seed.
+struct DrawnFaults {
+  bool drawn = false;  // false: the user has written them
+  std::optional<swarm::Aim> aim{};
+};
 
 class BlackBoxSystem : public System {
  public:
@@ -20,8 +29,24 @@ class BlackBoxSystem : public System {
   SystemTraits TraitsOf(const Scenario&) const override { return {}; }
   const Recorders& recorders() const override;
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override;
+  // The first call for a scenario makes probe runs (probe.h). Not thread-safe.
   Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                     const SwarmChoice& choice) const override;
+                     const SwarmChoice& choice) const final;
+
+ protected:
+  // The variants of a fault-free scenario whose sites the swarm strikes.
+  virtual std::vector<Scenario> ProbesOf(const Scenario& scenario) const {
+    return {scenario};
+  }
+  // Draws the settings that only this system has.
+  virtual void FinishSwarm(std::uint64_t /*seed*/, const DrawnFaults&,
+                           Scenario*) const {}
+
+ private:
+  std::vector<swarm::Site> SitesOf(Scenario scenario) const;
+
+  // By the fault-free scenario.
+  mutable std::vector<std::pair<Scenario, std::vector<swarm::Site>>> sites_;
 };
 
 }  // namespace wringer::sim

@@ -1,7 +1,6 @@
 #include "sim/harness/black_box/probe.h"
 
 #include <algorithm>
-#include <list>
 #include <map>
 #include <string>
 #include <tuple>
@@ -40,7 +39,9 @@ std::map<SiteKey, std::uint64_t> CountCalls(Scenario scenario) {
   return counts;
 }
 
-std::vector<Site> Discover(const std::vector<Scenario>& probes) {
+}  // namespace
+
+std::vector<Site> DiscoverSites(const std::vector<Scenario>& probes) {
   std::map<SiteKey, Site> found;
   for (std::size_t i = 0; i < probes.size(); ++i) {
     for (const auto& [key, count] : CountCalls(probes[i])) {
@@ -59,17 +60,6 @@ std::vector<Site> Discover(const std::vector<Scenario>& probes) {
     return std::pair(site.count, site.phase);
   });
   return sites;
-}
-
-}  // namespace
-
-const std::vector<Site>& DiscoverSites(const std::vector<Scenario>& probes) {
-  static auto& known =
-      *new std::list<std::pair<std::vector<Scenario>, std::vector<Site>>>;
-  for (const auto& [scenarios, sites] : known) {
-    if (scenarios == probes) return sites;
-  }
-  return known.emplace_back(probes, Discover(probes)).second;
 }
 
 }  // namespace wringer::sim

@@ -14,10 +14,8 @@ namespace wringer::sim {
 // rarest first. A site of the load is not listed again for the other phases.
 //
 // The result depends only on the arguments, so every worker and machine gets
-// the same. It is remembered, so only the first call is slow. A scenario that
-// cannot run contributes what was seen until then. Not thread-safe.
-const std::vector<swarm::Site>& DiscoverSites(
-    const std::vector<Scenario>& probes);
+// the same. A scenario that cannot run contributes what was seen until then.
+std::vector<swarm::Site> DiscoverSites(const std::vector<Scenario>& probes);
 
 }  // namespace wringer::sim
 

@@ -49,7 +49,8 @@ class Schedule {
 
   std::vector<Pattern> ChoosePatterns() {
     std::vector<Pattern> all = {&Schedule::KillOne, &Schedule::KillInRecovery,
-                                &Schedule::Pause, &Schedule::ResetConnections};
+                                &Schedule::Pause};
+    if (facts_.has_connections) all.push_back(&Schedule::ResetConnections);
     if (!only_victim_)
       all.insert(all.end(), {&Schedule::KillAll, &Schedule::PowerLossAtAck});
     if (!only_victim_ && !sites_.empty()) all.push_back(&Schedule::StrikeSite);
@@ -93,7 +94,10 @@ class Schedule {
     constexpr FaultKind kKinds[] = {
         FaultKind::kCrash, FaultKind::kCrash, FaultKind::kPowerLoss,
         FaultKind::kPowerLoss, FaultKind::kShutdown};
-    FaultSpec& fault = Add(draw_.Of(kKinds), start, length);
+    FaultKind kind = draw_.Of(kKinds);
+    if (InfoOf(kind).needs_guests && !facts_.has_guests)
+      kind = FaultKind::kCrash;
+    FaultSpec& fault = Add(kind, start, length);
     fault.nodes = {victim};
     if (fault.kind == FaultKind::kPowerLoss && draw_.Percent(50))
       fault.keep = 0;

@@ -13,7 +13,7 @@ namespace wringer::sim::swarm {
 
 // Fills run.length with patterns, so that a longer run gets more faults. Each
 // seed uses only a few kinds of pattern. `sites` are those of the load, and may
-// be empty. A pure function. REQUIRES: facts.has_guests.
+// be empty. A pure function.
 std::vector<FaultSpec> DrawPatterns(std::uint64_t seed,
                                     const NemesisFacts& facts,
                                     const std::vector<Site>& sites,

@@ -14,6 +14,8 @@ enum class Action : std::uint8_t { kPowerLoss, kCrash, kStall, kError };
 constexpr std::uint64_t kActions = 4;
 constexpr std::uint64_t kMaxStrikes = 3;  // in one run
 
+bool IsRare(const Site& site) { return site.count < 4 * kMaxStrikes; }
+
 FaultSpec OnSameNode(std::string id, FaultKind kind, Nanos length) {
   FaultSpec fault;
   fault.id = std::move(id);
@@ -82,6 +84,7 @@ std::vector<FaultSpec> DrawStrike(Draw* draw, const std::string& id,
   auto action = Action(round % kActions);
   // A server may refuse to start on a failing disk, and a stall only delays it.
   if (site.phase == Site::Phase::kFirstStart) action = Action(round % 2);
+  if (action == Action::kError && !site.may_fail) action = Action::kPowerLoss;
   std::vector<FaultSpec> faults;
   if (action == Action::kStall) {
     faults = {OnSameNode(id, FaultKind::kStall,
@@ -90,10 +93,20 @@ std::vector<FaultSpec> DrawStrike(Draw* draw, const std::string& id,
     const bool power = action == Action::kPowerLoss;
     faults = {
         Death(draw, id, power ? FaultKind::kPowerLoss : FaultKind::kCrash, s)};
-    // Meanwhile the other threads may respond, as if the call were done.
-    if (draw->Percent(80))
+    if (IsRare(site) && round >= kActions && draw->Percent(60)) {
+      // A rare call often begins a sequence of common ones, as when a log is
+      // truncated and written again. The stall only marks the moment.
+      faults.insert(
+          faults.begin(),
+          OnSameNode(id + "-reached", FaultKind::kStall, kMicrosecond));
+      Follows(faults[0], FaultTrigger::Kind::kFault,
+              draw->LogUniform(10 * kMicrosecond, 20 * kMillisecond),
+              &faults[1]);
+    } else if (draw->Percent(80)) {
+      // Meanwhile the other threads may respond, as if the call were done.
       faults[0].trigger.after =
           draw->LogUniform(5 * kMillisecond, 200 * kMillisecond);
+    }
   } else if (site.file == "socket") {
     faults = {OnSameNode(id, FaultKind::kResetConnections, 0)};
   } else {
@@ -112,7 +125,7 @@ std::vector<FaultSpec> DrawStrikes(std::uint64_t seed, const Site& site,
   Draw draw(seed, SwarmGroup::kSites);
   const Nanos length = s.run.length;
   std::vector<FaultSpec> faults;
-  if (site.phase == Site::Phase::kLoad && site.count >= 4 * kMaxStrikes) {
+  if (site.phase == Site::Phase::kLoad && !IsRare(site)) {
     const Nanos slot = length / Nanos{kMaxStrikes};
     for (Nanos i = 0; i < Nanos{kMaxStrikes}; ++i) {
       absl::c_move(

@@ -20,6 +20,7 @@ struct Site {
   std::string file;         // a pattern; or "socket"
   std::uint64_t count = 0;  // how often all nodes made the call in that phase
   std::size_t probe = 0;    // the probe run that saw it first
+  bool may_fail = true;     // the system must cope with an error of the call
   bool operator==(const Site&) const = default;
 };
 
@@ -29,7 +30,8 @@ std::string PatternOf(Slice path);
 
 // Returns the faults of a run that aims at `site` for the `round`-th time.
 // Consecutive rounds use a power loss, a crash, a stall, and an I/O error or a
-// connection reset. A pure function.
+// connection reset. After the first four, a node may also die shortly after a
+// rare call instead of before it. A pure function.
 std::vector<FaultSpec> DrawStrikes(std::uint64_t seed, const Site& site,
                                    std::uint64_t round,
                                    const Scenario& scenario);

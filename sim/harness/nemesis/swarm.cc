@@ -117,8 +117,59 @@ std::vector<FaultSpec> DrawCuts(RandomStream random, const NemesisFacts& facts,
   return faults;
 }
 
-FaultsSpec DrawFaults(std::uint64_t seed, bool beyond, Scenario s) {
-  const NemesisFacts facts = SystemOf(s).NemesisFactsOf(s);
+// Real servers batch their syncs. Small C++ programs seldom do, and a hard disk
+// could not carry their load even without faults.
+void DrawDisk(std::uint64_t seed, const NemesisFacts& facts, DiskSpec* disk) {
+  using Device = DiskDevice;
+  using FileSystem = FileSystemProfile;
+  constexpr Device kDevices[] = {Device::kNvmeDatacenter, Device::kNvmeConsumer,
+                                 Device::kCloudVolume, Device::kSataSsd,
+                                 Device::kHdd7200};
+  constexpr FileSystem kFileSystems[] = {
+      FileSystem::kExt4Ordered, FileSystem::kExt4Ordered, FileSystem::kXfsLike,
+      FileSystem::kCowLike};
+  swarm::Draw draw(seed, SwarmGroup::kDisk);
+  Device device = draw.Of(kDevices);
+  if (device == Device::kHdd7200 && !facts.has_guests)
+    device = Device::kSataSsd;
+  const FileSystem file_system = draw.Of(kFileSystems);
+  if (disk->device == DiskSpec{}.device) disk->device = device;
+  if (disk->file_system == DiskSpec{}.file_system)
+    disk->file_system = file_system;
+}
+
+// A limit on availability, latency or throughput was set for the user's load.
+bool LimitsPerformance(const ExpectSpec& expect) {
+  const ExpectSpec none;
+  return expect.availability != none.availability ||
+         expect.latency != none.latency || expect.throughput != none.throughput;
+}
+
+void DrawLoad(std::uint64_t seed, const NemesisFacts& facts, Scenario* s) {
+  WorkloadSpec& workload = s->workload;
+  if (workload.clients == 0 || LimitsPerformance(s->expect)) return;
+  swarm::Draw draw(seed, SwarmGroup::kWorkload);
+  const Nanos length = s->run.length;
+  if (draw.Percent(25) && facts.has_load_curve && workload.changes.empty() &&
+      length >= kSecond) {
+    constexpr std::uint32_t kBursts = 3;
+    const Nanos every = length / (kBursts + 1);
+    workload.changes = {{.at = draw.Between(every / 4, every),
+                         .load = Ppm(draw.Doubling(4, 16) * 1'000'000),
+                         .duration = draw.Between(every / 16, every / 4),
+                         .every = every,
+                         .times = kBursts}};
+  }
+  if (draw.Percent(50) && facts.max_pinned_per_node > 0 &&
+      s->cluster.nodes > 1 && !workload.pinned_clients) {
+    workload.pinned_clients = std::uint32_t(
+        draw.Doubling(1, facts.max_pinned_per_node) * s->cluster.nodes);
+    workload.clients += *workload.pinned_clients;
+  }
+}
+
+FaultsSpec DrawFaults(std::uint64_t seed, bool beyond,
+                      const NemesisFacts& facts, Scenario s) {
   s.faults = {.timeline = {},
               .random = DrawRandomFaults(seed, facts, s, beyond)};
   swarm::Draw draw(seed, SwarmGroup::kFeature);
@@ -161,10 +212,19 @@ Scenario DrawWorldSwarm(const Scenario& base, std::uint64_t seed,
     const Nanos offset = OneOf<Nanos>(&random, {0, 0, 50 * kMillisecond});
     s.clocks.offset = {-offset, offset};
   }
+  const NemesisFacts facts = SystemOf(s).NemesisFactsOf(s);
+  if (facts.has_sites) DrawDisk(seed, facts, &s.disk);
   if (base.faults == FaultsSpec{}) {
-    s.faults = DrawFaults(seed, choice.beyond, s);
+    s.faults = DrawFaults(seed, choice.beyond, facts, s);
   }
+  const WorkloadSpec given = s.workload;
+  DrawLoad(seed, facts, &s);
+  const std::uint32_t clients = s.workload.clients;
   if (choice.adjust) choice.adjust(&s);
+  // A number of clients from the command line leaves no room for more.
+  if (s.workload.clients != clients) {
+    s.workload.pinned_clients = given.pinned_clients;
+  }
   return s;
 }
 

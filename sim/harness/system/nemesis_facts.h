@@ -9,11 +9,13 @@
 namespace wringer::sim {
 
 struct NemesisFacts {
-  bool has_leader = false;          // faults can aim at "leader"
-  bool leader_changes = false;      // another node takes over after a fault
-  bool several_groups = false;      // each with its own leader
-  bool has_marks = false;           // faults can wait for coverage probes
-  bool has_guests = false;          // see FaultKindInfo::needs_guests
+  bool has_leader = false;       // faults can aim at "leader"
+  bool leader_changes = false;   // another node takes over after a fault
+  bool several_groups = false;   // each with its own leader
+  bool has_marks = false;        // faults can wait for coverage probes
+  bool has_guests = false;       // see FaultKindInfo::needs_guests
+  bool has_connections = false;  // TCP connections, which can be reset
+  bool has_sites = false;        // faults can wait for calls (nemesis/sites.h)
   bool reports_disk_writes = true;  // FaultEvent::kDiskWrite
   // If false, a fault that waits for an event counts events from the boot on,
   // and expects hundreds of them. If true, it counts from a random time of the
@@ -28,6 +30,11 @@ struct NemesisFacts {
   std::int64_t time_scale_percent = 100;
   // Well beyond the time that the system may take to recover from a fault.
   Nanos long_fault = 0;
+  // One in so many seeds has independent faults; the others have aimed ones.
+  std::uint64_t independent_every = 2;
+  bool has_load_curve = false;  // the clients follow workload.changes
+  // The swarm may add up to this many pinned clients for each node.
+  std::uint32_t max_pinned_per_node = 0;
 };
 
 }  // namespace wringer::sim

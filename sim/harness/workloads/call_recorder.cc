@@ -36,7 +36,7 @@ OpIndex CallRecorder::Begin(NodeId client, OpKind kind, Slice key,
   op.key = history_->InternKey(key);
   if (kind == OpKind::kGet) {
     op.read_asked = op.read_given = reports::ReadLevel::kStrong;
-  } else {
+  } else if (kind != OpKind::kDelete) {
     op.written_digest = Hash64(absl::StrCat("v", op.op_id));
     op.expected_tag = TagOf(expected);
   }
@@ -56,7 +56,10 @@ void CallRecorder::Written(OpIndex op, NodeId server) {
 void CallRecorder::Read(OpIndex index, NodeId server, Slice value) {
   reports::Operation& op = history_->op(index);
   op.found = !value.empty();
-  op.observed_tag = TagOf(value);
+  const auto deleted = last_deletes_.find(op.key);
+  op.observed_tag = !op.found && deleted != last_deletes_.end()
+                        ? deleted->second
+                        : TagOf(value);
   op.observed_digest = op.found ? Hash64(value) : 0;
   End(index, server, Outcome::kOk);
 }
@@ -74,6 +77,10 @@ void CallRecorder::Abandoned(OpIndex op, Slice error) {
 void CallRecorder::End(OpIndex op, NodeId server, Outcome outcome) {
   if (server != kNoNode) {
     history_->op(op).node = history_->InternName(NodeName(server));
+  }
+  const reports::Operation& call = history_->op(op);
+  if (call.kind == OpKind::kDelete && outcome != Outcome::kFail) {
+    last_deletes_[call.key] = call.op_id;
   }
   history_->Complete(op, outcome, Now());
 }

@@ -5,6 +5,7 @@
 #define WR_SIM_HARNESS_WORKLOADS_CALL_RECORDER_H_
 
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -29,7 +30,9 @@ class CallRecorder {
 
   // Exactly one of these ends an operation. `server` may be kNoNode.
   void Written(reports::OpIndex op, NodeId server);
-  // For a get, or for a compare-and-set that found another value.
+  // For a get, or for a compare-and-set that found another value. A missing
+  // value counts as the result of the key's latest delete. REQUIRES: a key that
+  // is deleted never has two operations in flight.
   void Read(reports::OpIndex op, NodeId server, Slice value);
   // The operation certainly has no effect.
   void Failed(reports::OpIndex op, NodeId server, Slice error);
@@ -79,6 +82,7 @@ class CallRecorder {
   const World* const world_;
   reports::History* const history_;
   std::function<void(NodeId)> on_write_acked_;
+  std::map<reports::KeyId, reports::Tag> last_deletes_;  // that have not failed
   std::uint64_t last_seq_ = 0;
 };
 

@@ -1,44 +1,84 @@
-// The operations of one client on the set, the counter and the log of a
-// workload, under the keys "set", "counter" and "log". They are recorded as
-// exchanges, which reports/exchanges checks.
+// The operations of one client on the set, counter, log, queue and lock of a
+// workload. Their keys are "set", "counter", "log", "queue", and "lock1",
+// "lock2" and so on. They are recorded as exchanges, which reports/exchanges
+// checks.
 #ifndef WR_SIM_HARNESS_WORKLOADS_COLLECTION_CLIENT_H_
 #define WR_SIM_HARNESS_WORKLOADS_COLLECTION_CLIENT_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "engine/base/random.h"
 #include "sim/harness/workloads/call_recorder.h"
 #include "sim/harness/workloads/store.h"
+#include "sim/world/core/node_runtime.h"
 
 namespace wringer::sim {
 
+struct WeightedType {
+  reports::DataType type;
+  std::uint32_t weight;
+};
 // The data types that have a weight in `mix`.
-std::vector<reports::DataType> CollectionsOf(const MixSpec& mix);
+std::vector<WeightedType> CollectionsOf(const MixSpec& mix);
 
-// Every function may yield. `type` is kSet, kCounter or kLog, and errors are as
+// The lock for which all clients contend.
+struct SharedLock {
+  std::uint64_t number = 1;
+  int holders = 0;
+  int refusals_without_holder = 0;
+};
+
+// Every function may yield. `type` is one of CollectionsOf, and errors are as
 // in outcome.h.
 class CollectionClient {
  public:
-  // The pointers must outlive this object.
-  CollectionClient(CallRecorder* calls, Store* store, NodeId client)
-      : calls_(*calls), store_(*store), client_(client) {}
+  // All must outlive the client.
+  struct Parts {
+    CallRecorder* calls = nullptr;
+    Store* store = nullptr;
+    NodeRuntime* runtime = nullptr;
+    RandomStream* random = nullptr;
+    SharedLock* lock = nullptr;
+    NodeId client{};
+    Nanos max_hold = 0;  // of a lock
+  };
+  explicit CollectionClient(const Parts& parts)
+      : parts_(parts), store_(*parts.store) {}
 
-  // Adds a new element, a small delta, or a new entry.
-  absl::Status Write(reports::DataType type, reports::Phase phase);
-  // Reads everything; of the log, what this client has not read yet.
-  absl::Status Read(reports::DataType type, reports::Phase phase);
+  // Makes one random operation of the load.
+  void Use(reports::DataType type, reports::Phase phase);
+  // Reads everything, or drains the queue. Does nothing for the lock.
+  absl::Status FinalRead(reports::DataType type);
+  // Adds something, or acquires and releases a new lock.
+  absl::Status FinalWrite(reports::DataType type);
+
+  // These two record nothing. PingRead changes no recorded object. PingWrite
+  // REQUIRES a key that the workload does not use.
+  absl::Status PingRead(reports::DataType type, Slice key);
+  absl::Status PingWrite(reports::DataType type, Slice key);
 
  private:
-  // Each returns the response, as JSON.
-  absl::StatusOr<std::string> SendWrite(reports::DataType type,
+  // Records `request`, a JSON object, and the response that `send` returns.
+  absl::Status Record(reports::DataType type, reports::ExchangeKind kind,
+                      reports::Phase phase, std::string request,
+                      absl::FunctionRef<absl::StatusOr<std::string>()> send);
+  std::int64_t UniqueValue() const;
+  absl::Status Write(reports::DataType type, reports::Phase phase);
+  absl::Status Read(reports::DataType type, reports::Phase phase);
+  absl::StatusOr<std::string> SendWrite(reports::DataType type, Slice key,
                                         std::int64_t value);
   absl::StatusOr<std::string> SendRead(reports::DataType type);
+  // Returns false if the queue is empty.
+  absl::StatusOr<bool> Dequeue(reports::Phase phase);
+  absl::Status UseLock(reports::Phase phase, Nanos hold);
 
-  CallRecorder& calls_;
+  const Parts parts_;
   Store& store_;
-  const NodeId client_;
-  std::int64_t next_offset_ = 0;
+  std::int64_t next_offset_ = 0;  // of the log
 };
 
 }  // namespace wringer::sim

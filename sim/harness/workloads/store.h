@@ -7,6 +7,7 @@
 #define WR_SIM_HARNESS_WORKLOADS_STORE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,13 @@ struct LogRecord {
   std::int64_t value = 0;
 };
 
+struct LogEntries {
+  std::vector<LogRecord> records{};
+  // The system has trimmed the entries before this offset on purpose, as in a
+  // compaction or under a retention policy.
+  std::int64_t start = 0;
+};
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -34,6 +42,8 @@ class Store {
   // With `local`, the server may answer from its own copy.
   virtual absl::StatusOr<std::string> Get(Slice key, bool local) = 0;
   virtual absl::Status Put(Slice key, Slice value) = 0;
+  // Succeeds also if the key has no value.
+  virtual absl::Status Delete(Slice /*key*/) { return Unsupported("deletes"); }
   // Returns false if the key does not have the value `expected`, which is not
   // empty.
   virtual absl::StatusOr<bool> CompareAndSet(Slice /*key*/, Slice /*expected*/,
@@ -73,9 +83,29 @@ class Store {
     return Unsupported("logs");
   }
   // Returns all entries from the offset `from` to the end of the log.
-  virtual absl::StatusOr<std::vector<LogRecord>> ReadLog(
-      Slice /*key*/, std::int64_t /*from*/) {
+  virtual absl::StatusOr<LogEntries> ReadLog(Slice /*key*/,
+                                             std::int64_t /*from*/) {
     return Unsupported("logs");
+  }
+
+  // A queue of integers, which is empty at first.
+  virtual absl::Status Enqueue(Slice /*key*/, std::int64_t /*element*/) {
+    return Unsupported("queues");
+  }
+  // Removes an element for good. Returns nothing if the queue is empty.
+  virtual absl::StatusOr<std::optional<std::int64_t>> Dequeue(Slice /*key*/) {
+    return Unsupported("queues");
+  }
+
+  // Returns false at once if someone else holds the lock. `owner` is new in
+  // each call. A client holds a lock for at most workload.timeout, so a lease
+  // must last at least twice as long.
+  virtual absl::StatusOr<bool> Acquire(Slice /*key*/, std::int64_t /*owner*/) {
+    return Unsupported("locks");
+  }
+  // Succeeds without an effect if `owner` does not hold the lock.
+  virtual absl::Status Release(Slice /*key*/, std::int64_t /*owner*/) {
+    return Unsupported("locks");
   }
 
   // The node that the last call has asked; kNoNode if that is not known.

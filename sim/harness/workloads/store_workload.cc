@@ -40,7 +40,8 @@ StoreWorkload::StoreWorkload(Testbed* testbed, CallRecorder* calls,
 }
 
 CallsView StoreWorkload::Calls() const {
-  return {calls_.history(), nullptr, testbed_.scenario.workload.clients};
+  return {calls_.history(), nullptr,
+          testbed_.scenario.workload.roaming_clients()};
 }
 
 void StoreWorkload::Spawn(NodeId client, std::vector<NodeId> servers,
@@ -73,7 +74,9 @@ auto StoreWorkload::RunFreshClient(NodeId only, Task task)
           failure = task(worker);
           done = true;
         });
-  const auto progress = [&] { return running ? running->progress() : 0; };
+  const auto progress = [&] {
+    return calls_.history().call_count() + (running ? running->progress() : 0);
+  };
   const Nanos limit = kHangLimit + testbed_.scenario.workload.timeout;
   while (!done && !cut_short()) {
     const std::uint64_t before = progress();
@@ -130,9 +133,29 @@ absl::Status StoreWorkload::AwaitFirstRequest(
 
 // ---- the load ----
 
+// Other clients leave a troubled node and stay away, so they would miss its
+// wrong responses. The pinned clients of a node share the pace of one client.
+void StoreWorkload::StartPinned(NodeId client) {
+  const WorkloadSpec& workload = testbed_.scenario.workload;
+  const std::vector<NodeId> servers = clients_.ServersOf(client);
+  const auto slowdown = std::max<std::uint32_t>(
+      1, std::uint32_t((workload.clients - workload.roaming_clients()) /
+                       servers.size()));
+  Spawn(client, {servers.front()}, client,
+        [this, slowdown](WorkloadClient* worker) {
+          while (!stopped_ && !clients_.Aborted()) worker->CallNext(slowdown);
+          --running_;
+        });
+}
+
 void StoreWorkload::Start() {
+  const std::uint32_t roaming = testbed_.scenario.workload.roaming_clients();
   for (const NodeId client : ids_) {
     ++running_;
+    if (client.value() - kClientNodeBase > roaming) {
+      StartPinned(client);
+      continue;
+    }
     Spawn(client, clients_.ServersOf(client), client,
           [this](WorkloadClient* worker) {
             while (!stopped_ && !clients_.Aborted()) worker->CallNext();

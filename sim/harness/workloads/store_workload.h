@@ -1,5 +1,5 @@
-// The register, list-append, bank, set, counter and log workloads, for any
-// system whose clients implement Store. After the clients have stopped:
+// The register, list-append, bank, set, counter, log, queue and lock workloads,
+// for any system whose clients implement Store. After the clients have stopped:
 //
 //   1. A fresh client visits each node. As many nodes must serve reads, and
 //      writes, as before the load; which ones may have changed with the leader.
@@ -69,6 +69,7 @@ class StoreWorkload final : public Workload {
 
   void Spawn(NodeId client, std::vector<NodeId> servers, NodeId recorded_as,
              std::function<void(WorkloadClient*)> body);
+  void StartPinned(NodeId client);
   // Runs the world until a new client has done `task`. It knows only the node
   // `only`, or all nodes if that is kNoNode.
   std::optional<Failure> RunFreshClient(NodeId only, Task task);

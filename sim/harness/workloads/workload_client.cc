@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "sim/scenario/load_curve.h"
 
 namespace wringer::sim {
 namespace {
@@ -16,6 +17,9 @@ constexpr Nanos kRetryPause = 100 * kMillisecond;
 // With long timeouts, a request gets fewer attempts.
 constexpr Nanos kMaxRetryTime = 60 * kSecond;
 constexpr std::uint64_t kKeptPutEvery = 4;
+constexpr std::uint64_t kMaxKeysToDelete = 4;
+// Consecutive lists take this many appends.
+constexpr std::uint64_t kListLengths[] = {8, 2, 32, 4};
 constexpr std::int64_t kFirstBalance = 100;
 constexpr char kPingKey[] = "ready";
 
@@ -23,32 +27,9 @@ std::string Account(std::uint64_t number) {
   return absl::StrCat("account", number);
 }
 
-absl::Status ReadCollection(reports::DataType type, Slice key, Store* store) {
-  using reports::DataType;
-  return type == DataType::kSet       ? store->ReadSet(key).status()
-         : type == DataType::kCounter ? store->ReadCounter(key).status()
-                                      : store->ReadLog(key, 0).status();
-}
-
 // A client that is asked only for collections need not implement Get.
-absl::Status PingRead(const MixSpec& mix, Store* store) {
-  if (mix.put + mix.multi + mix.transfer > 0 || !HasWrites(mix)) {
-    return store->Get(kPingKey, false).status();
-  }
-  return ReadCollection(CollectionsOf(mix).front(), kPingKey, store);
-}
-
-// Uses the same data type as PingRead. REQUIRES: HasWrites(mix).
-absl::Status PingWrite(const MixSpec& mix, Store* store) {
-  if (mix.put > 0) return store->Put(kPingKey, "1");
-  if (mix.multi + mix.transfer > 0) {
-    WR_RETURN_IF_ERROR(store->Begin());
-    WR_RETURN_IF_ERROR(store->Append(kPingKey, " v0:0").status());
-    return store->Commit();
-  }
-  return mix.set > 0       ? store->AddToSet(kPingKey, 1)
-         : mix.counter > 0 ? store->Increment(kPingKey, 1)
-                           : store->AppendToLog(kPingKey, 1).status();
+bool UsesKeys(const MixSpec& mix) {
+  return mix.put + mix.del + mix.multi + mix.transfer > 0 || !HasWrites(mix);
 }
 
 }  // namespace
@@ -63,29 +44,38 @@ WorkloadClient::WorkloadClient(const Parts& parts)
       calls_(*parts.calls),
       store_(*parts.store),
       state_(*parts.state),
-      collections_(parts.calls, parts.store, parts.recorded_as),
       random_(parts.testbed->world.seed(), Purpose("programs.client"),
-              parts.recorded_as.value()) {}
+              parts.recorded_as.value()),
+      collections_({.calls = parts.calls,
+                    .store = parts.store,
+                    .runtime = parts.runtime,
+                    .random = &random_,
+                    .lock = &parts.state->lock,
+                    .client = parts.recorded_as,
+                    .max_hold = workload_.timeout}) {}
+
+absl::Status WorkloadClient::PingRead() {
+  const MixSpec& mix = workload_.mix;
+  if (UsesKeys(mix)) return store_.Get(kPingKey, false).status();
+  return collections_.PingRead(CollectionsOf(mix).front().type, kPingKey);
+}
+
+// Uses the same data type as PingRead. REQUIRES: HasWrites(mix).
+absl::Status WorkloadClient::PingWrite() {
+  const MixSpec& mix = workload_.mix;
+  if (!UsesKeys(mix)) {
+    return collections_.PingWrite(CollectionsOf(mix).front().type, kPingKey);
+  }
+  if (mix.put + mix.del > 0) return store_.Put(kPingKey, "1");
+  WR_RETURN_IF_ERROR(store_.Begin());
+  WR_RETURN_IF_ERROR(store_.Append(kPingKey, " v0:0").status());
+  return store_.Commit();
+}
 
 absl::Status WorkloadClient::Prepare() {
   parts_.runtime->Sleep(kRetryPause);
   WR_RETURN_IF_ERROR(store_.Prepare());
-  return HasWrites(workload_.mix) ? PingWrite(workload_.mix, &store_)
-                                  : PingRead(workload_.mix, &store_);
-}
-
-// ---- the set, the counter and the log ----
-
-// A read of the set returns all elements, so reads are the rarer operation.
-void WorkloadClient::UseCollection(reports::DataType type) {
-  const Testbed& testbed = *parts_.testbed;
-  const reports::Phase phase =
-      testbed.world.scenario_now() < testbed.scenario.run.length
-          ? reports::Phase::kLoad
-          : reports::Phase::kRecovery;
-  const bool reads = random_.Below(4) == 0;
-  (reads ? collections_.Read(type, phase) : collections_.Write(type, phase))
-      .IgnoreError();
+  return HasWrites(workload_.mix) ? PingWrite() : PingRead();
 }
 
 // ---- registers ----
@@ -129,6 +119,37 @@ absl::Status WorkloadClient::CompareAndSet(const std::string& key) {
   return absl::OkStatus();
 }
 
+absl::Status WorkloadClient::Delete(const std::string& key) {
+  const auto op = calls_.Begin(parts_.recorded_as, OpKind::kDelete, key);
+  WR_RETURN_IF_ERROR(Note(op, store_.Delete(key)));
+  calls_.Written(op, store_.server());
+  return absl::OkStatus();
+}
+
+// One client at a time has the key, and nobody gets it again after an error. So
+// a read that finds nothing has certainly seen the latest delete.
+void WorkloadClient::UseShortLivedKey() {
+  const auto take = [](std::deque<std::string>* keys) {
+    std::string key = std::move(keys->front());
+    keys->pop_front();
+    return key;
+  };
+  if (state_.to_delete.size() > random_.Below(kMaxKeysToDelete)) {
+    const std::string key = take(&state_.to_delete);
+    // Half of the keys stay deleted, so that the final reads see if they
+    // return.
+    if (Delete(key).ok() && random_.Below(2) == 0)
+      state_.deleted.push_back(key);
+    return;
+  }
+  const bool reuses = !state_.deleted.empty();
+  const std::string key =
+      reuses ? take(&state_.deleted) : absl::StrCat("d", ++state_.delete_keys);
+  state_.registers.insert(key);
+  if (reuses && !Get(key, /*local=*/false).ok()) return;
+  if (Put(key).ok()) state_.to_delete.push_back(key);
+}
+
 // Only a blind write destroys evidence. So after the load, half of the other
 // calls still use the old keys.
 std::string WorkloadClient::NextRegister(bool blind_write) {
@@ -138,8 +159,12 @@ std::string WorkloadClient::NextRegister(bool blind_write) {
     const bool fresh = blind_write || random_.Below(2) == 0;
     return absl::StrCat(fresh ? "f" : "k", number);
   }
-  if (blind_write && ++state_.puts % kKeptPutEvery == 0) {
-    return absl::StrCat("w", state_.puts / kKeptPutEvery * 2 / 3);
+  if (!blind_write) return absl::StrCat("k", number);
+  // The first two puts go to one key, so that even an early rollback shows.
+  const std::uint64_t put = state_.puts++;
+  if (put < 2) return "w0";
+  if (put % kKeptPutEvery == 1) {
+    return absl::StrCat("w", (put / kKeptPutEvery + 1) * 2 / 3);
   }
   return absl::StrCat("k", number);
 }
@@ -167,7 +192,19 @@ ListTransaction WorkloadClient::NewTransaction() {
           parts_.recorded_as};
 }
 
-// All transactions use their keys in ascending order, so none can deadlock.
+std::string WorkloadClient::NextList(std::uint64_t slot, bool appends) {
+  WorkloadState::ListSlot& list = state_.list_slots[slot];
+  if (list.appends == kListLengths[list.generation % std::size(kListLengths)]) {
+    list = {.generation = list.generation + 1};
+  }
+  list.appends += appends;
+  const std::string key =
+      absl::StrCat("list", list.generation * workload_.keys.count + slot);
+  state_.lists.insert(key);
+  return key;
+}
+
+// All transactions use their slots in ascending order, so none can deadlock.
 void WorkloadClient::UseLists() {
   std::set<std::uint64_t> numbers;
   for (std::int64_t left = random_.Between(2, 4); left > 0; --left) {
@@ -175,9 +212,8 @@ void WorkloadClient::UseLists() {
   }
   ListTransaction txn = NewTransaction();
   for (const std::uint64_t number : numbers) {
-    const std::string key = absl::StrCat("list", number);
-    state_.lists.insert(key);
     const std::uint64_t use = random_.Below(5);  // read, both, or append
+    const std::string key = NextList(number, use >= 2);
     if (use <= 2) txn.Read(key, 0);
     if (use >= 2) txn.Append(key, 0);
   }
@@ -207,19 +243,35 @@ ListTransaction WorkloadClient::ReadAccounts() {
   return txn;
 }
 
-void WorkloadClient::CallNext() {
-  const MixSpec& mix = workload_.mix;
+// The load curve applies only to the load, so that the recovery is always
+// measured at the usual pace.
+void WorkloadClient::Think(std::uint32_t slowdown) {
   const NanosRange think = workload_.pace.think;
-  parts_.runtime->Sleep(random_.Between(think.low, think.high));
+  Nanos pause = random_.Between(think.low, think.high);
+  // Slow clients with a fixed pause would all call at the same moment.
+  if (slowdown > 1) pause = random_.Between(0, 2 * pause * slowdown);
+  const Nanos now = parts_.testbed->world.scenario_now();
+  const Nanos end = parts_.testbed->scenario.run.length;
+  if (now >= end) return parts_.runtime->Sleep(pause);
+  const Nanos stretched = LoadCurve(&workload_, end).Stretch(now, pause);
+  parts_.runtime->Sleep(std::min(stretched, end - now + pause));
+}
+
+void WorkloadClient::CallNext(std::uint32_t slowdown) {
+  const MixSpec& mix = workload_.mix;
+  const Testbed& testbed = *parts_.testbed;
+  Think(slowdown);
   const std::uint64_t kind = random_.Below(mix.total());
   const std::uint64_t of_registers = mix.get + mix.put + mix.cas;
-  std::uint64_t first = mix.total();
-  for (const auto& [weight, type] :
-       {std::pair(mix.set, reports::DataType::kSet),
-        std::pair(mix.counter, reports::DataType::kCounter),
-        std::pair(mix.log, reports::DataType::kLog)}) {
+  std::uint64_t first = mix.total() - mix.del;
+  if (kind >= first) return UseShortLivedKey();
+  for (const auto& [type, weight] : CollectionsOf(mix)) {
     first -= weight;
-    if (kind >= first) return UseCollection(type);
+    if (kind < first) continue;
+    return collections_.Use(
+        type, testbed.world.scenario_now() < testbed.scenario.run.length
+                  ? reports::Phase::kLoad
+                  : reports::Phase::kRecovery);
   }
   if (kind >= of_registers) {
     return kind < of_registers + mix.multi ? UseLists() : Transfer();
@@ -262,17 +314,16 @@ auto WorkloadClient::Retry(Request request, Slice key, int attempts,
 auto WorkloadClient::Ping(Request request, int attempts)
     -> std::optional<Failure> {
   return Retry(request, "", attempts, [&] {
-    return request == Request::kGet ? PingRead(workload_.mix, &store_)
-                                    : PingWrite(workload_.mix, &store_);
+    return request == Request::kGet ? PingRead() : PingWrite();
   });
 }
 
 absl::Status WorkloadClient::ReadUnrecorded(Request request,
                                             const std::string& key) {
   ++progress_;
-  for (const reports::DataType type : CollectionsOf(workload_.mix)) {
-    if (key == reports::DataTypeName(type))
-      return ReadCollection(type, key, &store_);
+  for (const WeightedType& one : CollectionsOf(workload_.mix)) {
+    if (key == reports::DataTypeName(one.type))
+      return collections_.PingRead(one.type, key);
   }
   if (request != Request::kTransaction) return store_.Get(key, false).status();
   WR_RETURN_IF_ERROR(store_.Begin());
@@ -336,10 +387,10 @@ auto WorkloadClient::ReadAll(StringMap<std::string>* values)
     });
     if (failure) return failure;
   }
-  for (const reports::DataType type : CollectionsOf(workload_.mix)) {
+  for (const WeightedType& one : CollectionsOf(workload_.mix)) {
     auto failure =
-        Retry(Request::kGet, reports::DataTypeName(type), kMaxAttempts,
-              [&] { return collections_.Read(type, reports::Phase::kFinal); });
+        Retry(Request::kGet, reports::DataTypeName(one.type), kMaxAttempts,
+              [&] { return collections_.FinalRead(one.type); });
     if (failure) return failure;
   }
   if (workload_.mix.transfer == 0) return std::nullopt;
@@ -367,10 +418,10 @@ auto WorkloadClient::RewriteAll() -> std::optional<Failure> {
     if (workload_.mix.put == 0 || key[0] != 'k') continue;
     if (auto failure = RewriteRegister(key)) return failure;
   }
-  for (const reports::DataType type : CollectionsOf(workload_.mix)) {
+  for (const WeightedType& one : CollectionsOf(workload_.mix)) {
     auto failure =
-        Retry(Request::kPut, reports::DataTypeName(type), kMaxAttempts,
-              [&] { return collections_.Write(type, reports::Phase::kFinal); });
+        Retry(Request::kPut, reports::DataTypeName(one.type), kMaxAttempts,
+              [&] { return collections_.FinalWrite(one.type); });
     if (failure) return failure;
   }
   // These appends are not recorded, because the final versions are fixed.

@@ -2,17 +2,22 @@
 // sends them through a Store, and records what it sees.
 //
 // Registers, lists ("list3") and accounts ("account3") are separate keys. A
-// lost write must stay visible until the final reads, so there are four kinds
+// lost write must stay visible until the final reads, so there are five kinds
 // of registers:
 //
 //   k3    the keys of the load, which clients contend for
 //   w17   written once or twice, and then left alone: every fourth put of the
 //         load goes to such a key. The second write shows a rollback
 //   c5    written once, and then changed by every fourth compare-and-set
+//   d9    written, deleted, and perhaps written and deleted again
 //   f3    a fresh copy of the key space, which takes all puts after the load
+//
+// A list is replaced by a new one after a few appends, because creating a key
+// takes other code than changing it.
 #ifndef WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
 #define WR_SIM_HARNESS_WORKLOADS_WORKLOAD_CLIENT_H_
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -32,6 +37,17 @@ struct WorkloadState {
   ListOrder order;
   std::uint64_t puts = 0;
   std::uint64_t compare_and_sets = 0;
+  // Keys of the delete workload that no client is using, with and without a
+  // value.
+  std::deque<std::string> to_delete;
+  std::deque<std::string> deleted;
+  std::uint64_t delete_keys = 0;
+  struct ListSlot {
+    std::uint64_t generation = 0;
+    std::uint64_t appends = 0;
+  };
+  std::map<std::uint64_t, ListSlot> list_slots;
+  SharedLock lock;
 };
 
 // False if no operation can change an empty store.
@@ -60,8 +76,9 @@ class WorkloadClient {
 
   // Prepares the store and tries a first request. Records nothing.
   absl::Status Prepare();
-  // Waits as workload.pace says, and makes one operation of workload.mix.
-  void CallNext();
+  // Waits `slowdown` times as long as workload.pace and workload.changes say,
+  // on average, and makes one operation of workload.mix.
+  void CallNext(std::uint32_t slowdown = 1);
 
   // Makes the request of `kind` `calls` times, for at most 60 s. Records
   // nothing.
@@ -84,6 +101,9 @@ class WorkloadClient {
  private:
   std::optional<Failure> Retry(Request request, Slice key, int attempts,
                                absl::FunctionRef<absl::Status()> send);
+  absl::Status PingRead();
+  absl::Status PingWrite();
+  void Think(std::uint32_t slowdown);
   absl::Status ReadUnrecorded(Request request, const std::string& key);
   std::string NextRegister(bool blind_write);
   // Returns false if it is not this call's turn.
@@ -91,10 +111,12 @@ class WorkloadClient {
   absl::StatusOr<std::string> Get(const std::string& key, bool local);
   absl::Status Put(const std::string& key);
   absl::Status CompareAndSet(const std::string& key);
+  absl::Status Delete(const std::string& key);
+  void UseShortLivedKey();
   // Records a failure of the operation, and returns `status`.
   absl::Status Note(reports::OpIndex op, const absl::Status& status);
   ListTransaction NewTransaction();
-  void UseCollection(reports::DataType type);
+  std::string NextList(std::uint64_t slot, bool appends);
   void UseLists();
   void Transfer();
   ListTransaction ReadAccounts();
@@ -106,8 +128,8 @@ class WorkloadClient {
   CallRecorder& calls_;
   Store& store_;
   WorkloadState& state_;
-  CollectionClient collections_;
   RandomStream random_;
+  CollectionClient collections_;
   std::uint64_t progress_ = 0;
 };
 

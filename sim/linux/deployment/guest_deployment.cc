@@ -52,12 +52,13 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
     }
     Trigger(FaultEvent::kDiskChange, moment.node);
   };
-  const auto waits_for_call = [](const FaultSpec& fault) {
-    return fault.trigger.kind == FaultTrigger::Kind::kCall;
-  };
-  if (testbed().options.on_site ||
-      absl::c_any_of(testbed().plan, waits_for_call)) {
-    options.on_site = [this](const auto& site) { return OnSite(site); };
+  if (WantsSites()) {
+    options.on_site = [this](const guest::SiteCall& site) {
+      return OnSite(site.node, site.call, site.file, site.at,
+                    [this, node = site.node, ticket = site.ticket] {
+                      guests_->Release(node, ticket);
+                    });
+    };
   }
   WR_RETURN_IF_ERROR(guest::CheckMachine());
   WR_ASSIGN_OR_RETURN(
@@ -106,20 +107,6 @@ void GuestDeployment::Terminate(NodeId node) {
 }
 
 // ---- what the programs do ----
-
-bool GuestDeployment::OnSite(const guest::SiteCall& site) {
-  FaultDriver* const driver = testbed().driver;
-  if (driver == nullptr) return false;
-  if (const auto& observe = testbed().options.on_site) {
-    observe(site.call, site.file,
-            driver->started() ? std::optional(world().scenario_now())
-                              : std::nullopt);
-  }
-  return driver->OnCall(site.call, site.file, site.node, site.at,
-                        [this, node = site.node, ticket = site.ticket] {
-                          guests_->Release(node, ticket);
-                        });
-}
 
 void GuestDeployment::OnLine(const guest::OutputLine& line) {
   if (TakeMessage(line)) return;

@@ -78,7 +78,6 @@ class GuestDeployment : public BlackBox {
 
  private:
   void OnLine(const guest::OutputLine& line);
-  bool OnSite(const guest::SiteCall& site);
   void OnCrash(const guest::ProcessCrash& crash);
   void AddHalt(Halt halt);
   void KeepNodes();

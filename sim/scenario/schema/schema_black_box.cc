@@ -33,6 +33,9 @@ const Table& StoreMixTable() {
       "Relative weights of the operations.",
       {Value<Count32, &S::get>("get", "reads").Between(0, kMaxWeight),
        Value<Count32, &S::put>("put", "writes").Between(0, kMaxWeight),
+       Value<Count32, &S::del>(
+           "delete", "writes and deletes of keys that live for a short time")
+           .Between(0, kMaxWeight),
        Value<Count32, &S::cas>("cas", "a read, and then a compare-and-set")
            .Between(0, kMaxWeight),
        Value<Count32, &S::multi>(
@@ -48,6 +51,11 @@ const Table& StoreMixTable() {
            .Between(0, kMaxWeight),
        Value<Count32, &S::log>(
            "log", "appends to one log, and reads of its new entries")
+           .Between(0, kMaxWeight),
+       Value<Count32, &S::queue>("queue", "enqueues to one queue, and dequeues")
+           .Between(0, kMaxWeight),
+       Value<Count32, &S::mutex>(
+           "lock", "attempts to acquire a lock, hold it and release it")
            .Between(0, kMaxWeight)});
   return kTable;
 }
@@ -84,8 +92,16 @@ const Table& HostTable() {
 
 const Table& StoreWorkloadTable() {
   static const Table kTable = [] {
-    Table table = Only(WorkloadTable(), {"clients", "keys", "mix", "accounts",
-                                         "pace", "levels", "timeout"});
+    Table table =
+        Only(WorkloadTable(), {"clients", "keys", "mix", "accounts", "pace",
+                               "changes", "levels", "timeout"});
+    table.fields.insert(
+        table.fields.begin() + 1,
+        Value<Maybe<Count32>, &WorkloadSpec::pinned_clients>(
+            "pinned_clients",
+            "how many of the clients stay with one node even if it fails them; "
+            "unset: none, or the swarm adds some",
+            "3"));
     for (Field& field : table.fields) {
       if (field.key == "clients") field.bounds.low = 0;
       if (field.key == "keys") field.table = StoreKeysTable;

@@ -34,14 +34,19 @@ std::string DiskFile::ReadAll() {
 }
 
 void DiskFile::Append(Slice bytes) {
+  before_call_("write");
   ThrowUnlessOk(file_->WriteAt(file_->Size(), bytes));
 }
 
 void DiskFile::Truncate(std::uint64_t size) {
+  before_call_("ftruncate");
   ThrowUnlessOk(file_->Truncate(size));
 }
 
-void DiskFile::Sync() { ThrowUnlessOk(file_->Sync()); }
+void DiskFile::Sync() {
+  before_call_("fsync");
+  ThrowUnlessOk(file_->Sync());
+}
 
 // ---- Operation ----
 
@@ -231,9 +236,14 @@ void Node::Every(Nanos period, std::function<void()> body) {
 }
 
 DiskFile Node::Open(Slice name) {
+  DiskFile file;
+  file.before_call_ = [host = host_, node = id(),
+                       path = std::string(name)](Slice call) {
+    host->BeforeDiskCall(node, call, path);
+  };
+  file.before_call_("open");
   auto opened = env_.files->Open(absl::StrCat("/", name), {.create = true});
   ThrowUnlessOk(opened.status());
-  DiskFile file;
   file.file_ = *std::move(opened);
   ThrowUnlessOk(env_.files->SyncDirectory("/"));
   return file;

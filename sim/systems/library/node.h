@@ -59,6 +59,7 @@ class DiskFile {
  private:
   friend class Node;
   std::unique_ptr<env::File> file_;
+  std::function<void(Slice call)> before_call_;
 };
 
 // An operation of a client on a register, for the consistency checkers. End it

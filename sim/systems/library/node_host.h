@@ -14,6 +14,10 @@
 
 namespace wringer {
 
+// The syscalls that stand for Node::Open, and for DiskFile's Append, Truncate
+// and Sync.
+inline constexpr Slice kDiskCalls[] = {"open", "write", "ftruncate", "fsync"};
+
 class NodeHost {
  public:
   virtual ~NodeHost() = default;
@@ -23,6 +27,10 @@ class NodeHost {
   virtual void OnState(NodeId node, Slice state) = 0;
   virtual void OnCheck(sim::Rule rule, Slice name, bool condition, NodeId node,
                        Slice detail) = 0;
+  // A fiber of `node` is about to make one of kDiskCalls. May yield, for as
+  // long as a fault holds the fiber there.
+  virtual void BeforeDiskCall(NodeId /*node*/, Slice /*call*/, Slice /*file*/) {
+  }
   virtual std::optional<Nanos> TrueTime() { return std::nullopt; }
   // Null if operations are not recorded.
   virtual sim::CallRecorder* recorder() = 0;

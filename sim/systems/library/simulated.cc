@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "sim/harness/black_box/black_box.h"
 #include "sim/harness/workloads/store_workload.h"
@@ -135,6 +136,16 @@ class LibraryDeployment final : public BlackBox,
                Slice detail) override {
     Assert({rule, condition, name, detail}, node);
   }
+  void BeforeDiskCall(NodeId node, Slice call, Slice file) override {
+    if (IsClient(node)) return;
+    NodeRuntime& runtime = machine(node).runtime();
+    const auto release = [&runtime, fiber = runtime.self(),
+                          life = runtime.incarnation()] {
+      if (runtime.alive() && runtime.incarnation() == life)
+        runtime.Unpark(fiber);
+    };
+    if (OnSite(node, call, file, world().now(), release)) runtime.Park();
+  }
   std::optional<Nanos> TrueTime() override { return world().now(); }
   CallRecorder* recorder() override { return &calls(); }
 
@@ -143,6 +154,21 @@ class LibraryDeployment final : public BlackBox,
   CustomWorkload custom_;
   std::map<NodeId, std::unique_ptr<Node>> nodes_;
 };
+
+void CheckCalls(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+  const std::vector<FaultSpec>& timeline = scenario.faults.timeline;
+  for (std::size_t i = 0; i < timeline.size(); ++i) {
+    const FaultTrigger& trigger = timeline[i].trigger;
+    if (trigger.kind != FaultTrigger::Kind::kCall ||
+        absl::c_linear_search(kDiskCalls, trigger.text)) {
+      continue;
+    }
+    diagnostics->Error(
+        absl::StrCat("faults.timeline.", i, ".when.call"),
+        absl::StrCat("C++ code does not make the call \"", trigger.text, "\""),
+        "use one of " + absl::StrJoin(kDiskCalls, ", "));
+  }
+}
 
 }  // namespace
 
@@ -168,6 +194,20 @@ void LibrarySystem::SetDefaults(const DocValue& document,
   if (!IsWritten(document, "workload.clients")) {
     scenario->workload.clients = parts_.clients;
   }
+}
+
+std::vector<CrossCheck> LibrarySystem::Checks() const {
+  std::vector<CrossCheck> checks = BlackBoxSystem::Checks();
+  checks.push_back({CheckCalls, {"faults"}});
+  return checks;
+}
+
+NemesisFacts LibrarySystem::NemesisFactsOf(const Scenario& scenario) const {
+  NemesisFacts facts = BlackBoxSystem::NemesisFactsOf(scenario);
+  facts.has_sites = true;
+  facts.has_load_curve = parts_.store != nullptr;
+  facts.max_pinned_per_node = parts_.store ? 4 : 0;
+  return facts;
 }
 
 absl::StatusOr<std::unique_ptr<Deployment>> LibrarySystem::Deploy(

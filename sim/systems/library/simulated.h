@@ -16,6 +16,8 @@ class LibrarySystem final : public BlackBoxSystem {
   const settings::Table& table() const override { return table_; }
   void SetDefaults(const settings::DocValue& document,
                    Scenario* scenario) const override;
+  std::vector<CrossCheck> Checks() const override;
+  NemesisFacts NemesisFactsOf(const Scenario& scenario) const override;
   absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
       Testbed* testbed) const override;
   SystemWords WordsFor(const Scenario&) const override {

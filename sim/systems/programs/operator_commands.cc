@@ -87,23 +87,19 @@ void OperatorCommands::Launch(Command* command) {
   command->node = node;
   ++command->starts;
   run_.Log(node, absl::StrCat("[wringer] \"", spec.name, "\" begins"));
-  if (spec.reset_connections) {
-    const std::size_t count = guests_.ResetConnections(node);
-    return Succeed(command, "reset " + Counted(count, "connection"));
-  }
   const auto id = guests_.Run(node, Filled(scenario_, node, spec.run));
   command->state = id.ok() ? State::kRunning : State::kFailed;
   command->id = id.value_or(guest::CommandId{});
   command->result = id.ok() ? "it has not ended" : id.status().ToString();
 }
 
-void OperatorCommands::Succeed(Command* command, Slice how) {
+void OperatorCommands::Succeed(Command* command) {
   ++command->successes;
   if (IsRandom(*command->spec)) return ScheduleAtRandom(command);
   const CommandTime::Phase phase = command->spec->at.phase;
   command->state = State::kDone;
   command->result = absl::StrCat(
-      how, " on ", NodeName(command->node), " at ",
+      "succeeded on ", NodeName(command->node), " at ",
       reports::MomentText(run_.world().scenario_now()),
       command->starts > 1 ? absl::StrCat(", in attempt ", command->starts)
                           : "");
@@ -125,7 +121,7 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit) {
   const CommandSpec& spec = *found->spec;
   run_.Log(found->node, absl::StrCat("[wringer] \"", spec.name,
                                      "\" ends with exit code ", exit.code));
-  if (exit.code == 0) return Succeed(&*found, "succeeded");
+  if (exit.code == 0) return Succeed(&*found);
   const std::string said = found->output.LastLine();
   found->result = absl::StrCat("exit code ", exit.code,
                                said.empty() ? "" : " after: ", said);

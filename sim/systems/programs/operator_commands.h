@@ -59,7 +59,7 @@ class OperatorCommands {
   void ScheduleAtRandom(Command* command);
   NodeId NodeFor(const Command& command);
   void Launch(Command* command);
-  void Succeed(Command* command, Slice how);
+  void Succeed(Command* command);
 
   const Scenario& scenario_;
   BlackBox& run_;

@@ -58,10 +58,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   std::vector<NodeId> ServersOf(NodeId client) const override {
     return ServersFor(scenario(), client);
   }
-  bool CanPinClients() const override {
-    return !clients_are_guests() ||
-           absl::StrContains(spec_.client->run, "{servers}");
-  }
+  bool CanPinClients() const override { return sim::CanPinClients(scenario()); }
   void StartClient(NodeId client, std::vector<NodeId> servers,
                    std::function<void(Store*)> body) override;
   void StopClient(NodeId client) override;

@@ -4,9 +4,6 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "sim/harness/black_box/probe.h"
-#include "sim/harness/nemesis/patterns.h"
-#include "sim/harness/nemesis/swarm.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/programs/spec/programs_spec.h"
@@ -38,64 +35,6 @@ void DrawOptions(std::uint64_t seed, Scenario* s) {
         draw.Count(0, std::uint32_t(option.values.size() - 1));
     if (!option.value) option.value = option.values[drawn];
   }
-}
-
-const std::vector<Site>& SitesOf(Scenario s) {
-  s.seed.reset();
-  s.faults = {};
-  std::size_t count = 1;
-  for (const OptionSpec& option : OptionsOf(&s)) {
-    if (!option.value) count = std::max(count, option.values.size());
-  }
-  std::vector<Scenario> probes(std::min(count, kMaxProbes), s);
-  for (std::size_t i = 0; i < probes.size(); ++i)
-    SetOptionsOfProbe(i, &probes[i]);
-  return DiscoverSites(probes);
-}
-
-void DrawDisk(std::uint64_t seed, DiskSpec* disk) {
-  using Device = DiskDevice;
-  using FileSystem = FileSystemProfile;
-  constexpr Device kDevices[] = {Device::kNvmeDatacenter, Device::kNvmeConsumer,
-                                 Device::kCloudVolume, Device::kSataSsd,
-                                 Device::kHdd7200};
-  constexpr FileSystem kFileSystems[] = {
-      FileSystem::kExt4Ordered, FileSystem::kExt4Ordered, FileSystem::kXfsLike,
-      FileSystem::kCowLike};
-  Draw draw(seed, SwarmGroup::kDisk);
-  const Device device = draw.Of(kDevices);
-  const FileSystem file_system = draw.Of(kFileSystems);
-  if (disk->device == DiskSpec{}.device) disk->device = device;
-  if (disk->file_system == DiskSpec{}.file_system)
-    disk->file_system = file_system;
-}
-
-// `given` has the user's settings, and nothing drawn.
-void DrawAimedFaults(std::uint64_t seed, const Scenario& given, Scenario* s) {
-  std::vector<Site> of_load;
-  std::vector<Site> of_starts;
-  for (const Site& site : SitesOf(given)) {
-    (site.phase == Site::Phase::kLoad ? of_load : of_starts).push_back(site);
-  }
-  const std::vector<Site>& sites =
-      seed % 4 == 3 && !of_starts.empty() ? of_starts : of_load;
-  if (seed % 2 == 0 || sites.empty()) {
-    s->faults = {.timeline = swarm::DrawPatterns(
-                     seed, SystemOf(*s).NemesisFactsOf(*s), of_load, *s),
-                 .random = {}};
-    return;
-  }
-  const std::uint64_t turn = seed / 4;
-  const Site& site = sites[turn % sites.size()];
-  s->faults = {
-      .timeline = swarm::DrawStrikes(seed, site, turn / sites.size(), *s),
-      .random = {}};
-  // Most sites exist with any options, but this one may need those of its
-  // probe.
-  if (site.probe > 0 || turn / sites.size() < 4)
-    SetOptionsOfProbe(site.probe, s);
-  if (site.phase == Site::Phase::kFirstStart)
-    s->own.As<ProgramsSpec>().sync_before_load = false;
 }
 
 bool Spares(const GuestSpec& row, FaultKind kind) {
@@ -153,20 +92,29 @@ void SpareNodes(std::uint64_t seed, Scenario* s) {
 
 }  // namespace
 
-Scenario DrawProgramsSwarm(const Scenario& base, std::uint64_t seed,
-                           const SwarmChoice& choice) {
-  Scenario given = base;
-  if (choice.adjust) choice.adjust(&given);
-  Scenario s = DrawWorldSwarm(base, seed, choice);
-  DrawDisk(seed, &s.disk);
-  if (base.faults == FaultsSpec{}) {
-    // Only the independent faults have disks that are corrupted, full or wiped.
-    if (seed % (choice.beyond ? 2 : 8) != 0) DrawAimedFaults(seed, given, &s);
-    SpareNodes(seed, &s);
+std::vector<Scenario> ProbesWithOptions(Scenario s) {
+  std::size_t count = 1;
+  for (const OptionSpec& option : OptionsOf(&s)) {
+    if (!option.value) count = std::max(count, option.values.size());
   }
-  DrawOptions(seed, &s);
-  if (choice.adjust) choice.adjust(&s);
-  return s;
+  std::vector<Scenario> probes(std::min(count, kMaxProbes), s);
+  for (std::size_t i = 0; i < probes.size(); ++i)
+    SetOptionsOfProbe(i, &probes[i]);
+  return probes;
+}
+
+void FinishProgramsSwarm(std::uint64_t seed, const DrawnFaults& faults,
+                         Scenario* s) {
+  if (const std::optional<swarm::Aim>& aim = faults.aim) {
+    // Most sites exist with any options, but this one may need those of its
+    // probe.
+    if (aim->site.probe > 0 || aim->round < 4)
+      SetOptionsOfProbe(aim->site.probe, s);
+    if (aim->site.phase == Site::Phase::kFirstStart)
+      s->own.As<ProgramsSpec>().sync_before_load = false;
+  }
+  if (faults.drawn) SpareNodes(seed, s);
+  DrawOptions(seed, s);
 }
 
 }  // namespace wringer::sim

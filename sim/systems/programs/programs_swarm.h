@@ -1,22 +1,21 @@
-// The swarm for unmodified programs. Each seed gets a network, clocks, a disk
-// and values of the scenario's options. Of every eight seeds,
-//
-//   two    strike a site of the load, the rarest first   (nemesis/sites.h)
-//   two    strike a site of recovery or the first start
-//   three  run fault patterns by role                    (nemesis/patterns.h)
-//   one    has independent faults at random times        (nemesis/swarm.h)
+// What the swarm of unmodified programs adds to that of every black box: values
+// for the scenario's options, and nodes that are spared from faults.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_PROGRAMS_SWARM_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_PROGRAMS_SWARM_H_
 
 #include <cstdint>
+#include <vector>
 
-#include "sim/harness/system/system.h"
+#include "sim/harness/black_box/black_box_system.h"
 
 namespace wringer::sim {
 
-// See System::DrawSwarm. The first call for a scenario makes probe runs.
-Scenario DrawProgramsSwarm(const Scenario& base, std::uint64_t seed,
-                           const SwarmChoice& choice);
+// See BlackBoxSystem::ProbesOf. Probe i has the i-th value of every option.
+std::vector<Scenario> ProbesWithOptions(Scenario scenario);
+
+// See BlackBoxSystem::FinishSwarm.
+void FinishProgramsSwarm(std::uint64_t seed, const DrawnFaults& faults,
+                         Scenario* scenario);
 
 }  // namespace wringer::sim
 

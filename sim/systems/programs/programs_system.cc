@@ -69,12 +69,22 @@ class ProgramsSystem final : public GuestSystem {
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override {
     NemesisFacts facts = GuestSystem::NemesisFactsOf(scenario);
     facts.has_leader = facts.leader_changes = KnowsLeader(scenario);
+    facts.has_connections = facts.has_sites = facts.has_load_curve = true;
+    facts.independent_every = 8;  // a run costs seconds, so aim more of them
+    if (CanPinClients(scenario)) {
+      // A command client is a process, which a built-in one is not.
+      facts.max_pinned_per_node =
+          Programs(scenario).client->protocol == "command" ? 1 : 16;
+    }
     return facts;
   }
 
-  Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
-                     const SwarmChoice& choice) const override {
-    return DrawProgramsSwarm(base, seed, choice);
+  std::vector<Scenario> ProbesOf(const Scenario& scenario) const override {
+    return ProbesWithOptions(scenario);
+  }
+  void FinishSwarm(std::uint64_t seed, const DrawnFaults& faults,
+                   Scenario* scenario) const override {
+    FinishProgramsSwarm(seed, faults, scenario);
   }
 
   // Commands and configuration files name the nodes.

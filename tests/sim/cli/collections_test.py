@@ -1,4 +1,4 @@
-"""The set, counter and log workloads of `system = "programs"`, each against a correct and a broken server.
+"""The set, counter, log, queue, lock and delete workloads of `system = "programs"`, each against a correct and a broken server.
 
     collections_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -8,8 +8,10 @@ import unittest
 import house
 
 REDIS = "sim/systems/programs/gallery/redis-power-loss.toml"
-VIOLATIONS = {"set": "safety/lost-ack", "counter": "safety/wrong-sum", "log": "safety/"}
-CHECKS = {"set": "✓ final sets", "counter": "✓ final sums", "log": "✓ logs and offsets"}
+VIOLATIONS = {"set": "safety/lost-ack", "counter": "safety/wrong-sum", "log": "safety/", "queue": "safety/",
+              "delete": "safety/lost-ack"}
+CHECKS = {"set": "✓ final sets", "counter": "✓ final sums", "log": "✓ logs and offsets", "queue": "✓ queue",
+          "delete": "✓ linearizable"}
 # The server keeps a list for each key. The client computes the three data types from it.
 SERVER = """import json, socket, sys
 lists, reads = {}, 0
@@ -33,6 +35,47 @@ for line in sys.stdin:
         value = {"set-read": values, "counter-read": sum(values), "log-append": len(values) - 1,
                  "log-read": list(enumerate(values))[op.get("from", 0):]}.get(op["op"])
     print(json.dumps({"type": "ok", "value": "x" if sys.argv[1] == "malformed" else value}), flush=True)
+"""
+# Runs the methods of Objects for wringer_client. A variant names one that does nothing.
+OBJECTS_SERVER = """import json, socket, sys
+data = {}
+class Objects:
+    def get(key): return data.get(key)
+    def put(key, value): data[key] = value
+    def delete(key): data.pop(key, None)
+    def enqueue(key, value): data.setdefault(key, []).append(value)
+    def dequeue(key): return data[key].pop(0) if data.get(key) else None
+    def acquire(key, owner): return data.setdefault(key, owner) == owner
+    def release(key, owner): data.get(key) == owner and data.pop(key)
+    def log_append(key, value): return Objects.enqueue(key, value) or len(data[key]) - 1
+    def log_read(key, offset): return list(enumerate(data.get(key, [])))[offset:][-3:]
+listener = socket.create_server(("0.0.0.0", 7000))
+while True:
+    with listener.accept()[0] as link, link.makefile("rw") as file:
+        name, *arguments = json.loads(file.readline())
+        print(json.dumps(name == "acquire" or None if name == sys.argv[1] else getattr(Objects, name)(*arguments)), file=file)
+"""
+OBJECTS_CLIENT = """import json, socket, sys
+sys.path.append("/files")
+from wringer_client import Trimmed, serve
+def call(*request):
+    with socket.create_connection(("n1", 7000)) as link, link.makefile("rw") as file:
+        print(json.dumps(request), file=file, flush=True)
+        return json.loads(file.readline())
+class Client:
+    def __init__(self, server): pass
+    def get(self, key): return call("get", key)
+    def put(self, key, value): call("put", key, value)
+    def delete(self, key): call("delete", key)
+    def enqueue(self, key, value): call("enqueue", key, value)
+    def dequeue(self, key): return call("dequeue", key)
+    def acquire(self, key, owner): return call("acquire", key, owner)
+    def release(self, key, owner): call("release", key, owner)
+    def log_append(self, key, value): return call("log_append", key, value)
+    def log_read(self, key, offset):
+        entries = call("log_read", key, offset)
+        return Trimmed(entries[0][0], entries) if entries and sys.argv[1] != "hides-trimming" else entries
+serve(Client)
 """
 SCENARIO = """format = 1
 system = "programs"
@@ -79,13 +122,31 @@ class Collections(house.InScratch):
         self.write("server.py", SERVER)
         self.write("client.py", CLIENT)
         scenario = self.write("lists.toml", SCENARIO.format(folder=self.folder))
-        for kind, check in CHECKS.items():
+        for kind in ("set", "counter", "log"):
             with self.subTest(kind):
-                self.assertIn(check, self.run_with(0, scenario, kind))
+                self.assertIn(CHECKS[kind], self.run_with(0, scenario, kind))
                 self.assertIn("safety/stale-read", self.run_with(1, scenario, kind, "--set", "variant=stale"))
                 self.run_with(0, scenario, kind, "--set", "variant=stale", "--set", "expect.consistency=eventual")
                 self.assertRegex(self.run_with(2, scenario, kind, "--set", "variant=malformed"),
                                  f'answered "{kind}-(read|append)" without a "value" that is')
+
+    def test_the_python_helper_has_every_operation(self):
+        self.write("server.py", OBJECTS_SERVER)
+        self.write("client.py", OBJECTS_CLIENT)
+        scenario = self.write("objects.toml", SCENARIO.format(folder=self.folder))
+        for kind, check, bug, violation in [("delete", CHECKS["delete"], "delete", "safety/lost-ack"),
+                                            ("queue", "✓ queue", "enqueue", "safety/lost-ack"),
+                                            ("lock", "✓ mutual exclusion", "acquire", "safety/mutual-exclusion"),
+                                            ("log", CHECKS["log"], "hides-trimming", "safety/")]:
+            with self.subTest(kind):
+                self.assertIn(check, self.run_with(0, scenario, kind, "--set", "workload.clients=2"))
+                self.assertIn(violation, self.run_with(1, scenario, kind, "--set", "workload.clients=2",
+                                                       "--set", f"variant={bug}"))
+
+    def test_a_redis_lock_is_lost_in_a_power_loss(self):
+        short = ["--no-expect", "--set", "workload.timeout=10s", "--set", "run.length=6s"]
+        self.assertIn("✓ mutual exclusion", self.run_with(0, REDIS, "lock", *short, "--set", "variant=always"))
+        self.assertIn("safety/mutual-exclusion", self.run_with(1, REDIS, "lock", *short, "--set", "variant=no"))
 
     def test_a_protocol_without_collections_is_refused(self):
         self.assertIn('protocol = "command"', self.run_with(2, REDIS, "set", "--set", "client.protocol=etcd"))

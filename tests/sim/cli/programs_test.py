@@ -151,8 +151,9 @@ class Clients(WithPrograms):
         self.assertIn("✗ appends keep the earlier value", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
 
     def test_redis_cluster_redirects(self):
-        said = self.call(0, "run", "tests/sim/systems/programs/redis-cluster.toml", "--history", self.path("h.jsonl"))
-        self.assertRegex(said, "reset [1-9] connections on n1")
+        said = self.call(0, "run", "tests/sim/systems/programs/redis-cluster.toml", "--history", self.path("h.jsonl"),
+                         "--ledger")
+        self.assertRegex(said, r"[1-9]\d* connections reset")
         history = pathlib.Path(self.path("h.jsonl")).read_text(encoding="utf-8")
         self.assertNotIn("MOVED", history)
 

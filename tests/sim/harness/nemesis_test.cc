@@ -1,9 +1,11 @@
 // The generators of patterns and of strikes at sites. They need no guests.
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "sim/harness/nemesis/aimed.h"
 #include "sim/harness/nemesis/patterns.h"
 #include "sim/harness/nemesis/sites.h"
 #include "sim/world/disk/disk_fault.h"
@@ -18,7 +20,11 @@ Scenario Cluster(std::uint32_t nodes, Nanos length = 10 * kSecond) {
   return scenario;
 }
 
-const NemesisFacts kFacts{.has_leader = true, .has_guests = true};
+const NemesisFacts kFacts{.has_leader = true,
+                          .has_guests = true,
+                          .has_connections = true,
+                          .has_sites = true,
+                          .independent_every = 8};
 
 TEST(Sites, APatternMatchesItsPathAndOtherNumbers) {
   EXPECT_EQ(PatternOf("wal/00a7-0001.log"), "wal/*-*.log");
@@ -72,6 +78,35 @@ TEST(Sites, ASiteOfRecoveryFollowsARestart) {
   ASSERT_EQ(faults.size(), 2u);
   EXPECT_TRUE(StopsNodes(faults[0].kind));
   EXPECT_EQ(faults[1].trigger.from, faults[0].trigger.at);
+}
+
+TEST(Sites, ConsecutiveSeedsAimAtEverySiteInTurn) {
+  const std::vector<Site> sites = {{Site::Phase::kLoad, "rename", "a", 1},
+                                   {Site::Phase::kLoad, "fsync", "b", 9},
+                                   {Site::Phase::kRecovery, "unlink", "c", 1}};
+  for (const bool beyond : {false, true}) {
+    std::map<std::string, std::vector<std::uint64_t>> rounds;
+    std::uint64_t kept = 0;
+    for (std::uint64_t seed = 1; seed <= (beyond ? 28 : 16); ++seed) {
+      Scenario s = Cluster(3);
+      const auto aim =
+          AimFaults(seed, beyond, kFacts, [&] { return sites; }, &s);
+      if (aim) rounds[aim->site.call].push_back(aim->round);
+      kept += s.faults.timeline.empty();
+    }
+    EXPECT_EQ(kept, beyond ? 14u : 2u);
+    EXPECT_EQ(rounds["rename"], (std::vector<std::uint64_t>{0, 1}));
+    EXPECT_EQ(rounds["fsync"], (std::vector<std::uint64_t>{0, 1}));
+    EXPECT_EQ(rounds["unlink"], (std::vector<std::uint64_t>{0, 1, 2, 3}));
+  }
+}
+
+TEST(Patterns, CodeWithoutSignalsAndConnectionsGetsNoSuchFaults) {
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+    for (const FaultSpec& fault : DrawPatterns(seed, {}, {}, Cluster(3))) {
+      EXPECT_FALSE(InfoOf(fault.kind).needs_guests) << seed;
+    }
+  }
 }
 
 TEST(Patterns, EverySeedHasFaultsThatFitTheRun) {

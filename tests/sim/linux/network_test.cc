@@ -279,7 +279,45 @@ TEST(EtcdClient, ReadsTheRepliesOfTheGateway) {
     EXPECT_TRUE(etcd.CompareAndSet("k", "v", "w").value());
     EXPECT_FALSE(etcd.CompareAndSet("k", "v", "w").value());
     EXPECT_TRUE(etcd.IsLeader().value());
-    EXPECT_EQ(etcd.Put("k", "v"), UnknownEffect("timed out"));
+    EXPECT_EQ(etcd.Put("k", "v").status(), UnknownEffect("timed out"));
+  });
+}
+
+std::string Revision(int revision) {
+  return Http(absl::StrCat(R"({"header":{"revision":")", revision, "\"}}"));
+}
+
+// The start of a stream, with one chunk for each text.
+std::string Watch(std::initializer_list<Slice> chunks) {
+  std::string text = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+  for (const Slice chunk : chunks) {
+    absl::StrAppend(&text, absl::Hex(chunk.size()), "\r\n", chunk, "\r\n");
+  }
+  return text;
+}
+
+TEST(EtcdClient, FollowsAWatchAcrossCallsAndCompactions) {
+  TwoMachines net;
+  net.Script(
+      {Revision(5), Watch({"{\"result\":{\"compact_revision\":\"5\"}}\n"}),
+       Watch({"{\"result\":{\"created\":true}}\n{\"result\":{\"events\":[",
+              R"({"kv":{"key":"aw==","value":"dg==","mod_revision":"5"}}]}})",
+              "\n{\"result\":{\"events\":[{\"type\":\"DELETE\",\"kv\":",
+              "{\"key\":\"aw==\",\"mod_revision\":\"6\"}}]}}\n"}),
+       Revision(6), Revision(7)});
+  net.Run([&] {
+    EtcdClient etcd(&*net.client, {.servers = {kPort80}});
+    const EtcdChanges first = etcd.Changes(0).value();
+    EXPECT_EQ(first.compacted, 5);
+    ASSERT_EQ(first.events.size(), 1u);
+    EXPECT_EQ(first.events[0].value, "v");
+    EXPECT_TRUE(absl::EndsWith(net.requests[2], R"("start_revision":5}})"));
+    const EtcdChanges second = etcd.Changes(6).value();
+    ASSERT_EQ(second.events.size(), 1u);
+    EXPECT_TRUE(second.events[0].deleted);
+    EXPECT_EQ(second.events[0].revision, 6);
+    EXPECT_FALSE(etcd.Changes(7).ok());  // the event never comes
+    EXPECT_EQ(net.requests.size(), 5u);
   });
 }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/settings/units.h"
+#include "sim/scenario/check/load_changes.h"
 #include "sim/scenario/check/target.h"
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/codecs_special.h"
@@ -176,19 +177,9 @@ void CheckTimes(const Scenario& s, DiagnosticsByPath* diagnostics) {
       break;
   }
   for (std::size_t i = 0; i < w.changes.size(); ++i) {
-    const LoadChange& change = w.changes[i];
-    const std::string path = absl::StrCat("workload.changes.", i);
-    too_late(change.at, path + ".at");
-    if (change.times && !change.every) {
-      diagnostics->Error(path + ".times", "without `every`, nothing repeats",
-                         "add every = \"10s\"");
-    }
-    if (change.every && !change.duration) {
-      diagnostics->Error(path + ".every",
-                         "a change that never ends cannot begin again",
-                         "add for = \"2s\"");
-    }
+    too_late(w.changes[i].at, absl::StrCat("workload.changes.", i, ".at"));
   }
+  CheckLoadChanges(s, diagnostics);
 }
 
 void CheckMerges(const Scenario& s, DiagnosticsByPath* diagnostics) {

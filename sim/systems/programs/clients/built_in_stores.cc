@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "sim/systems/programs/spec/programs_spec.h"
 #include "sim/systems/programs/wire/etcd_client.h"
@@ -14,6 +15,12 @@
 
 namespace wringer::sim {
 namespace {
+
+// No client writes -1, so the checks report a text that is not a number.
+std::int64_t NumberOf(Slice text) {
+  std::int64_t number = 0;
+  return absl::SimpleAtoi(text, &number) ? number : -1;
+}
 
 class TcpStore : public Store {
  protected:
@@ -52,25 +59,17 @@ class RedisStore final : public TcpStore {
   }
 
   absl::Status Put(Slice key, Slice value) override {
-    WR_RETURN_IF_ERROR(
-        redis_.Call({"SET", std::string(key), std::string(value)}).status());
-    return AwaitReplicas();
+    return Change({"SET", std::string(key), std::string(value)}).status();
+  }
+
+  absl::Status Delete(Slice key) override {
+    return Change({"DEL", std::string(key)}).status();
   }
 
   absl::StatusOr<bool> CompareAndSet(Slice key, Slice expected,
                                      Slice value) override {
-    const absl::StatusOr<bool> queued =
-        QueueIfEqual(std::string(key), expected, std::string(value));
-    if (!queued.ok()) return NoEffect(queued.status().message());
-    if (!*queued) return false;
-    WR_ASSIGN_OR_RETURN(const guest::RedisReply done,
-                        redis_.Continue({"EXEC"}));
-    if (done.items.empty()) return false;
-    if (done.items[0].type == guest::RedisReply::Type::kError) {
-      return UnknownEffect(done.items[0].text);
-    }
-    WR_RETURN_IF_ERROR(AwaitReplicas());
-    return true;
+    return ChangeIfEqual(expected,
+                         {"SET", std::string(key), std::string(value)});
   }
 
   absl::Status AddToSet(Slice key, std::int64_t element) override {
@@ -97,32 +96,68 @@ class RedisStore final : public TcpStore {
     return length - 1;
   }
 
-  absl::StatusOr<std::vector<LogRecord>> ReadLog(Slice key,
-                                                 std::int64_t from) override {
+  absl::StatusOr<LogEntries> ReadLog(Slice key, std::int64_t from) override {
     WR_ASSIGN_OR_RETURN(
         const std::vector<std::int64_t> values,
         ReadNumbers({"LRANGE", std::string(key), absl::StrCat(from), "-1"}));
-    std::vector<LogRecord> records;
-    for (const std::int64_t value : values) records.push_back({from++, value});
-    return records;
+    LogEntries entries;
+    for (const std::int64_t value : values)
+      entries.records.push_back({from++, value});
+    return entries;
+  }
+
+  absl::Status Enqueue(Slice key, std::int64_t element) override {
+    return Change("RPUSH", key, element).status();
+  }
+
+  absl::StatusOr<std::optional<std::int64_t>> Dequeue(Slice key) override {
+    WR_ASSIGN_OR_RETURN(const std::string element,
+                        Change({"LPOP", std::string(key)}));
+    return element.empty() ? std::nullopt : std::optional(NumberOf(element));
+  }
+
+  absl::StatusOr<bool> Acquire(Slice key, std::int64_t owner) override {
+    WR_ASSIGN_OR_RETURN(const std::int64_t set, Change("SETNX", key, owner));
+    return set == 1;
+  }
+
+  absl::Status Release(Slice key, std::int64_t owner) override {
+    return ChangeIfEqual(absl::StrCat(owner), {"DEL", std::string(key)})
+        .status();
   }
 
   NodeId server() const override { return NodeAt(redis_.server()); }
 
  private:
-  // No client writes -1, so the checks report a text that is not a number.
-  static std::int64_t NumberOf(Slice text) {
-    std::int64_t number = 0;
-    return absl::SimpleAtoi(text, &number) ? number : -1;
+  absl::StatusOr<std::string> Change(const std::vector<std::string>& command) {
+    WR_ASSIGN_OR_RETURN(const guest::RedisReply reply, redis_.Call(command));
+    WR_RETURN_IF_ERROR(AwaitReplicas());
+    return reply.text;
   }
 
   absl::StatusOr<std::int64_t> Change(const std::string& command, Slice key,
                                       std::int64_t argument) {
     WR_ASSIGN_OR_RETURN(
-        const guest::RedisReply reply,
-        redis_.Call({command, std::string(key), absl::StrCat(argument)}));
+        const std::string reply,
+        Change({command, std::string(key), absl::StrCat(argument)}));
+    return NumberOf(reply);
+  }
+
+  // Executes `command` if its key, the first argument, has the value
+  // `expected`.
+  absl::StatusOr<bool> ChangeIfEqual(Slice expected,
+                                     const std::vector<std::string>& command) {
+    const absl::StatusOr<bool> queued = QueueIfEqual(expected, command);
+    if (!queued.ok()) return NoEffect(queued.status().message());
+    if (!*queued) return false;
+    WR_ASSIGN_OR_RETURN(const guest::RedisReply done,
+                        redis_.Continue({"EXEC"}));
+    if (done.items.empty()) return false;
+    if (done.items[0].type == guest::RedisReply::Type::kError) {
+      return UnknownEffect(done.items[0].text);
+    }
     WR_RETURN_IF_ERROR(AwaitReplicas());
-    return NumberOf(reply.text);
+    return true;
   }
 
   absl::StatusOr<std::vector<std::int64_t>> ReadNumbers(
@@ -134,15 +169,15 @@ class RedisStore final : public TcpStore {
     return numbers;
   }
 
-  absl::StatusOr<bool> QueueIfEqual(const std::string& key, Slice expected,
-                                    const std::string& value) {
+  absl::StatusOr<bool> QueueIfEqual(Slice expected,
+                                    const std::vector<std::string>& command) {
+    const std::string& key = command[1];
     WR_RETURN_IF_ERROR(redis_.Call({"WATCH", key}).status());
     WR_ASSIGN_OR_RETURN(const guest::RedisReply old,
                         redis_.Continue({"GET", key}));
     const bool equal = old.text == expected;
     WR_RETURN_IF_ERROR(redis_.Continue({equal ? "MULTI" : "UNWATCH"}).status());
-    if (equal)
-      WR_RETURN_IF_ERROR(redis_.Continue({"SET", key, value}).status());
+    if (equal) WR_RETURN_IF_ERROR(redis_.Continue(command).status());
     return equal;
   }
 
@@ -174,15 +209,44 @@ class EtcdStore final : public TcpStore {
     return value.value_or("");
   }
   absl::Status Put(Slice key, Slice value) override {
-    return etcd_.Put(key, value);
+    return etcd_.Put(key, value).status();
   }
   absl::StatusOr<bool> CompareAndSet(Slice key, Slice expected,
                                      Slice value) override {
     return etcd_.CompareAndSet(key, expected, value);
   }
+  absl::Status Delete(Slice key) override { return etcd_.Delete(key).status(); }
+
+  // The log is the stream of events that a watch delivers, and an offset is a
+  // revision. The entry 7 is the key "log/7". Every third entry is the deletion
+  // of its key, and the others are puts.
+  absl::StatusOr<std::int64_t> AppendToLog(Slice key,
+                                           std::int64_t value) override {
+    const std::string entry = absl::StrCat(key, "/", value);
+    if (value % 3 != 0) return etcd_.Put(entry, kEntry);
+    const absl::Status created = etcd_.Put(entry, "to be deleted").status();
+    if (!created.ok()) return NoEffect(created.message());
+    return etcd_.Delete(entry);
+  }
+  absl::StatusOr<LogEntries> ReadLog(Slice key, std::int64_t from) override {
+    WR_ASSIGN_OR_RETURN(const guest::EtcdChanges changes, etcd_.Changes(from));
+    LogEntries entries{.start = changes.compacted};
+    const std::string prefix = absl::StrCat(key, "/");
+    for (const guest::EtcdEvent& event : changes.events) {
+      Slice number = event.key;
+      if ((event.deleted || event.value == kEntry) &&
+          absl::ConsumePrefix(&number, prefix)) {
+        entries.records.push_back({event.revision, NumberOf(number)});
+      }
+    }
+    return entries;
+  }
+
   NodeId server() const override { return NodeAt(etcd_.server()); }
 
  private:
+  static constexpr char kEntry[] = "entry";
+
   guest::EtcdClient etcd_;
 };
 
@@ -206,6 +270,9 @@ class PostgresStore final : public TcpStore {
   }
   absl::Status Put(Slice key, Slice value) override {
     return Ask(Upsert(key, value) + "excluded.value").status();
+  }
+  absl::Status Delete(Slice key) override {
+    return Ask("DELETE FROM wringer WHERE key = " + Literal(key)).status();
   }
   absl::StatusOr<bool> CompareAndSet(Slice key, Slice expected,
                                      Slice value) override {

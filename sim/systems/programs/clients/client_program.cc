@@ -184,6 +184,10 @@ absl::Status ClientProgram::Put(Slice key, Slice value) {
   return Ask({{"op", "put"}, {"key", key}, {"value", value}}).status();
 }
 
+absl::Status ClientProgram::Delete(Slice key) {
+  return Ask({{"op", "delete"}, {"key", key}}).status();
+}
+
 absl::StatusOr<bool> ClientProgram::CompareAndSet(Slice key, Slice expected,
                                                   Slice value) {
   WR_RETURN_IF_ERROR(Ask({{"op", "cas"},
@@ -239,21 +243,51 @@ absl::StatusOr<std::int64_t> ClientProgram::AppendToLog(Slice key,
   return AskForInteger({{"op", "log-append"}, {"key", key}, {"value", value}});
 }
 
-absl::StatusOr<std::vector<LogRecord>> ClientProgram::ReadLog(
-    Slice key, std::int64_t from) {
+absl::StatusOr<LogEntries> ClientProgram::ReadLog(Slice key,
+                                                  std::int64_t from) {
   constexpr Slice kForm = "a list of [offset, value], both integers";
   const Fields request = {{"op", "log-read"}, {"key", key}, {"from", from}};
   WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
   const reports::Json& list = reports::Member(answer, "value");
   if (list.type != reports::Json::Type::kArray)
     return WrongValue(request, kForm);
-  std::vector<LogRecord> records;
+  LogEntries entries{.start =
+                         reports::IntegerMember(answer, "start").value_or(0)};
   for (const reports::Json& item : list.items) {
     const auto pair = IntegersIn(item);
     if (!pair || pair->size() != 2) return WrongValue(request, kForm);
-    records.push_back({pair->front(), pair->back()});
+    entries.records.push_back({pair->front(), pair->back()});
   }
-  return records;
+  return entries;
+}
+
+absl::Status ClientProgram::Enqueue(Slice key, std::int64_t element) {
+  return Ask({{"op", "enqueue"}, {"key", key}, {"value", element}}).status();
+}
+
+absl::StatusOr<std::optional<std::int64_t>> ClientProgram::Dequeue(Slice key) {
+  const Fields request = {{"op", "dequeue"}, {"key", key}};
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const reports::Json* const value = answer.Find("value");
+  if (value == nullptr || (value->type != reports::Json::Type::kNull &&
+                           !reports::IntegerOf(*value))) {
+    return WrongValue(request, "an integer or null");
+  }
+  return reports::IntegerOf(*value);
+}
+
+absl::StatusOr<bool> ClientProgram::Acquire(Slice key, std::int64_t owner) {
+  const Fields request = {{"op", "acquire"}, {"key", key}, {"owner", owner}};
+  WR_ASSIGN_OR_RETURN(const reports::Json answer, Ask(request));
+  const reports::Json& granted = reports::Member(answer, "value");
+  if (granted.type != reports::Json::Type::kBool) {
+    return WrongValue(request, "true or false");
+  }
+  return granted.boolean;
+}
+
+absl::Status ClientProgram::Release(Slice key, std::int64_t owner) {
+  return Ask({{"op", "release"}, {"key", key}, {"owner", owner}}).status();
 }
 
 }  // namespace wringer::sim

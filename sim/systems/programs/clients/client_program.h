@@ -39,6 +39,7 @@ class ClientProgram final : public Store {
   absl::Status Prepare() override;
   absl::StatusOr<std::string> Get(Slice key, bool local) override;
   absl::Status Put(Slice key, Slice value) override;
+  absl::Status Delete(Slice key) override;
   absl::StatusOr<bool> CompareAndSet(Slice key, Slice expected,
                                      Slice value) override;
   absl::Status Begin() override;
@@ -50,8 +51,11 @@ class ClientProgram final : public Store {
   absl::StatusOr<std::int64_t> ReadCounter(Slice key) override;
   absl::StatusOr<std::int64_t> AppendToLog(Slice key,
                                            std::int64_t value) override;
-  absl::StatusOr<std::vector<LogRecord>> ReadLog(Slice key,
-                                                 std::int64_t from) override;
+  absl::StatusOr<LogEntries> ReadLog(Slice key, std::int64_t from) override;
+  absl::Status Enqueue(Slice key, std::int64_t element) override;
+  absl::StatusOr<std::optional<std::int64_t>> Dequeue(Slice key) override;
+  absl::StatusOr<bool> Acquire(Slice key, std::int64_t owner) override;
+  absl::Status Release(Slice key, std::int64_t owner) override;
   NodeId server() const override { return server_; }
 
  private:

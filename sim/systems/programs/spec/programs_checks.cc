@@ -105,9 +105,8 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
           "name a node of [[guests]], \"any\" or \"all\"; \"leader\" needs "
           "guests.leader_says");
     }
-    if (command.run.empty() != command.reset_connections) {
-      diagnostics->Error(path, "a command must do exactly one thing",
-                         "give it either `run` or `reset_connections = true`");
+    if (command.run.empty()) {
+      diagnostics->Error(path, "`run` is missing", "add run = \"COMMAND\"");
     }
     const bool random = command.at.phase == CommandTime::Phase::kRandom;
     if (random ? command.retry : command.every != CommandSpec{}.every) {
@@ -184,13 +183,25 @@ void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                        "use get, put and cas");
   }
   const MixSpec& mix = workload.mix;
-  if (mix.set + mix.counter + mix.log > 0 && !command &&
-      client->protocol != "redis") {
-    diagnostics->Error("workload.mix",
-                       absl::StrCat("the protocol \"", client->protocol,
-                                    "\" has no set, counter or log"),
-                       "remove them, or write a client of your own with "
-                       "protocol = \"command\"");
+  const bool all = command || client->protocol == "redis";
+  const std::pair<Slice, bool> missing[] = {
+      {"set", mix.set > 0 && !all},
+      {"counter", mix.counter > 0 && !all},
+      {"log", mix.log > 0 && !all && client->protocol != "etcd"},
+      {"queue", mix.queue > 0 && !all},
+      {"lock", mix.mutex > 0 && !all}};
+  for (const auto& [name, is_missing] : missing) {
+    if (!is_missing) continue;
+    diagnostics->Error(
+        absl::StrCat("workload.mix.", name),
+        absl::StrCat("the protocol \"", client->protocol, "\" has no ", name),
+        "remove it, or write a client of your own with "
+        "protocol = \"command\"");
+  }
+  if (workload.pinned_clients > 0 && !CanPinClients(scenario)) {
+    diagnostics->Error("workload.pinned_clients",
+                       "this client cannot be told which node to use",
+                       "pass {servers} to it in client.run");
   }
   const ReadLevelSpec::Kind read = workload.levels.read.kind;
   const bool has_local = command || client->protocol == "etcd";

@@ -121,10 +121,7 @@ const Table& CommandTable() {
            .Required(),
        Value<BlockTextCodec, &S::run>("run", "shell command"),
        Value<FlagCodec, &S::retry>(
-           "retry", "repeat it every second until its exit code is 0"),
-       Value<FlagCodec, &S::reset_connections>(
-           "reset_connections",
-           "in place of `run`: reset all TCP connections of the node")});
+           "retry", "repeat it every second until its exit code is 0")});
   return kTable;
 }
 

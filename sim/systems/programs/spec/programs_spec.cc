@@ -26,6 +26,12 @@ std::uint32_t NumberOf(NodeId party) {
 
 }  // namespace
 
+bool CanPinClients(const Scenario& scenario) {
+  const auto& client = Programs(scenario).client;
+  return client && (client->protocol != "command" ||
+                    client->run.find("{servers}") != std::string::npos);
+}
+
 bool KnowsLeader(const Scenario& scenario) {
   return absl::c_any_of(Programs(scenario).guests, [](const GuestSpec& guest) {
     return !guest.leader_says.empty();

@@ -50,7 +50,6 @@ struct CommandSpec {
   std::string node;
   std::string run;
   bool retry = false;
-  bool reset_connections = false;
   bool operator==(const CommandSpec&) const = default;
 };
 
@@ -92,6 +91,9 @@ inline const ProgramsSpec& Programs(const Scenario& scenario) {
 
 // True if some group has `leader_says`.
 bool KnowsLeader(const Scenario& scenario);
+
+// True if the client code can be restricted to one node.
+bool CanPinClients(const Scenario& scenario);
 
 // The functions below REQUIRE a scenario that has passed its checks.
 

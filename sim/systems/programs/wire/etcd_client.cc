@@ -1,5 +1,6 @@
 #include "sim/systems/programs/wire/etcd_client.h"
 
+#include <algorithm>
 #include <cstdint>
 
 #include "absl/strings/ascii.h"
@@ -16,21 +17,31 @@ namespace {
 
 absl::Status NotHttp() { return absl::DataLossError("the reply is not HTTP"); }
 
-absl::StatusOr<std::string> ReadChunks(TcpStream& stream, Nanos deadline) {
-  std::string body;
+// Returns "" after the last chunk.
+absl::StatusOr<std::string> ReadChunk(TcpStream& stream, Nanos deadline) {
+  WR_ASSIGN_OR_RETURN(const std::string line,
+                      stream.ReadUntil("\r\n", deadline));
   std::uint32_t size = 0;
-  do {
-    WR_ASSIGN_OR_RETURN(const std::string line,
-                        stream.ReadUntil("\r\n", deadline));
-    if (!absl::SimpleHexAtoi(line, &size)) return NotHttp();
-    WR_ASSIGN_OR_RETURN(const std::string chunk, stream.Read(size, deadline));
+  if (!absl::SimpleHexAtoi(line, &size)) return NotHttp();
+  WR_ASSIGN_OR_RETURN(std::string chunk, stream.Read(size, deadline));
+  // An empty line ends a chunk, and also the trailers after the last one.
+  for (std::string rest = "-"; !rest.empty();) {
+    WR_ASSIGN_OR_RETURN(rest, stream.ReadUntil("\r\n", deadline));
+  }
+  return chunk;
+}
+
+absl::StatusOr<std::string> ReadChunks(TcpStream& stream, Nanos deadline) {
+  for (std::string body;;) {
+    WR_ASSIGN_OR_RETURN(const std::string chunk, ReadChunk(stream, deadline));
+    if (chunk.empty()) return body;
     body += chunk;
-    // An empty line ends a chunk, and also the trailers after the last one.
-    for (std::string rest = "-"; !rest.empty();) {
-      WR_ASSIGN_OR_RETURN(rest, stream.ReadUntil("\r\n", deadline));
-    }
-  } while (size > 0);
-  return body;
+  }
+}
+
+std::string HttpPost(Slice path, Slice body) {
+  return absl::StrCat("POST ", path, " HTTP/1.1\r\nHost: localhost\r\n",
+                      "Content-Length: ", body.size(), "\r\n\r\n", body);
 }
 
 // Returns the body of a response with the status 200.
@@ -66,6 +77,27 @@ reports::Json Member(const reports::Json& object, Slice name) {
   return member == nullptr ? reports::Json() : *member;
 }
 
+// The gateway writes 64-bit integers as strings.
+std::int64_t Number(const reports::Json& object, Slice name) {
+  std::int64_t number = 0;
+  return absl::SimpleAtoi(Member(object, name).text, &number) ? number : 0;
+}
+
+absl::StatusOr<std::int64_t> RevisionOf(
+    const absl::StatusOr<reports::Json>& reply) {
+  if (!reply.ok()) return reply.status();
+  return Number(Member(*reply, "header"), "revision");
+}
+
+EtcdEvent EventOf(const reports::Json& json) {
+  const reports::Json pair = Member(json, "kv");
+  EtcdEvent event{.revision = Number(pair, "mod_revision"),
+                  .deleted = Member(json, "type").text == "DELETE"};
+  absl::Base64Unescape(Member(pair, "key").text, &event.key);
+  absl::Base64Unescape(Member(pair, "value").text, &event.value);
+  return event;
+}
+
 }  // namespace
 
 absl::StatusOr<reports::Json> EtcdClient::Post(Slice path, Slice body) {
@@ -76,10 +108,7 @@ absl::StatusOr<reports::Json> EtcdClient::Post(Slice path, Slice body) {
     if (!connected.ok()) return NoEffect(connected.message());
   }
   const auto exchange = [&]() -> absl::StatusOr<reports::Json> {
-    WR_RETURN_IF_ERROR(stream_.Write(
-        absl::StrCat("POST ", path, " HTTP/1.1\r\nHost: localhost\r\n",
-                     "Content-Length: ", body.size(), "\r\n\r\n", body),
-        deadline));
+    WR_RETURN_IF_ERROR(stream_.Write(HttpPost(path, body), deadline));
     WR_ASSIGN_OR_RETURN(const std::string text,
                         ReadResponse(stream_, deadline));
     return reports::ParseJson(text);
@@ -106,8 +135,77 @@ absl::StatusOr<std::optional<std::string>> EtcdClient::Get(Slice key,
   return value;
 }
 
-absl::Status EtcdClient::Put(Slice key, Slice value) {
-  return Post("/v3/kv/put", PutRequest(key, value)).status();
+absl::StatusOr<std::int64_t> EtcdClient::Put(Slice key, Slice value) {
+  return RevisionOf(Post("/v3/kv/put", PutRequest(key, value)));
+}
+
+absl::StatusOr<std::int64_t> EtcdClient::Delete(Slice key) {
+  return RevisionOf(Post("/v3/kv/deleterange",
+                         absl::StrCat("{", BytesField("key", key), "}")));
+}
+
+// ---- watches ----
+
+// The watch covers all keys, so every revision but the first has an event.
+absl::Status EtcdClient::OpenWatch(std::int64_t from, Nanos deadline) {
+  const Slice all("\0", 1);
+  watch_text_.clear();
+  watched_.events.clear();
+  watch_reached_ = std::max<std::int64_t>(from - 1, 1);
+  WR_RETURN_IF_ERROR(watch_.Connect(server(), deadline));
+  WR_RETURN_IF_ERROR(watch_.Write(
+      HttpPost("/v3/watch",
+               absl::StrCat(R"({"create_request":{)", BytesField("key", all),
+                            ",", BytesField("range_end", all),
+                            R"(,"start_revision":)", watch_reached_ + 1, "}}")),
+      deadline));
+  WR_ASSIGN_OR_RETURN(const std::string head,
+                      watch_.ReadUntil("\r\n\r\n", deadline));
+  return absl::StartsWith(head, "HTTP/1.1 200") ? absl::OkStatus()
+                                                : absl::UnavailableError(head);
+}
+
+absl::Status EtcdClient::ReadWatch(Nanos deadline) {
+  while (!absl::StrContains(watch_text_, '\n')) {
+    WR_ASSIGN_OR_RETURN(const std::string chunk, ReadChunk(watch_, deadline));
+    if (chunk.empty()) return absl::UnavailableError("the watch has ended");
+    watch_text_ += chunk;
+  }
+  const std::string line = watch_text_.substr(0, watch_text_.find('\n'));
+  watch_text_.erase(0, line.size() + 1);
+  WR_ASSIGN_OR_RETURN(const reports::Json response, reports::ParseJson(line));
+  const reports::Json result = Member(response, "result");
+  if (const std::int64_t compacted = Number(result, "compact_revision")) {
+    watched_.compacted = compacted;
+    return OpenWatch(compacted, deadline);
+  }
+  if (response.Find("result") == nullptr ||
+      Member(result, "canceled").boolean) {
+    return absl::UnavailableError(line);
+  }
+  for (const reports::Json& json : Member(result, "events").items) {
+    const EtcdEvent& event = watched_.events.emplace_back(EventOf(json));
+    watch_reached_ = std::max(watch_reached_, event.revision);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<EtcdChanges> EtcdClient::Changes(std::int64_t from) {
+  WR_ASSIGN_OR_RETURN(
+      const std::int64_t current,
+      RevisionOf(Post("/v3/kv/range",
+                      absl::StrCat("{", BytesField("key", "any"), "}"))));
+  const Nanos deadline = runtime_.Monotonic() + options_.timeout;
+  absl::Status status;
+  if (!watch_.connected() || from == 0 || from < watch_from_) {
+    status = OpenWatch(from, deadline);
+  }
+  watch_from_ = from;
+  while (status.ok() && watch_reached_ < current) status = ReadWatch(deadline);
+  if (status.ok()) return std::exchange(watched_, {});
+  watch_.Close();
+  watched_ = {};
+  return UnknownEffect(status.message());
 }
 
 absl::StatusOr<bool> EtcdClient::CompareAndSet(Slice key, Slice expected,

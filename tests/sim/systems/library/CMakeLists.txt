@@ -1,6 +1,6 @@
 wringer_test(
   sim_library_test
-  SOURCES collections_test.cc library_test.cc
+  SOURCES collections_test.cc library_test.cc search_test.cc
   DEPS sim_library
   LABEL sim)
 

@@ -135,14 +135,14 @@ class Client final : public Store {
                         Call(absl::StrCat(key, " ", value)));
     return offset[0];
   }
-  absl::StatusOr<std::vector<sim::LogRecord>> ReadLog(
-      Slice key, std::int64_t from) override {
+  absl::StatusOr<sim::LogEntries> ReadLog(Slice key,
+                                          std::int64_t from) override {
     WR_ASSIGN_OR_RETURN(const Numbers values, Call(key));
     std::vector<sim::LogRecord> records;
     for (std::int64_t i = from; i < std::ssize(values); ++i) {
       records.push_back({i, values[std::size_t(i)]});
     }
-    return records;
+    return sim::LogEntries{records};
   }
 
  private:

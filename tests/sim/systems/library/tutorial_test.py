@@ -54,11 +54,14 @@ class Tutorial(unittest.TestCase):
         self.find_and_follow("register", "safety/", "Rule broken")
 
     def test_a_setting_changes_only_its_own_value_in_the_swarm(self):
-        said = self.call(0, "register_fixed", "scenario", "dump", "--swarm", "--seed", "3")
-        changed = self.call(0, "register_fixed", "scenario", "dump", "--swarm", "--seed", "3",
-                            "--set", "faults.random.slow-disk.weight=0")
+        def dumps(*settings):
+            return "".join(self.call(0, "register_fixed", "scenario", "dump", "--swarm", "--seed", str(seed), *settings)
+                           for seed in range(1, 13))
+        said, changed = dumps(), dumps("--set", "faults.random.power-loss.weight=0")
         self.assertIn("network-1", said)
-        self.assertIn("network-1", changed)
+        self.assertEqual(said.count('id = "network-'), changed.count('id = "network-'))
+        self.assertIn('do = "power-loss"', said)
+        self.assertNotIn('do = "power-loss"', changed)
 
     def test_the_page_names_the_users_program(self):
         self.call(0, "register_fixed", "run", "--swarm", "--seed", "3", "--html", "page.html")
