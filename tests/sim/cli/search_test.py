@@ -3,6 +3,7 @@
     search_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import json
+import pathlib
 import sys
 import tomllib
 import unittest
@@ -151,6 +152,15 @@ class RandomCommands(Scenarios):
         done = house.wringer("sweep", self.scenario(more=self.COMMAND % "typo"), "--seeds", "1..2", "--out", self.results)
         self.assertIn('"tidy" succeeds', done.stdout)
         self.assertNotEqual(done.returncode, 0, done.stdout)
+
+
+class Gallery(Scenarios):
+    def test_the_scenarios_of_the_benchmark_load_and_have_no_faults(self):
+        paths = sorted(pathlib.Path(house.SOURCE, "sim/systems/programs/gallery/search").glob("*.toml"))
+        self.assertGreater(len(paths), 5)
+        for path in paths:
+            self.call(0, "scenario", "dump", str(path))
+            self.assertNotIn("faults", tomllib.loads(path.read_text(encoding="utf-8")), path)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,81 @@
+"""scripts/bug-benchmark and scripts/bug-hunt, with a stand-in for Wringer and releases that count as fetched."""
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import tomllib
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+CATALOG = tomllib.loads((ROOT / "scripts/lib/releases.toml").read_text(encoding="utf-8"))
+# Every run takes 2 s. $FAILURES has the failing runs of each release, by seed.
+STAND_IN = """#!/usr/bin/env python3
+import json, os, signal, sys
+signal.signal(signal.SIGINT, signal.SIG_DFL)
+release = os.path.basename(sys.argv[sys.argv.index("--set") + 1])
+failures = json.loads(os.environ["FAILURES"]).get(release, {})
+for seed in range(1, 1000):
+    violation, fault = failures.get(str(seed), ["", "crash"])
+    print(json.dumps({"seed": hex(seed), "verdict": "failed" if violation else "passed", "violation": violation,
+                      "summary": "", "fingerprint": violation, "faults": {fault: [1, 1, 1, 0], "power-loss": [1, 0, 0, 0]},
+                      "environment": {"cpu_ns": 2e9}}), flush=True)
+"""
+
+
+class Scripts(unittest.TestCase):
+    def setUp(self):
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.directory = pathlib.Path(directory.name)
+        for release in CATALOG["releases"]:
+            (self.directory / release).mkdir()
+            (self.directory / release / "fetched").touch()
+        self.wringer = self.directory / "wringer"
+        self.wringer.write_text(STAND_IN, encoding="utf-8")
+        self.wringer.chmod(0o755)
+
+    def call(self, code, script, failures, *words, path=os.environ["PATH"]):
+        done = subprocess.run([sys.executable, ROOT / "scripts" / script, "--directory", self.directory, "--minutes", "1", *words],
+                              env=dict(os.environ, WRINGER=str(self.wringer), FAILURES=json.dumps(failures), PATH=path),
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout
+
+    def test_reports_the_first_run_with_the_symptom_and_its_fault(self):
+        failures = {"redis-6.0.16": {2: ["safety/lost-ack", "crash"], 3: ["liveness/halt", "io-error"],
+                                     20: ["safety/lost-ack", "io-error"]}}
+        output = self.call(0, "bug-benchmark", failures, "redis")
+        self.assertIn("| run 20, 40 s | redis-8.8.0: not in 30 runs |", output)
+        self.assertIn("Found 1 of 1", output)
+
+    def test_a_fault_without_an_effect_does_not_count(self):
+        output = self.call(0, "bug-benchmark", {"pysyncobj-0.3.15": {4: ["safety/stale-read", "crash"]}}, "#84", "#201")
+        self.assertRegex(output, r"#84 .* \*\*missed\*\* in 30 runs, 60 s")
+        self.assertRegex(output, r"#201 .* run 4, 8 s")
+
+    def test_fails_if_the_fixed_release_has_the_symptom(self):
+        failures = {release: {5: ["safety/G2-item", "crash"]} for release in ("postgres-12.3", "postgres-18.6")}
+        self.assertIn("**SHOWN** in run 5", self.call(1, "bug-benchmark", failures, "G2"))
+
+    def test_names_a_release_that_cannot_be_fetched(self):
+        (self.directory / "consul-1.7.3" / "fetched").unlink()
+        self.assertIn("not run: micromamba is not installed", self.call(0, "bug-benchmark", {}, "consul", path="/nowhere"))
+
+    def test_the_hunt_counts_failures_by_bucket(self):
+        failures = {"redis-8.8.0": {2: ["liveness/halt", "crash"], 9: ["liveness/halt", "crash"]}}
+        output = self.call(0, "bug-hunt", failures, "redis")
+        self.assertIn("30 runs, 1.0 CPU-minutes", output)
+        self.assertIn("2 liveness/halt, first at seed 0x2", output)
+
+    def test_the_catalog_names_only_known_releases_and_scenarios(self):
+        pairs = [(bug["scenario"], bug[key]) for bug in CATALOG["bugs"] for key in ("affected", "fixed") if key in bug]
+        pairs += [(scenario, release) for release, scenarios in CATALOG["hunt"].items() for scenario in scenarios]
+        for scenario, release in pairs:
+            self.assertIn(release, CATALOG["releases"])
+            self.assertTrue((ROOT / f"sim/systems/programs/gallery/search/{scenario}.toml").exists(), scenario)
+
+
+if __name__ == "__main__":
+    unittest.main()
