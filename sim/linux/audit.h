@@ -70,6 +70,9 @@ class Audit {
   void Add(std::uint64_t value);
   void AddBytes(Slice bytes);
   void AddCall(CallRecord call, Slice data);
+  void AddHostFilesOf(const Audit& other) {
+    host_files_.insert(other.host_files_.begin(), other.host_files_.end());
+  }
   void AddHostFile(std::string path) { host_files_.insert(std::move(path)); }
 
  private:

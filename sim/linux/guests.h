@@ -51,6 +51,7 @@ struct GuestNode {
   std::string command{};
   // "NAME=value". It adds to, or replaces, PATH, HOME and TZ.
   std::vector<std::string> environment{};
+  bool is_set_up = false;  // the disk already has the result of `setup`
 };
 
 // One start of a shell command, with all its child processes.

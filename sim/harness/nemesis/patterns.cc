@@ -24,6 +24,11 @@ class Schedule {
         sites_(sites),
         s_(s),
         scale_(std::min(s.run.length, kMaxScale)) {
+    if (s.cluster.nodes > 1) peers_.push_back(Target::Of(Role::kOthers));
+    // Some servers talk only to their clients.
+    if (s.workload.clients > 0 && (draw_.Percent(25) || peers_.empty())) {
+      peers_.push_back(Target::Of(Role::kClients));
+    }
     // Restarting a node that is stuck would hide its bug.
     if (draw_.Percent(20)) only_victim_ = AnyNode();
   }
@@ -60,6 +65,8 @@ class Schedule {
                   &Schedule::Hold, &Schedule::DelayThenIsolate,
                   &Schedule::DelayThenIsolate});
       if (!only_victim_) all.push_back(&Schedule::RollingRestart);
+    } else if (!peers_.empty()) {
+      all.insert(all.end(), {&Schedule::CutOneWay, &Schedule::Hold});
     }
     std::vector<Pattern> chosen(draw_.Count(1, 4));
     for (Pattern& pattern : chosen) pattern = all[Index(all.size())];
@@ -107,7 +114,7 @@ class Schedule {
                       Nanos length) {
     LinkParams& link = Add(FaultKind::kLink, start, length).link;
     link.from = {victim};
-    link.to = {Target::Of(Role::kOthers)};
+    link.to = peers_;
     if (inbound) std::swap(link.from, link.to);
     return link;
   }
@@ -199,7 +206,7 @@ class Schedule {
     PartitionParams cut;
     cut.shape = PartitionShape::kOneWay;
     cut.from = {Victim()};
-    cut.to = {Target::Of(Role::kOthers)};
+    cut.to = peers_;
     if (draw_.Percent(50)) std::swap(cut.from, cut.to);
     Add(FaultKind::kPartition, 0, length).partition = cut;
     return length;
@@ -242,6 +249,7 @@ class Schedule {
   const Scenario& s_;
   const Nanos scale_;
   std::optional<Target> only_victim_;
+  std::vector<Target> peers_;  // the other ends of a victim's bad links
   Nanos now_ = 0;
   std::vector<FaultSpec> faults_;
 };

@@ -90,7 +90,6 @@ struct Machine {
   std::unique_ptr<Kernel> kernel{};         // while it is up
   std::uint64_t starts = 0;
   int last_pid = 1;  // process ids keep counting until the power is lost
-  bool is_set_up = false;
   CommandId main_command{};
   FileTimes file_times{};
 };
@@ -216,7 +215,7 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
   if (options_.on_site) {
     run_.on_site = [this](const SiteCall& site) {
       const Machine& machine = Of(site.node);
-      return (machine.is_set_up || machine.node.setup.empty()) &&
+      return (machine.node.is_set_up || machine.node.setup.empty()) &&
              options_.on_site(site);
     };
   }
@@ -283,7 +282,7 @@ absl::Status Supervisor::Start(NodeId node) {
     data->OnSyncOrRename(
         [this, node](const FileOperation& op) { OnDiskMoment(node, op); });
   }
-  if (data == nullptr || data->empty()) machine.is_set_up = false;
+  if (data == nullptr || data->empty()) machine.node.is_set_up = false;
   machine.log = StartLog(VisibleFolders(options_.host_folders));
   machine.kernel =
       std::make_unique<Kernel>(&run_, machine.network.get(), &machine.log,
@@ -292,7 +291,8 @@ absl::Status Supervisor::Start(NodeId node) {
                                          node.value(), ++machine.starts));
   machine.main_command = NewCommand();
   machine.kernel->ExpectCommand(machine.main_command);
-  if (machine.is_set_up || machine.node.setup.empty()) return LaunchMain(node);
+  if (machine.node.is_set_up || machine.node.setup.empty())
+    return LaunchMain(node);
   const Command setup{NewCommand(), node, Command::Role::kSetup};
   WR_RETURN_IF_ERROR(Launch(setup, machine.node.setup));
   CloseInput(setup.id);
@@ -333,7 +333,7 @@ void Supervisor::OnExit(const CommandExit& exit) {
   });
   if (exit.command.role != Command::Role::kSetup || exit.code != 0) return;
   Machine& machine = Of(node);
-  machine.is_set_up = true;
+  machine.node.is_set_up = true;
   SyncDisk(node);
   const absl::Status launched = LaunchMain(node);
   if (launched.ok()) return;

@@ -16,6 +16,7 @@ wringer_library(
     programs_deployment.cc
     programs_swarm.cc
     programs_system.cc
+    setup_cache.cc
     spec/programs_checks.cc
     spec/programs_schema.cc
     spec/programs_spec.cc

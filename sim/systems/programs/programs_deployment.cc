@@ -33,7 +33,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
         spec_(Programs(testbed->scenario)),
         workload_(testbed, &calls(), this) {}
 
-  absl::Status Create();
+  absl::Status Create(SetupCache* setups);
 
  private:
   // ---- Deployment ----
@@ -68,6 +68,8 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
     return spec_.client && spec_.client->protocol == "command";
   }
   guest::GuestOptions OptionsForGuests() const;
+  void UseCachedSetup(const guest::GuestOptions& options, SetupCache* setups,
+                      guest::GuestNode* node);
   bool StartFailed() const { return last_exit() || Aborted(); }
   // Runs the world until `done`, and returns it. Gives up at kStepLimit, or if
   // the start has failed.
@@ -91,6 +93,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   std::map<NodeId, std::unique_ptr<guest::NetworkStack>> stacks_;  // of clients
   std::map<NodeId, std::unique_ptr<ClientProgram>> client_programs_;
   std::optional<OperatorCommands> commands_;
+  std::vector<guest::Audit> setup_audits_;  // of cached setups
   std::set<NodeId> running_clients_;
   std::set<NodeId> said_ready_;  // since their last start
   // The port on which each node must listen again after the faults.
@@ -116,10 +119,28 @@ guest::GuestOptions ProgramsDeployment::OptionsForGuests() const {
   return options;
 }
 
-absl::Status ProgramsDeployment::Create() {
+void ProgramsDeployment::UseCachedSetup(const guest::GuestOptions& options,
+                                        SetupCache* setups,
+                                        guest::GuestNode* node) {
+  if (node->setup.empty()) return;
+  const FinishedSetup* const setup =
+      setups->Get({.node = node->runtime->id(),
+                   .servers = scenario().cluster.nodes,
+                   .command = node->setup,
+                   .environment = node->environment,
+                   .host_folders = options.host_folders,
+                   .files = options.files});
+  if (setup == nullptr) return;
+  node->disk->Restore(setup->disk);
+  node->is_set_up = true;
+  setup_audits_.push_back(setup->audit);
+}
+
+absl::Status ProgramsDeployment::Create(SetupCache* setups) {
   // Python would keep its log and assertions in a buffer that a kill destroys.
   const std::vector<std::string> environment = {"PYTHONUNBUFFERED=1"};
   WR_RETURN_IF_ERROR(CreateMachines());
+  guest::GuestOptions options = OptionsForGuests();
   std::vector<guest::GuestNode> nodes;
   for (const NodeId node : Replicas()) {
     const GuestSpec& row = GuestOf(scenario(), node);
@@ -131,13 +152,14 @@ absl::Status ProgramsDeployment::Create() {
     for (const std::string& variable : row.environment) {
       nodes.back().environment.push_back(Filled(scenario(), node, variable));
     }
+    UseCachedSetup(options, setups, &nodes.back());
   }
   for (const NodeId client : Clients()) {
     if (!clients_are_guests()) break;
     nodes.push_back(
         {.runtime = &machine(client).runtime(), .environment = environment});
   }
-  WR_RETURN_IF_ERROR(CreateGuests(std::move(nodes), OptionsForGuests()));
+  WR_RETURN_IF_ERROR(CreateGuests(std::move(nodes), std::move(options)));
   commands_.emplace(&scenario(), this, &guests(), &later_);
   if (testbed().options.trace_sink) network().AddWatcher(&connections_);
   return absl::OkStatus();
@@ -359,7 +381,11 @@ absl::Status ProgramsDeployment::Report() {
                      service_ports_[node], " ", Counted(count, "time"),
                      " while no fault was active"));
   }
-  return GuestDeployment::Report();
+  const absl::Status status = GuestDeployment::Report();
+  for (const guest::Audit& audit : setup_audits_) {
+    guest_result().audit.AddHostFilesOf(audit);
+  }
+  return status;
 }
 
 void ProgramsDeployment::ShutDown() {
@@ -369,9 +395,10 @@ void ProgramsDeployment::ShutDown() {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Deployment>> DeployPrograms(Testbed* testbed) {
+absl::StatusOr<std::unique_ptr<Deployment>> DeployPrograms(Testbed* testbed,
+                                                           SetupCache* setups) {
   auto deployment = std::make_unique<ProgramsDeployment>(testbed);
-  WR_RETURN_IF_ERROR(deployment->Create());
+  WR_RETURN_IF_ERROR(deployment->Create(setups));
   return deployment;
 }
 

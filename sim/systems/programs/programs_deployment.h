@@ -10,11 +10,13 @@
 #include <memory>
 
 #include "sim/harness/deployment.h"
+#include "sim/systems/programs/setup_cache.h"
 
 namespace wringer::sim {
 
 // Fails if this machine cannot run guests. `testbed` must outlive the result.
-absl::StatusOr<std::unique_ptr<Deployment>> DeployPrograms(Testbed* testbed);
+absl::StatusOr<std::unique_ptr<Deployment>> DeployPrograms(Testbed* testbed,
+                                                           SetupCache* setups);
 
 }  // namespace wringer::sim
 

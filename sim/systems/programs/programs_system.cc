@@ -51,7 +51,7 @@ class ProgramsSystem final : public GuestSystem {
 
   absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
       Testbed* testbed) const override {
-    return DeployPrograms(testbed);
+    return DeployPrograms(testbed, &setups_);
   }
 
   SystemWords WordsFor(const Scenario& scenario) const override {
@@ -89,6 +89,9 @@ class ProgramsSystem final : public GuestSystem {
 
   // Commands and configuration files name the nodes.
   bool RemoveNode(NodeId, Scenario*) const override { return false; }
+
+ private:
+  mutable SetupCache setups_;
 };
 
 const ProgramsSystem kPrograms;

@@ -4,6 +4,7 @@
 """
 import json
 import pathlib
+import re
 import sys
 import tomllib
 import unittest
@@ -152,6 +153,46 @@ class RandomCommands(Scenarios):
         done = house.wringer("sweep", self.scenario(more=self.COMMAND % "typo"), "--seeds", "1..2", "--out", self.results)
         self.assertIn('"tidy" succeeds', done.stdout)
         self.assertNotEqual(done.returncode, 0, done.stdout)
+
+
+# The setup makes many syscalls, and stores a random number, which `run` reports.
+SETUP = """format = 1
+system = "programs"
+name = "setup"
+run = {{ length = "100ms", settle = "100ms" }}
+faults.timeline = [{{ at = "20ms", do = "{fault}", node = "n1", for = "10ms" }}]
+[[guests]]
+nodes = ["n1", "n2"]
+setup = "dd if=/dev/zero of=/dev/null bs=1 count={calls}; od -An -N8 -tx8 /dev/urandom > id; echo {{node}} > name; {more}"
+run = '''[ $(cat name) = {{node}} ] && ok=true || ok=false
+echo "WRINGER always $ok the disk is complete" >&2; echo "my id is" $(cat id); sleep 1000'''
+"""
+
+
+class SetupCache(Scenarios):
+    def file(self, calls=4000, more="", fault="power-loss"):
+        return self.write("setup.toml", SETUP.format(calls=calls, more=more, fault=fault))
+
+    def ids(self, scenario):
+        return {re.search(r"n1 .{0,30}my id is (\w+)", self.call(0, "run", scenario, "--seed", seed, "--log", "node"))[1]
+                for seed in ("1", "2")}
+
+    def test_only_an_expensive_setup_without_network_has_a_fixed_seed(self):
+        self.assertEqual(len(self.ids(self.file())), 1)
+        self.assertEqual(len(self.ids(self.file(calls=3))), 2)
+        self.assertEqual(len(self.ids(self.file(more="bash -c 'echo > /dev/udp/n2/9'"))), 2)
+
+    def test_a_run_is_the_same_whether_or_not_its_worker_has_the_disk(self):
+        scenario = self.file()
+        records = house.wringer("sweep", scenario, "--seeds", "1..3", "-j", "1", "--jsonl", "--out", self.results).stdout
+        alone = house.wringer("run", scenario, "--seed", "3", "--json").stdout
+        self.assertEqual(int(json.loads(records.splitlines()[2])["digest"], 16), int(json.loads(alone)["digest"], 16))
+
+    def test_a_wiped_node_is_set_up_again(self):
+        self.assertIn("✓ the disk is complete", self.call(0, "run", self.file(fault="wipe"), "--seed", "1"))
+
+    def test_a_failing_setup_is_reported(self):
+        self.assertIn("`setup` exited with code 3", self.call(1, "run", self.file(more="exit 3"), "--no-keep"))
 
 
 class Gallery(Scenarios):

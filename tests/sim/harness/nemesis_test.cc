@@ -135,9 +135,9 @@ TEST(Patterns, NeedNoLeaderAndNoSecondNode) {
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     for (FaultSpec fault :
          DrawPatterns(seed, {.has_guests = true}, {}, Cluster(1))) {
-      EXPECT_EQ(InfoOf(fault.kind).hits, FaultTargets::kNodes);
       ForEachTarget(&fault, [](const Target& target) {
         EXPECT_NE(target, Target::Of(Role::kLeader));
+        EXPECT_NE(target, Target::Of(Role::kOthers));
       });
     }
   }

@@ -1,0 +1,80 @@
+#include "sim/systems/programs/setup_cache.h"
+
+#include <memory>
+
+#include "sim/harness/assertions.h"
+#include "sim/world/machine/machine.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr std::uint64_t kSetupSeed = 1;
+// About 50 ms of CPU time. The limit must not depend on the host's speed.
+constexpr std::uint64_t kMinSyscalls = 3000;
+constexpr Nanos kTimeLimit = 60 * kSecond;
+// So that no file or certificate seems to come from the future.
+constexpr Nanos kClockOffset = -3600 * kSecond;
+// A swarm with many options would otherwise keep a disk for each combination.
+constexpr std::size_t kMaxEntries = 64;
+
+std::optional<FinishedSetup> RunSetup(const SetupInputs& inputs) {
+  WorldOptions world_options;
+  world_options.seed = kSetupSeed;
+  World world(world_options);
+  NetworkOptions links;
+  links.clients = 0;
+  links.servers.clear();
+  for (std::uint32_t i = 1; i <= inputs.servers; ++i) {
+    links.servers.push_back(NodeId(i));
+  }
+  SimNetwork network(&world, links);
+  const auto uses_network = [&] { return network.stats().messages > 0; };
+  std::vector<std::unique_ptr<Machine>> machines;
+  std::vector<guest::GuestNode> nodes;
+  for (const NodeId id : links.servers) {
+    Machine& machine = *machines.emplace_back(std::make_unique<Machine>(
+        MachineParts{&world, &network}, id, DiskOptions{}));
+    machine.runtime().SetWallOffset(kClockOffset);
+    nodes.push_back({.runtime = &machine.runtime(),
+                     .disk = &machine.disk(),
+                     .setup = inputs.command,
+                     .environment = inputs.environment});
+  }
+  std::optional<int> exit_code;
+  bool has_findings = false;
+  guest::GuestOptions options{.host_folders = inputs.host_folders,
+                              .files = inputs.files};
+  options.on_exit = [&](const auto& exit) { exit_code = exit.code; };
+  options.on_crash = [&](const auto&) { has_findings = true; };
+  options.on_line = [&](const auto& line) {
+    has_findings |= FindAssertion(line.text).has_value();
+  };
+  auto guests = guest::Guests::Create(&network, nodes, std::move(options));
+  if (!guests.ok() || !(*guests)->Start(inputs.node).ok()) return std::nullopt;
+  while (!exit_code && !uses_network() && world.now() < kTimeLimit &&
+         world.RunOne()) {
+  }
+  if (exit_code != 0 || uses_network() || has_findings ||
+      !(*guests)->unsupported().empty() ||
+      (*guests)->stats().calls < kMinSyscalls) {
+    return std::nullopt;
+  }
+  FinishedSetup setup{machines[inputs.node.value() - 1]->disk().VisibleImage(),
+                      (*guests)->audit()};
+  if (setup.disk.files().empty()) return std::nullopt;
+  return setup;
+}
+
+}  // namespace
+
+const FinishedSetup* SetupCache::Get(const SetupInputs& inputs) {
+  auto found = std::ranges::find(
+      known_, inputs, [](const auto& one) -> auto& { return one.first; });
+  if (found == known_.end()) {
+    if (known_.size() == kMaxEntries) known_.erase(known_.begin());
+    found = known_.emplace(known_.end(), inputs, RunSetup(inputs));
+  }
+  return found->second ? &*found->second : nullptr;
+}
+
+}  // namespace wringer::sim
