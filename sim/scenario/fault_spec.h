@@ -108,6 +108,7 @@ struct LinkParams {
   std::vector<Target> from;
   std::vector<Target> to;
   Delay delay;
+  std::optional<Ppm> stragglers{};  // only this share of messages gets `delay`
   Ppm loss = 0;
   Ppm duplicate = 0;
   Ppm reorder = 0;

@@ -22,6 +22,7 @@ constexpr Edit kParameterEdits[] = {
       if (f->every && f->times.value_or(3) > 2) f->times = 2;
     },
     [](FaultSpec* f) { f->link.delay = Delay{}; },
+    [](FaultSpec* f) { f->link.stragglers.reset(); },
     [](FaultSpec* f) { f->link.loss = 0; },
     [](FaultSpec* f) { f->link.duplicate = 0; },
     [](FaultSpec* f) { f->link.reorder = 0; },

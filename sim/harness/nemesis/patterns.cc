@@ -41,6 +41,10 @@ class Schedule {
       now_ += length * draw_.Between(50, 120) / 100 +
               draw_.LogUniform(scale_ / 100, scale_ / 5);
     }
+    if (s_.network.order == MessageOrder::kAny && s_.cluster.nodes > 1 &&
+        draw_.Percent(70)) {
+      AddStragglers();
+    }
     std::erase_if(faults_, [this](const FaultSpec& fault) {
       return fault.trigger.at >= s_.run.length;
     });
@@ -122,6 +126,16 @@ class Schedule {
     PartitionParams& cut = Add(FaultKind::kPartition, start, length).partition;
     cut.shape = PartitionShape::kIsolate;
     cut.isolate = {victim};
+  }
+
+  // Single messages arrive after the timeouts and elections that the patterns
+  // cause.
+  void AddStragglers() {
+    now_ = 0;
+    LinkParams& link = Add(FaultKind::kLink, 0, s_.run.length).link;
+    link.from = link.to = {Target::Of(Role::kAll)};
+    link.delay = {0, Long(), 0};
+    link.stragglers = Ppm(draw_.LogUniform(20'000, 400'000));
   }
 
   // ---- the patterns ----

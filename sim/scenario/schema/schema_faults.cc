@@ -221,6 +221,10 @@ const std::vector<Field>& NetworkFields() {
       Value<DelayCodec, &S::link, &L::delay>("delay", "added to the latency",
                                              "\"10ms..50ms\"")
           .For(kLinks),
+      Value<Maybe<ShareCodec>, &S::link, &L::stragglers>(
+          "stragglers", "only this share of the messages gets `delay`",
+          "\"10%\"")
+          .For(kLinks),
       Value<ShareCodec, &S::link, &L::loss>("loss", "messages lost", "\"20%\"")
           .For(kLinks),
       Value<ShareCodec, &S::link, &L::duplicate>(

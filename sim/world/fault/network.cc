@@ -16,6 +16,7 @@ LinkFault ToLinkFault(const FaultSpec& fault, std::uint64_t key) {
   result.kind = link.hold ? LinkFault::Kind::kHold : LinkFault::Kind::kWorsen;
   result.worsening = {
       .latency = {link.delay.low, link.delay.high, link.delay.tail},
+      .delayed_ppm = link.stragglers.value_or(1'000'000),
       .loss_ppm = link.loss,
       .duplicate_ppm = link.duplicate,
       .reorder_ppm = link.reorder,

@@ -158,6 +158,10 @@ Nanos SimNetwork::FaultDelay(Link& link, std::uint64_t ordinal) {
                     faults_[fault].fault.key);
     Nanos delay = draw.Between(added.low, added.high);
     if (added.tail > 0) delay += draw.Exponential(added.tail);
+    if (draw.Below(std::uint64_t{1'000'000}) >=
+        faults_[fault].fault.worsening.delayed_ppm) {
+      continue;
+    }
     if (delay > 0) {
       ++faults_[fault].effect.delayed;
       faults_[fault].effect.delay_total += delay;

@@ -36,7 +36,8 @@ struct LinkModel {
 
 // What a fault adds to a link, on top of its model and of other faults.
 struct LinkWorsening {
-  Latency latency{};  // added to the model's own
+  Latency latency{};                      // added to the model's own
+  std::uint32_t delayed_ppm = 1'000'000;  // share of messages that get it
   std::uint32_t loss_ppm = 0;
   std::uint32_t duplicate_ppm = 0;
   std::uint32_t reorder_ppm = 0;

@@ -172,6 +172,7 @@ FaultSpec StrongFault() {
   fault.link.delay = {kMillisecond, kSecond, kMillisecond};
   fault.link.loss = fault.link.duplicate = fault.link.reorder = 100'000;
   fault.link.bandwidth = 1000;
+  fault.link.stragglers = 100'000;
   fault.link.hold = true;
   fault.keep = 300'000;
   fault.state = 5;

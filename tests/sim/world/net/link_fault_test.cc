@@ -146,6 +146,19 @@ TEST(Worsen, AddedLatencyDelaysAndIsCounted) {
   EXPECT_EQ(net.network.effect(slow).delay_total, 5000);
 }
 
+TEST(Worsen, OnlyStragglersGetTheDelay) {
+  Net net(false, Constant(1000));
+  const LinkFaultId slow = net.network.AddFault(
+      Worsen({.latency = {kSecond, kSecond, 0}, .delayed_ppm = 100'000}),
+      {{kN1, kN2}});
+  for (int i = 0; i < 1000; ++i) net.n1.Send(kN2, "x");
+  net.RunFor(kMillisecond);
+  EXPECT_NEAR(double(net.n2.heard.size()), 900, 40);
+  EXPECT_EQ(net.network.effect(slow).delayed, 1000 - net.n2.heard.size());
+  net.RunFor(kSecond);
+  EXPECT_EQ(net.n2.heard.size(), 1000u);
+}
+
 TEST(Worsen, AddedLossAndDuplicationAreCounted) {
   Net net(true, Constant(1000));
   const LinkFaultId loss =
