@@ -3,12 +3,16 @@
 
     scenarios/course/grade.py 2 ~/my/broadcast.py
 
+Each seed has its own cluster size, latency and rate. A run counts only if its faults had an effect.
 The exit code is 0 if all trials pass, 1 if one fails, and higher if there is no verdict.
 """
 import argparse
+import collections
+import concurrent.futures
 import json
 import os
 import pathlib
+import random
 import subprocess
 import sys
 
@@ -49,6 +53,19 @@ def strikes(*faults):
                     for i, (fault, at, length) in enumerate(faults, 1))
 
 
+def late_messages(seed):
+    """Single messages arrive elections later, some twice, while each new leader soon stalls or is cut off."""
+    faults = [f'{{ id = "stragglers", at = "0s", do = "link", from = "all", to = "all", for = "{RAFT_SECONDS}s", '
+              f'delay = "0ms..{seed.choice([100, 400, 900])}ms", stragglers = "{seed.choice([10, 25, 50])}%", '
+              f'duplicate = "{seed.choice([0, 20])}%" }}']
+    for i in range(1, 13):
+        fault = seed.choice([CUT, CUT, PAUSE, 'do = "link", from = "leader", to = "others", hold = true',
+                             'do = "link", from = "others", to = "leader", hold = true'])
+        faults.append(f'{{ id = "hit-{i}", {at_election(i, seed.choice([0, 30, 60, 120, 250]))}, {fault}, '
+                      f'for = "{seed.randint(300, 900)}ms" }}')
+    return timeline(faults)
+
+
 def options(text, *more):
     return [*text.split(), "--first-node", "1", *more]
 
@@ -58,75 +75,105 @@ def store(text, *more):
     return options("-w lin-kv " + text, "--set", "workload.timeout=200ms", *more)
 
 
-RAFT = "--node-count 3 --time-limit 4 --rate 40 --latency 3 --latency-dist uniform"
+def raft(seed, text, *more, nodes=None):
+    return store(f"--node-count {nodes or seed.choice([3, 3, 3, 4, 5])} --time-limit {RAFT_SECONDS} "
+                 f"--rate {seed.choice([20, 40, 40, 80])} --latency {seed.choice([1, 3, 3, 10])} --latency-dist uniform {text}",
+                 *more)
+
+
+def takeover(seed):
+    """Followers may refuse requests, so only the clients of one node must be served, for a part of the time."""
+    nodes = seed.choice([3, 5])
+    return raft(seed, f"--availability {0.4 / nodes:.3f}", nodes=nodes, *timeline(
+        [f'{{ id = "gone", {at_election(1, 200)}, do = "crash", node = "leader", for = "{RAFT_SECONDS}s" }}']))
+
+
+RAFT_SECONDS = 4
 SLOW_DISK = ["--set", "disk.flush=2ms..8ms", "--set", "disk.file_system=posix-strict"]
 
-# For each step: the name of each trial, its number of seeds, and its options.
+# A trial needs `runs` runs in which at least `faults` faults had an effect. `options` gets a random.Random of the seed.
+Trial = collections.namedtuple("Trial", "runs faults options")
 STEPS = {
-    1: {"one node": (3, options("-w echo --node-count 1 --time-limit 2 --rate 20 --availability total"))},
-    2: {"few messages, in little time": (3, options(
+    1: {"one node": Trial(3, 0, lambda seed: options("-w echo --node-count 1 --time-limit 2 --rate 20 --availability total"))},
+    2: {"few messages, in little time": Trial(3, 0, lambda seed: options(
             "-w broadcast --node-count 9 --time-limit 5 --rate 50 --latency 20 --recovery 2s "
             "--max-msgs-per-op 12 --max-latency 1s")),
-        "a bad network": (20, options(
-            f"-w broadcast --node-count 5 --time-limit 4 --rate 20 --nemesis {BAD_NETWORK} --recovery 3s "
-            "--topology line --availability total"))},
-    3: {"a bad network": (20, options(
-        f"-w pn-counter --node-count 3 --time-limit 4 --rate 30 --nemesis {BAD_NETWORK} --recovery 3s "
-        "--availability total"))},
-    4: {"a bad network, and pauses": (20, store(
-            f"--node-count 3 --time-limit 5 --rate 40 --latency 3 --nemesis {BAD_NETWORK},pause")),
-        "the primary is paused and cut off": (20, store(
-            "--node-count 3 --time-limit 3 --rate 150 --latency 3",
+        "a bad network": Trial(20, 1, lambda seed: options(
+            f"-w broadcast --node-count {seed.randint(3, 6)} --time-limit 4 --rate {seed.choice([10, 20, 40])} "
+            f"--latency {seed.choice([0, 5, 20])} --nemesis {BAD_NETWORK} --recovery 3s --topology line --availability total"))},
+    3: {"a bad network": Trial(20, 1, lambda seed: options(
+        f"-w pn-counter --node-count {seed.randint(2, 5)} --time-limit 4 --rate {seed.choice([15, 30, 60])} "
+        f"--latency {seed.choice([0, 5, 20])} --nemesis {BAD_NETWORK},stragglers --recovery 3s --availability total"))},
+    4: {"a bad network, and pauses": Trial(20, 1, lambda seed: store(
+            f"--node-count {seed.choice([3, 3, 4])} --time-limit 5 --rate {seed.choice([20, 40, 80])} "
+            f"--latency {seed.choice([1, 3, 10])} --nemesis {BAD_NETWORK},pause{seed.choice(['', ',stragglers'])}")),
+        "the primary is paused and cut off": Trial(20, 2, lambda seed: store(
+            f"--node-count 3 --time-limit 3 --rate 150 --latency {seed.choice([1, 3, 10])}",
             *strikes((PAUSE, 300, 700), (CUT, 300, 800), (PAUSE, 1600, 700), (CUT, 1600, 800)))),
-        "a backup takes over": (3, store(
+        "a backup takes over": Trial(3, 1, lambda seed: store(
             "--node-count 3 --time-limit 3 --rate 40 --latency 3 --availability 0.15", *strikes((PAUSE, 200, 2800))))},
-    5: {"crashes and power losses": (50, store(
-        "--node-count 1 --concurrency 3 --time-limit 1.5 --rate 300 --nemesis crash,power-loss --nemesis-interval 0.15",
-        *SLOW_DISK))},
-    6: {"a bad network, and pauses": (15, store(f"{RAFT} --nemesis {BAD_NETWORK},pause --nemesis-interval 0.6")),
-        "power losses after elections": (10, store(RAFT, *SLOW_DISK, *blackouts([0, 300, 0, 10, 400, 0, 100, 0]))),
-        "new leaders are cut off": (20, store(RAFT, *leader_cuts([300] + [25] * 6 + [120] * 4))),
-        "the leader is cut off for long": (10, store(
-            RAFT + " --key-count 1", *strikes((CUT, 600, 1200), (CUT, 2400, 1200))))},
+    5: {"crashes and power losses": Trial(50, 1, lambda seed: store(
+        f"--node-count 1 --concurrency {seed.randint(1, 5)} --time-limit 1.5 --rate {seed.choice([100, 300, 300])} "
+        "--nemesis crash,power-loss --nemesis-interval 0.15", *SLOW_DISK))},
+    6: {"another node takes over": Trial(3, 1, takeover),
+        "a bad network, and pauses": Trial(12, 1, lambda seed: raft(
+            seed, f"--nemesis {BAD_NETWORK},pause --nemesis-interval 0.6")),
+        "power losses after elections": Trial(10, 3, lambda seed: raft(
+            seed, "", *SLOW_DISK, *blackouts([0, 300, 0, 10, 400, 0, 100, 0]))),
+        "new leaders are cut off": Trial(20, 3, lambda seed: raft(seed, "", *leader_cuts([300] + [25] * 6 + [120] * 4))),
+        "the leader is cut off for long": Trial(8, 1, lambda seed: raft(
+            seed, "--key-count 1", *strikes((CUT, 600, 1200), (CUT, 2400, 1200)))),
+        "late messages": Trial(40, 3, lambda seed: raft(seed, "", *late_messages(seed)))},
 }
 
 
-def command(step, trial, program):
-    return [WRINGER, "maelstrom", "--bin", str(program), *STEPS[step][trial][1]]
+def command(trial, program, seed):
+    return [WRINGER, "maelstrom", "--bin", str(program), *trial.options(random.Random(seed)), "--seed", str(seed)]
 
 
-def grade(step, program, seeds, passed_on):
-    for trial, (usual_seeds, _) in STEPS[step].items():
-        count = seeds or usual_seeds
-        print(f"step {step}, {trial}: {count} seeds ... ", end="", flush=True)
-        words = [*command(step, trial, program), *passed_on]
-        done = subprocess.run([*words, "--seeds", str(count), "--json"], stdout=subprocess.PIPE,
-                              stderr=subprocess.PIPE, text=True, check=False)
-        sweep = json.loads(done.stdout or "{}")
-        if sweep.get("kinds"):
-            print(f"FAIL in {sweep['failed']} of them. One example:\n", flush=True)
-            subprocess.run([*words, "--seed", sweep["kinds"][0]["seed"]], check=False)
-            return 1
-        if sweep.get("runs") != count:
-            print("no verdict\n" + done.stderr, end="")
-            return done.returncode
-        # Slow elections leave some planned faults unused. That is no reason to fail.
-        if sweep["inconclusive"] or sweep["untested"] == count or sweep["not_deterministic"]:
-            print("no verdict:\n", flush=True)
-            return subprocess.run([*words, "--seeds", str(count)], check=False).returncode or 4
-        print("pass")
+def run_trial(trial, count, program, workers, passed_on):
+    """Returns the exit code, and explains it unless it is 0. Seeds whose faults miss are replaced, up to `count` of them."""
+    def run(seed):
+        return subprocess.run([*command(trial, program, seed), *passed_on, "--json", "--no-keep"],
+                              capture_output=True, text=True, check=False)
+
+    survived = 0
+    with concurrent.futures.ThreadPoolExecutor(workers) as pool:
+        for first in range(1, 2 * count + 1, workers):
+            seeds = range(first, min(first + workers, 2 * count + 1))
+            for seed, done in zip(seeds, pool.map(run, seeds)):
+                if done.returncode != 0:
+                    print("FAIL:\n" if done.returncode == 1 else "no verdict:\n", flush=True)
+                    subprocess.run([*command(trial, program, seed), *passed_on], check=False)
+                    return done.returncode
+                survived += json.loads(done.stdout)["faults"]["effective"] >= trial.faults
+                if survived == count:
+                    print("pass")
+                    return 0
+    print(f"no verdict: the faults had an effect in only {survived} of {2 * count} runs.\n"
+          "Most faults aim at the leader. Does each node print its role, and does another one take over?")
+    return 4
+
+
+def grade(step, program, seeds, workers, passed_on):
+    for name, trial in STEPS[step].items():
+        count = seeds or trial.runs
+        print(f"step {step}, {name}: {count} seeds ... ", end="", flush=True)
+        if code := run_trial(trial, count, program, workers, passed_on):
+            return code
     print(f"PASS: step {step}")
     return 0
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter,
-                                     epilog="Other options, such as -j and --out, go to `wringer maelstrom`.")
+                                     epilog="Other options, such as --out, go to `wringer maelstrom`.")
     parser.add_argument("step", type=int, choices=STEPS)
     parser.add_argument("program", help="your solution, in any language")
     parser.add_argument("--seeds", type=int, help="seeds of each trial, instead of the usual number")
+    parser.add_argument("-j", type=int, default=os.cpu_count(), help="runs at a time (one per core)")
     arguments, passed_on = parser.parse_known_args()
-    return grade(arguments.step, arguments.program, arguments.seeds, passed_on)
+    return grade(arguments.step, arguments.program, arguments.seeds, max(1, arguments.j), passed_on)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ course_test.py demands that one of the grader's seeds shows each, in the words o
 import collections
 import importlib.util
 import pathlib
+import random
 import shutil
 
 COURSE = pathlib.Path(__file__).resolve().parents[3] / "scenarios" / "course"
@@ -59,22 +60,25 @@ MISTAKES = {
     "a torn record stays": Mistake(
         5, "        os.ftruncate(self.file, end)\n", "", 0, ["safety/non-linearizable", "power-loss on n1"]),
     "a vote that is not synced": Mistake(
-        6, "        self.disk.sync()  # before anybody hears of the vote\n", "", 1,
+        6, "        self.disk.sync()  # before anybody hears of the vote\n", "", 2,
         ["safety/disagreement", r"the vote of n\d in term \d+ has two values", "power-loss on"]),
     "a commit of an older term": Mistake(
-        6, 'if self.entries[index]["term"] == self.term:', "if True:", 2,
+        6, 'if self.entries[index]["term"] == self.term:', "if True:", 3,
         ["safety/disagreement", r"the committed entry at index \d+ has two values",
          r"the leader of term (\d+) commits up to an entry of term (?!\1\b)"]),
     "a stale leader that reads": Mistake(
         6, "        # A read goes through the log too: that proves that this node still leads.\n",
         '        if request["type"] == "read" and self.entries[self.applied]["term"] == self.term:\n'
-        "            return node.reply(request, **execute(self.data, request))\n", 3,
+        "            return node.reply(request, **execute(self.data, request))\n", 4,
         ["safety/non-linearizable", "becomes leader", "answered `read_ok"]),
     "entries that are not synced": Mistake(
-        6, "        self.disk.sync()  # before the entries count for a majority\n", "", 1,
+        6, "        self.disk.sync()  # before the entries count for a majority\n", "", 2,
         ["safety/disagreement", "the committed entry at index", "power-loss on"]),
+    "a late message cuts the log": Mistake(
+        6, 'if index > self.last_index() or self.entries[index]["term"] != entry["term"]:', "if True:", 5,
+        ["safety/|liveness/halt"]),
     "a vote for a log that is behind": Mistake(
-        6, " and up_to_date\n", "\n", 2, ["liveness/unserved|the committed entry at index"]),
+        6, " and up_to_date\n", "\n", 3, ["liveness/unserved|the committed entry at index"]),
 }
 
 
@@ -94,5 +98,6 @@ def planted(folder, mistake):
 
 
 def trial_of(step, trial):
-    """The number of seeds, and the options."""
-    return list(grade.STEPS[step].values())[trial]
+    """The number of seeds, and a function from a seed to its options."""
+    runs, _, options = list(grade.STEPS[step].values())[trial]
+    return runs, lambda seed: options(random.Random(seed))

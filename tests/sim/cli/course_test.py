@@ -10,7 +10,7 @@ import sys
 import unittest
 
 import house
-from course_mistakes import COURSE, MISTAKES, PROGRAMS, grade, planted, trial_of
+from course_mistakes import COURSE, MISTAKES, PROGRAMS, edited, grade, planted, trial_of
 
 
 class Course(house.InScratch):
@@ -35,12 +35,24 @@ class Course(house.InScratch):
                 self.assertIn(f"grade.py {step} ~/my/{program}",
                               next(COURSE.glob(f"{step}-*.md")).read_text(encoding="utf-8"))
 
+    def test_raft_needs_a_takeover(self):
+        program = edited(self.folder, "raft.py", "        elif time.monotonic() >= self.deadline:",
+                         '        elif time.monotonic() >= self.deadline and node.id == "n1":')
+        done = self.grade(6, program)
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        self.assertIn("another node takes over: 1 seeds ... FAIL", done.stdout)
+
+    def test_faults_that_never_fire_are_not_survived(self):
+        done = self.grade(6, edited(self.folder, "raft.py", "            node.state(role)", "            pass"))
+        self.assertEqual(done.returncode, 4, done.stdout + done.stderr)
+        self.assertIn("no verdict", done.stdout)
+
     def reports(self, mistake):
         """The failures of the grader's seeds. Which seeds fail depends on the version of Python."""
         program = planted(self.folder, mistake)
         seeds, options = trial_of(mistake.step, mistake.trial)
         for seed in range(1, seeds + 1):
-            done = house.wringer("maelstrom", "--bin", program, *options, "--seed", str(seed), "--no-keep",
+            done = house.wringer("maelstrom", "--bin", program, *options(seed), "--seed", str(seed), "--no-keep",
                                  "--out", self.results)
             self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
             if done.returncode == 1:
