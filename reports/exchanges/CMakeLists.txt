@@ -5,7 +5,7 @@ wringer_library(
   SOURCES
     check_exchanges.cc
     jepsen_checks.cc
-    lock_check.cc log_check.cc queue_check.cc
+    lock_check.cc log_check.cc queue_check.cc refusal_check.cc
     proof.cc
     set_check.cc
     value_checks.cc

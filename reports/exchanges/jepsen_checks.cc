@@ -2,6 +2,7 @@
 // histories. These name operations by process and line, so their sentences are
 // translated into clients and times.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -159,6 +160,28 @@ std::string JepsenHistory(const CallsOfType& calls) {
   return text;
 }
 
+bool WritesAreNeverRead(const CallsOfType& calls) {
+  constexpr std::size_t kMinWrites = 10;
+  std::size_t writes = 0;
+  for (const Exchange& call : calls) {
+    if (!call.ok()) continue;
+    const Json response = ResponseOf(call);
+    std::set<std::string> own_keys;
+    for (const Json& step : Member(response, "txn").items) {
+      const std::string key = CanonicalText(step.items[1]);
+      const Json& value = step.items[2];
+      if (step.items[0].text != "r") {
+        own_keys.insert(key);
+        ++writes;
+      } else if (!own_keys.contains(key) &&
+                 (IntegerOf(value) || !value.items.empty())) {
+        return false;
+      }
+    }
+  }
+  return writes >= kMinWrites;
+}
+
 }  // namespace
 
 CheckResult CheckRegisters(const CallsOfType& calls) {
@@ -167,7 +190,10 @@ CheckResult CheckRegisters(const CallsOfType& calls) {
                                               .nil_read_is_absent = true,
                                               .order = EventOrder::kLines});
   if (!history.ok()) return NotImported("linearizable", history.status());
-  return Translator(calls).Translate(CheckForeign(*history), &*history);
+  CheckResult result =
+      Translator(calls).Translate(CheckForeign(*history), &*history);
+  if (result.holds()) CheckRefusedCompareAndSets(calls, &result);
+  return result;
 }
 
 CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level) {
@@ -180,6 +206,11 @@ CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level) {
   auto result = CheckForeignTxns(*history, level);
   if (!result.ok()) return NotImported("transactions", result.status());
   result->name = TxnLevelName(level);
+  if (result->holds() && WritesAreNeverRead(calls)) {
+    result->status = CheckStatus::kInconclusive;
+    result->notes.insert(result->notes.begin(),
+                         "no transaction has read a write of another one");
+  }
   return Translator(calls).Translate(*std::move(result), nullptr);
 }
 

@@ -2,6 +2,7 @@
 // polls which message each offset has, and then compares each call with that.
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "reports/exchanges/proof.h"
@@ -20,6 +21,10 @@ class LogChecker {
     ForEach(ExchangeKind::kRead, &LogChecker::CheckPoll);
     ForEach(ExchangeKind::kCommitOffsets, &LogChecker::Commit);
     ForEach(ExchangeKind::kListOffsets, &LogChecker::List);
+    for (const auto& [key, log] : logs_) {
+      if (result_.holds()) CheckAllPolled(key, log);
+      if (result_.holds()) CheckCommitsKept(key, log);
+    }
     std::size_t unseen = 0;
     for (const auto& [key, log] : logs_) {
       for (const auto& [offset, entry] : log.entries) {
@@ -45,7 +50,11 @@ class LogChecker {
     std::map<std::int64_t, Entry> entries;          // by offset
     std::map<std::int64_t, std::int64_t> offsets;   // by message
     std::map<std::uint32_t, std::int64_t> last_of;  // each client's last offset
-    std::vector<std::pair<std::uint64_t, std::int64_t>> commits;
+    std::vector<std::pair<const Exchange*, std::int64_t>> commits;
+    // The last final poll that returned nothing, and the offset it asked for.
+    std::pair<const Exchange*, std::int64_t> end{};
+    // The final call that lists the highest offset, and that offset.
+    std::pair<const Exchange*, std::optional<std::int64_t>> listed{};
   };
 
   using Visit = void (LogChecker::*)(const Exchange&, const Json&, const Json&);
@@ -166,6 +175,9 @@ class LogChecker {
         last = offset;
         next = entries.upper_bound(offset);
       }
+      if (call.ok() && call.phase == Phase::kFinal && first) {
+        logs_[key].end = {&call, last};
+      }
       if (!MustReachEnd(call, request)) continue;
       for (; next != entries.end(); ++next) {
         if (next->second.source->return_seq >= call.call_seq) continue;
@@ -214,21 +226,27 @@ class LogChecker {
     if (call.outcome == Outcome::kFail) return;
     const Json& offsets = Member(request, "offsets");
     for (const std::string& key : offsets.names) {
-      logs_[key].commits.emplace_back(call.call_seq,
-                                      *IntegerMember(offsets, key));
+      logs_[key].commits.emplace_back(&call, *IntegerMember(offsets, key));
     }
   }
 
   // A consumer begins at the listed offset. So that may be too low, but all
   // messages before it must have been committed.
-  void List(const Exchange& call, const Json&, const Json& reply) {
+  void List(const Exchange& call, const Json& request, const Json& reply) {
     const Json& offsets = Member(reply, "offsets");
+    for (const Json& key : Member(request, "keys").items) {
+      auto& listed = logs_[key.text].listed;
+      const auto offset = IntegerMember(offsets, key.text);
+      if (call.ok() && call.phase == Phase::kFinal && offset >= listed.second) {
+        listed = {&call, offset};
+      }
+    }
     for (const std::string& key : offsets.names) {
       const Log& log = logs_[key];
       auto open = log.entries.begin();
-      for (const auto& [request, offset] : log.commits) {
-        while (request < call.return_seq && open != log.entries.end() &&
-               open->first <= offset) {
+      for (const auto& [commit, offset] : log.commits) {
+        while (commit->call_seq < call.return_seq &&
+               open != log.entries.end() && open->first <= offset) {
           ++open;
         }
       }
@@ -244,6 +262,47 @@ class LogChecker {
               "message",
               &result_);
     }
+  }
+
+  void CheckAllPolled(const std::string& key, const Log& log) {
+    const auto& [poll, from] = log.end;
+    if (poll == nullptr) return;
+    for (auto it = log.entries.lower_bound(from); it != log.entries.end();
+         ++it) {
+      const auto& [offset, entry] = *it;
+      if (entry.polled || entry.source->phase == Phase::kFinal) continue;
+      return Prove({.kind = "lost-ack",
+                    .title = "an acknowledged message is missing"},
+                   key)
+          .Show(*entry.source)
+          .Show(*poll)
+          .Say(
+              "That was the last of the final polls. No poll has returned "
+              "offset ",
+              offset, ".")
+          .Breaks("every acknowledged message can be polled in the end",
+                  &result_);
+    }
+  }
+
+  // A system may keep the highest commit, or the latest one.
+  void CheckCommitsKept(const std::string& key, const Log& log) {
+    const auto& [list, listed] = log.listed;
+    if (list == nullptr) return;
+    const Exchange* latest = nullptr;
+    for (const auto& [commit, offset] : log.commits) {
+      if (commit->ok() && commit->return_seq < list->call_seq) latest = commit;
+    }
+    if (latest == nullptr) return;
+    for (const auto& [commit, offset] : log.commits) {
+      if (commit->return_seq > latest->call_seq && listed >= offset) return;
+    }
+    Prove({.kind = "lost-ack", .title = "a committed offset is missing"}, key)
+        .Show(*latest)
+        .Show(*list)
+        .Say("No node lists a higher offset in the end.")
+        .Stricter()
+        .Breaks("some node keeps each committed offset", &result_);
   }
 
   const CallsOfType& calls_;

@@ -75,6 +75,11 @@ Proof& Proof::Mark(MessageIndex message) {
   return *this;
 }
 
+Proof& Proof::Stricter() {
+  if (history_.message_log().messages.empty()) return *this;
+  return Say("Maelstrom does not check this.");
+}
+
 void Proof::MarkTime(std::int64_t ns) {
   first_ns_ = std::min(first_ns_, ns);
   finding_.at_ns = std::max(finding_.at_ns, ns);

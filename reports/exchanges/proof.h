@@ -36,6 +36,8 @@ class Proof {
     finding_.Say(parts...);
     return *this;
   }
+  // Says that Maelstrom does not check this, if the history has its messages.
+  Proof& Stricter();
   // Ends the explanation with the rule, and adds the finding as an example of
   // its kind.
   void Breaks(Slice rule, CheckResult* result);

@@ -48,6 +48,41 @@ CheckResult CheckUniqueIds(const CallsOfType& calls) {
   return result;
 }
 
+namespace {
+
+// A read may miss any add, but can count only those that have been sent.
+void CheckEarlyReads(const CallsOfType& calls, CheckResult* result) {
+  // The sums of the negative and positive deltas up to each call.
+  std::map<std::uint64_t, std::pair<std::int64_t, std::int64_t>> sent = {
+      {0, {}}};
+  for (const Exchange& call : calls) {
+    if (call.ReadsOnly() || call.outcome == Outcome::kFail) continue;
+    const std::int64_t delta = *IntegerMember(RequestOf(call), "delta");
+    auto sums = sent.rbegin()->second;
+    (delta < 0 ? sums.first : sums.second) += delta;
+    sent[call.call_seq] = sums;
+  }
+  for (const Exchange& call : calls) {
+    if (!call.ReadsOnly() || !call.ok() || call.phase == Phase::kFinal)
+      continue;
+    const auto [low, high] =
+        std::prev(sent.upper_bound(call.return_seq))->second;
+    const std::int64_t read = *IntegerMember(ResponseOf(call), "value");
+    if (read >= low && read <= high) continue;
+    return Proof(&calls.history(),
+                 {.kind = "wrong-sum",
+                  .title = absl::StrCat("a read returns ", read,
+                                        ", which no adds can sum to")})
+        .Show(call)
+        .Say("The adds that had been sent by then allow ", low, " to ", high,
+             ".")
+        .Stricter()
+        .Breaks("a read counts each add at most once", result);
+  }
+}
+
+}  // namespace
+
 CheckResult CheckCounter(const CallsOfType& calls) {
   CheckResult result{.name = "final sums", .id = "workload"};
   std::int64_t sure = 0;
@@ -95,6 +130,7 @@ CheckResult CheckCounter(const CallsOfType& calls) {
     proof.Show(call).Breaks(
         "after the faults, every node counts each add exactly once", &result);
   }
+  if (result.holds()) CheckEarlyReads(calls, &result);
   if (!result.holds()) return result;
   result.summary = absl::StrCat(CountOf(adds.size(), "add"), ", ",
                                 CountOf(result.coverage, "final read"));

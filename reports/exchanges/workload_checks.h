@@ -40,7 +40,8 @@ class CallsOfType {
 CheckResult CheckEcho(const CallsOfType& calls);
 CheckResult CheckUniqueIds(const CallsOfType& calls);
 // The final read of each node is the sum of all acknowledged adds and of some
-// whose outcome is unknown.
+// whose outcome is unknown. Any other read is within the range that the adds
+// before it allow.
 CheckResult CheckCounter(const CallsOfType& calls);
 
 // ---- set_check.cc ----
@@ -55,7 +56,8 @@ CheckResult CheckSet(const CallsOfType& calls,
 // Each offset has one message, and each message one offset. A poll returns
 // ascending offsets without skipping any. It may end early, unless its request
 // has "to_end": true. If its response has "starts": {KEY: OFFSET}, the system
-// has trimmed the entries before that offset.
+// has trimmed the entries before that offset. The final polls return every
+// acknowledged message, and some node lists each committed offset in the end.
 CheckResult CheckLog(const CallsOfType& calls);
 
 // ---- queue_check.cc ----
@@ -71,8 +73,15 @@ CheckResult CheckQueue(const CallsOfType& calls);
 // Requirements::fresh_reads, a lock is refused only if someone may hold it.
 CheckResult CheckLocks(const CallsOfType& calls);
 
+// ---- refusal_check.cc ----
+// Adds a finding for each compare-and-set that was refused because of the
+// register's value, although no order of the other calls explains that.
+void CheckRefusedCompareAndSets(const CallsOfType& calls, CheckResult* result);
+
 // ---- jepsen_checks.cc: these use the checkers for Jepsen's histories ----
 CheckResult CheckRegisters(const CallsOfType& calls);
+// Inconclusive if many writes were acknowledged, and no transaction has read a
+// write of another one. The weakest levels would allow that.
 CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level);
 // Every read of a set or counter includes the adds acknowledged before it.
 CheckResult CheckFreshReads(const CallsOfType& calls, Collection model);

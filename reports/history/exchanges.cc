@@ -6,12 +6,15 @@
 namespace wringer::reports {
 namespace {
 
+bool IsNull(const Json& value) { return value.type == Json::Type::kNull; }
 bool IsInteger(const Json& value) { return IntegerOf(value).has_value(); }
 bool IsList(const Json& value) { return value.type == Json::Type::kArray; }
 bool IsIntegerOrNull(const Json& value) {
-  return IsInteger(value) || value.type == Json::Type::kNull;
+  return IsInteger(value) || IsNull(value);
 }
 bool IsBoolean(const Json& value) { return value.type == Json::Type::kBool; }
+// Go writes an empty slice as null, and Maelstrom accepts that.
+bool IsListOrNull(const Json& value) { return IsList(value) || IsNull(value); }
 bool IsAnything(const Json&) { return true; }
 
 bool IsOffsets(const Json& value) {
@@ -25,7 +28,7 @@ bool IsPolled(const Json& value) {
   };
   return value.type == Json::Type::kObject &&
          absl::c_all_of(value.items, [&](const Json& log) {
-           return IsList(log) && absl::c_all_of(log.items, is_entry);
+           return IsListOrNull(log) && absl::c_all_of(log.items, is_entry);
          });
 }
 
@@ -50,8 +53,9 @@ ResponseField FieldOfResponse(DataType data_type, Slice type) {
     return {"offsets", IsOffsets, "an object with integers"};
   }
   if (type != "read") return {};
-  if (data_type == DataType::kBroadcast) return {"messages", IsList, "a list"};
-  if (data_type == DataType::kSet) return {"value", IsList, "a list"};
+  if (data_type == DataType::kBroadcast)
+    return {"messages", IsListOrNull, "a list"};
+  if (data_type == DataType::kSet) return {"value", IsListOrNull, "a list"};
   if (data_type == DataType::kCounter)
     return {"value", IsInteger, "an integer"};
   return {"value", IsAnything, "the value of the key"};

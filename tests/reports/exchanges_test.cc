@@ -149,6 +149,21 @@ TEST(Exchanges, ACounterHasOneOfThePossibleSums) {
   for (const int value : {0, 3, 6, 10}) EXPECT_EQ(read(value), "wrong-sum");
 }
 
+TEST(Exchanges, AnEarlyReadOfACounterHasOnlyAddsThatWereSent) {
+  const auto read = [](int value) {
+    return CallSequence(DataType::kCounter)
+        .Ask("add", "'delta':5", kAck)
+        .Ask("add", "'delta':-3", "")
+        .Ask("read", "", absl::StrCat("'value':", value))
+        .Ask("add", "'delta':1", kAck)
+        .Enter(Phase::kFinal)
+        .Ask("read", "", "'value':6")
+        .Verdict();
+  };
+  for (const int value : {-3, 0, 5}) EXPECT_EQ(read(value), "holds");
+  for (const int value : {-4, 6}) EXPECT_EQ(read(value), "wrong-sum");
+}
+
 // 1 is acknowledged, 2 has no answer, and 3 is refused.
 CallSequence Broadcasts() {
   CallSequence calls(DataType::kBroadcast);
@@ -338,6 +353,68 @@ TEST(Exchanges, SendsAndCommittedOffsets) {
   EXPECT_EQ(listed(0), "holds");
   EXPECT_EQ(listed(5), "holds");
   EXPECT_EQ(listed(6), "skipped-offset");
+}
+
+TEST(Exchanges, TheFinalPollsReturnEveryAcknowledgedMessage) {
+  const auto final_polls = [](Slice first, int from) {
+    CallSequence calls = Sends();
+    return Polled(Polled(calls.Enter(Phase::kFinal), 0, first), from, "null")
+        .Verdict();
+  };
+  EXPECT_EQ(final_polls("[[0,1],[5,2]]", 6), "holds");
+  EXPECT_EQ(final_polls("[[0,1]]", 1), "lost-ack");
+}
+
+TEST(Exchanges, SomeNodeListsEachCommittedOffsetInTheEnd) {
+  const auto listed = [](Slice by_n1, Slice by_n2) {
+    const auto offsets = [](Slice one) {
+      return absl::StrCat("'offsets':{", one, "}");
+    };
+    CallSequence calls = Polled(Sends(), 0, "[[0,1],[5,2]]");
+    calls.Ask("commit_offsets", offsets("'k':0"), kAck)
+        .Ask("commit_offsets", offsets("'k':5"), kAck)
+        .Enter(Phase::kFinal)
+        .Ask("list_committed_offsets", "'keys':['k']", offsets(by_n1), 1)
+        .Ask("list_committed_offsets", "'keys':['k']", offsets(by_n2), 2);
+    return calls;
+  };
+  EXPECT_EQ(listed("'k':5", "").Verdict(), "holds");
+  EXPECT_EQ(listed("'k':0", "'k':5").Verdict(), "holds");
+  EXPECT_EQ(listed("'k':0", "").Verdict(), "lost-ack");
+  EXPECT_TRUE(
+      absl::StrContains(listed("", "").Words(), "Maelstrom does not check"));
+}
+
+TEST(Exchanges, ARefusedCompareAndSetMustHaveAReason) {
+  const auto refused = [](Slice from, Slice code, bool unknown_write = false) {
+    CallSequence calls(DataType::kRegister);
+    if (unknown_write) calls.Ask("write", "'key':0,'value':9", "");
+    calls.Ask("write", "'key':0,'value':1", kAck)
+        .Ask("write", "'key':0,'value':2", kAck)
+        .Ask("read", "'key':0", "'value':2")
+        .Ask("cas", absl::StrCat("'key':0,'to':3,'from':", from),
+             absl::StrCat("'code':", code));
+    calls.history.exchange(calls.history.exchanges().size() - 1).error =
+        calls.history.InternName(code == "11" ? "error 11" : "conflict");
+    return calls.Verdict();
+  };
+  EXPECT_EQ(refused("1", "22"), "holds");
+  EXPECT_EQ(refused("2", "11"), "holds");
+  EXPECT_EQ(refused("2", "22", /*unknown_write=*/true), "holds");
+  EXPECT_EQ(refused("2", "22"), "wrong-refusal");
+  EXPECT_EQ(refused("1", "20"), "wrong-refusal");
+}
+
+TEST(Exchanges, TransactionsWhoseWritesNobodyReadsProveNothing) {
+  CallSequence calls(DataType::kRegisterTxns);
+  calls.history.requirements().isolation = "read-uncommitted";
+  const std::string read = "'txn':[['r',1,null]]";
+  for (int value = 1; value <= 12; ++value) {
+    const std::string write = absl::StrCat("'txn':[['w',1,", value, "]]");
+    calls.Ask("txn", write, write).Ask("txn", read, read, 2);
+  }
+  EXPECT_EQ(calls.Verdict(), "inconclusive");
+  EXPECT_EQ(calls.Ask("txn", read, "'txn':[['r',1,12]]").Verdict(), "holds");
 }
 
 TEST(Exchanges, RegistersAreExplainedByClientsAndTimes) {

@@ -112,7 +112,8 @@ bool AddLoadSettings(const MaelstromOptions& options, Settings* out) {
       out->end(),
       {"maelstrom.workload=" + options.workload,
        absl::StrCat("maelstrom.first_node=", options.first_node),
-       "maelstrom.gap=" + Microseconds(1 / options.rate),
+       "maelstrom.gap=" +
+           Microseconds(options.rate == 0 ? 0 : 1 / options.rate),
        "run.length=" + Microseconds(options.time_limit),
        absl::StrCat("cluster.nodes=", options.nodes),
        absl::StrCat("workload.clients=",
@@ -149,8 +150,16 @@ void AddNetworkSettings(const MaelstromOptions& options, Settings* out) {
 void AddNemesisSettings(const MaelstromOptions& options, Settings* out) {
   if (options.nemesis.empty()) return;
   const auto has = [&options](Slice name) {
-    return absl::c_linear_search(options.nemesis, name);
+    return absl::c_linear_search(options.nemesis, name) ||
+           (name == "crash" && absl::c_linear_search(options.nemesis, "kill"));
   };
+  if (has("stragglers")) {
+    out->push_back(absl::StrCat(
+        R"(faults.timeline=[{id = "stragglers", at = "0s", do = "link", from = "all", )",
+        R"(to = "all", delay = "0s..1s", stragglers = "15%", for = ")",
+        Microseconds(options.time_limit), "\"}]"));
+    if (options.nemesis.size() == 1) return;
+  }
   const auto set = [out](Slice key, Slice value) {
     out->push_back(absl::StrCat("faults.random.", key, "=", value));
   };
@@ -228,7 +237,8 @@ int TestMaelstrom(const CommonOptions& common,
   RunOptionsCli run = options.run;
   run.scenario = *path;
   run.settings.clear();
-  if (options.log_stderr) run.log = {"node"};
+  if (options.log_stderr) run.log.push_back("node");
+  if (options.log_messages) run.log.push_back("client");
   return RunScenario(common, run);
 }
 

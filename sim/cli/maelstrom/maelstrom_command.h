@@ -32,6 +32,7 @@ struct MaelstromOptions {
   // Keys of [maelstrom] with their values, as for --set.
   std::vector<std::string> exercise;
   bool log_stderr = false;
+  bool log_messages = false;
 
   RunOptionsCli run;   // its `settings` become a part of the scenario file
   SweepOptions sweep;  // used if it has a last seed

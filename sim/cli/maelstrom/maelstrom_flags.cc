@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "sim/cli/campaign_flags.h"
 #include "sim/cli/maelstrom/maelstrom_command.h"
 
@@ -31,11 +32,17 @@ void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
       ->check(CLI::Range(0.001, 1e5).description(""));
   app->add_option("--rate", options->rate,
                   "Requests per second, of all clients together (5)")
-      ->check(CLI::Range(0.001, 1e5).description(""));
+      ->check(CLI::Range(0.0, 1e5).description(""));
   app->add_option("--concurrency", options->concurrency,
                   "Clients: a number, or 2n for two for each node (1n)");
-  AddExerciseKey(app, options, "--topology", "topology",
-                 "broadcast: grid, line, total, tree2, tree3 or tree4 (grid)");
+  AddParsed(
+      app, "--topology",
+      "broadcast: grid, line, total, tree (or tree2), tree3 or tree4 (grid)",
+      [options](const std::string& name) {
+        options->exercise.push_back("maelstrom.topology=" +
+                                    (name == "tree" ? "tree2" : name));
+        return std::string();
+      });
   AddCount(app, "--key-count", &options->key_count,
            "Keys in use at one time (lin-kv: 3; others: 8)");
   AddExerciseKey(app, options, "--max-txn-length", "max_txn_length",
@@ -44,9 +51,24 @@ void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
                  "After about so many writes, a key is replaced (16)");
 }
 
+// Returns what is wrong, or "".
+std::string SetNodes(Slice list, MaelstromOptions* options) {
+  const std::vector<Slice> names = absl::StrSplit(list, ',');
+  options->nodes = std::uint32_t(names.size());
+  options->first_node = names.front() == "n0" ? 0 : 1;
+  for (std::uint32_t i = 0; i < options->nodes; ++i) {
+    if (names[i] == absl::StrCat("n", options->first_node + i)) continue;
+    return "nodes must be named n0, n1 ... or n1, n2 ...";
+  }
+  return "";
+}
+
 void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_option("--node-count", options->nodes, "Nodes (5)")
       ->check(CLI::Range(1, 200).description(""));
+  AddParsed(
+      app, "--nodes", "The nodes by name: n0,n1,n2 or n1,n2,n3",
+      [options](const std::string& names) { return SetNodes(names, options); });
   app->add_option("--first-node", options->first_node,
                   "Programs count the nodes from n0, or from n1 (0)")
       ->check(CLI::Range(0, 1).description(""));
@@ -59,7 +81,8 @@ void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
   AddRepeated(app, "--nemesis", &options->nemesis, "Faults, with commas")
       ->delimiter(',')
       ->check(CLI::IsMember({"partition", "one-way", "loss", "duplicate",
-                             "delay", "crash", "power-loss", "pause"}));
+                             "delay", "stragglers", "crash", "kill",
+                             "power-loss", "pause"}));
   app->add_option("--nemesis-interval", options->nemesis_interval,
                   "Mean seconds between faults (10, or a quarter of the run)")
       ->check(CLI::Range(0.01, 1e5).description(""));
@@ -88,11 +111,14 @@ void AddSeedFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_option("--history", options->run.history,
                   "Write the history here, in Jepsen's format as JSON");
   app->add_flag("--log-stderr", options->log_stderr, "Print the nodes' logs");
+  app->add_flag("--log-net-send,--log-net-recv", options->log_messages,
+                "Print each message when it is sent and received");
   AddOff(app, "--no-keep", &options->run.keep, "Save no findings");
-  app->add_option("--seeds", options->sweep.last_seed,
+  app->add_option("--seeds,--test-count", options->sweep.last_seed,
                   "Sweep the first N seeds, instead of one run")
       ->check(CLI::Range(1, 1'000'000'000).description(""))
-      ->excludes("--seed", "--html", "--history", "--log-stderr", "--no-keep");
+      ->excludes("--seed", "--html", "--history", "--log-stderr",
+                 "--log-net-send", "--no-keep");
   AddCount(app, "-j", &options->sweep.workers, "Workers (one per core)");
 }
 

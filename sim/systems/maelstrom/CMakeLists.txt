@@ -2,9 +2,9 @@ add_compile_options(${WR_RARE_FLAGS})
 
 wringer_library(
   sim_maelstrom_protocol
-  SOURCES protocol/message.cc protocol/services.cc protocol/workloads.cc
+  SOURCES protocol/message.cc protocol/services.cc protocol/storm.cc protocol/workloads.cc
   HEADERS protocol/exercise.h
-  DEPS reports_history sim_scenario
+  DEPS reports_exchanges reports_history sim_scenario
   PRIVATE_DEPS absl::strings)
 
 wringer_library(

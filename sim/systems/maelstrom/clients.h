@@ -67,6 +67,10 @@ class WorkloadClients {
   // True if the last response was that of a poll which has made progress.
   bool has_more() const { return has_more_; }
   // The next polls begin at offset 0.
+  // True if the final client has not polled all acknowledged messages of a log.
+  bool LagsBehind(std::uint64_t key) const {
+    return maker_.LagsBehind(std::uint32_t(clients_.size()), key);
+  }
   void Rewind() { maker_.Rewind(); }
 
   // True if a call made at `since` or later may still get its response. The

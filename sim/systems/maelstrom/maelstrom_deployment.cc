@@ -14,8 +14,10 @@
 #include "reports/exchanges/proof.h"
 #include "sim/linux/deployment/guest_deployment.h"
 #include "sim/linux/net/network_stack.h"
+#include "sim/scenario/names.h"
 #include "sim/systems/maelstrom/maelstrom_workload.h"
 #include "sim/systems/maelstrom/protocol/services.h"
+#include "sim/systems/maelstrom/protocol/storm.h"
 
 namespace wringer::sim::maelstrom {
 namespace {
@@ -63,7 +65,9 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   void OnWriteAcked(NodeId node) override {
     Trigger(FaultEvent::kWriteAcked, node);
   }
-  bool Broken() const override { return log_.error || !status().ok(); }
+  bool Broken() const override {
+    return log_.error || storm_ || !status().ok();
+  }
   bool HasFailedNode() const override;
   void AwaitInit() override;
   void Wait(Nanos time, absl::FunctionRef<bool()> done) override;
@@ -71,6 +75,8 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   // ---- messages ----
   void Listen(NodeId party, guest::NetworkStack* stack);
   MessageIndex Record(std::string from, std::string to, std::string text);
+  void NoteArrival(MessageIndex event);
+  void TraceMessage(Slice word, const reports::Message& message);
   void Transmit(NodeId from, NodeId to, MessageIndex event, Slice line);
   void Receive(NodeId party, Parcel parcel);
   void Deliver(NodeId node, const Parcel& parcel);
@@ -92,6 +98,8 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   reports::MessageLog& log_;
   ExerciseWorkload workload_;
   Services services_;
+  StormWatch storm_watch_;
+  bool storm_ = false;  // no more messages are delivered
 };
 
 // Two more client machines make the final requests and run the services.
@@ -101,7 +109,8 @@ ExerciseDeployment::ExerciseDeployment(Testbed* testbed)
       service_host_(FinalClient(given_).value() + 1),
       log_(testbed->result.history.message_log()),
       workload_(testbed, &calls(), this),
-      services_(world().seed()) {
+      services_(world().seed()),
+      storm_watch_(given_.cluster.nodes) {
   for (const NodeId node : Replicas()) {
     const std::string name = WireName(given_, node);
     parties_[name] = node;
@@ -174,10 +183,29 @@ void ExerciseDeployment::Listen(NodeId party, guest::NetworkStack* stack) {
                  });
 }
 
+// The network's own trace shows only the sizes of datagrams.
+void ExerciseDeployment::TraceMessage(Slice word,
+                                      const reports::Message& message) {
+  const NodeId party =
+      ParseNodeName(word == "send" ? message.from : message.to);
+  if (message.to.empty() || !(IsReplica(party) || stacks_.contains(party)))
+    return;
+  env::Trace* const trace = testbed().trace.ForNode(party);
+  if (!trace->on(env::Component::kClient)) return;
+  trace->Log(env::Component::kClient, word,
+             absl::StrCat(message.from, " -> ", message.to, " ", message.text));
+}
+
+void ExerciseDeployment::NoteArrival(MessageIndex event) {
+  log_.messages[event].arrivals_ns.push_back(world().scenario_now());
+  TraceMessage("recv", log_.messages[event]);
+}
+
 MessageIndex ExerciseDeployment::Record(std::string from, std::string to,
                                         std::string text) {
   log_.messages.push_back({world().scenario_now(), std::move(from),
                            std::move(to), std::move(text)});
+  TraceMessage("send", log_.messages.back());
   return log_.messages.size() - 1;
 }
 
@@ -186,7 +214,7 @@ MessageIndex ExerciseDeployment::Send(NodeId client, NodeId node,
   const std::string name = NodeName(client);
   const MessageIndex event = Record(name, NodeName(node), body);
   Transmit(client, node, event,
-           EnvelopeLine(name, WireName(given_, node), body));
+           EnvelopeLine(event, name, WireName(given_, node), body));
   return event;
 }
 
@@ -195,7 +223,19 @@ void ExerciseDeployment::Transmit(NodeId from, NodeId to, MessageIndex event,
   const auto is_caller = [this](NodeId party) {
     return IsClient(party) && party != service_host_;
   };
-  if (!is_caller(from) && !is_caller(to)) ++log_.between_servers;
+  if (storm_) return;
+  if (is_caller(from)) {
+    storm_watch_.NoteRequest(world().now());
+  } else if (!is_caller(to)) {
+    ++log_.between_servers;
+    storm_ = storm_watch_.NoteMessage(world().now());
+  }
+  if (storm_) {
+    Assert({Rule::kAlways, false, "the nodes do not flood each other",
+            DescribeStorm(log_.messages, storm_watch_.messages())},
+           kNoNode);
+    return workload_.Stop();
+  }
   guest::NetworkStack* const stack =
       IsClient(from) ? stacks_[from].get() : guests().Stack(from);
   stack->SendDatagram({guest::kAnyAddress, kMessagePort},
@@ -213,7 +253,7 @@ void ExerciseDeployment::Receive(NodeId party, Parcel parcel) {
   }
   const absl::StatusOr<Envelope> message = ParseEnvelope(parcel.line);
   if (!message.ok()) return;
-  log_.messages[parcel.event].arrivals_ns.push_back(world().scenario_now());
+  NoteArrival(parcel.event);
   if (party != service_host_) {
     std::string problem =
         workload_.clients().OnResponse(party, parcel.event, message->body);
@@ -227,13 +267,14 @@ void ExerciseDeployment::Receive(NodeId party, Parcel parcel) {
          "the \"src\" of a request to a service must be a node"});
   }
   const std::string body = services_.Answer(*message);
-  Transmit(party, asker->second,
-           Record(message->dest, NodeName(asker->second), body),
-           EnvelopeLine(message->dest, message->src, body));
+  const MessageIndex event =
+      Record(message->dest, NodeName(asker->second), body);
+  Transmit(party, asker->second, event,
+           EnvelopeLine(event, message->dest, message->src, body));
 }
 
 void ExerciseDeployment::Deliver(NodeId node, const Parcel& parcel) {
-  log_.messages[parcel.event].arrivals_ns.push_back(world().scenario_now());
+  NoteArrival(parcel.event);
   guests().WriteLine(guests().MainCommand(node), parcel.line);
 }
 
@@ -244,7 +285,8 @@ void ExerciseDeployment::Instruct(NodeId node, const std::string& members,
   const MessageIndex event =
       Record(std::string(kOperator), NodeName(node), body);
   programs_[node].unanswered = event;
-  Deliver(node, {event, EnvelopeLine(kOperator, WireName(given_, node), body)});
+  Deliver(node, {event,
+                 EnvelopeLine(event, kOperator, WireName(given_, node), body)});
 }
 
 void ExerciseDeployment::OnMessageLine(NodeId node, const std::string& line) {
@@ -264,11 +306,15 @@ void ExerciseDeployment::OnMessageLine(NodeId node, const std::string& line) {
   }
   const auto to = parties_.find(message->dest);
   const bool plain = to == parties_.end() || to->second == service_host_;
-  const MessageIndex event =
-      Record(NodeName(node), plain ? message->dest : NodeName(to->second),
-             JsonText(message->body));
-  if (to != parties_.end()) return Transmit(node, to->second, event, line);
-  log_.messages[event].arrivals_ns.push_back(world().scenario_now());
+  const std::string body = JsonText(message->body);
+  const MessageIndex event = Record(
+      NodeName(node), plain ? message->dest : NodeName(to->second), body);
+  if (to != parties_.end()) {
+    const bool needs_id = !IsClient(to->second) && !message->has_id;
+    return Transmit(node, to->second, event,
+                    needs_id ? WithId(event, line) : line);
+  }
+  NoteArrival(event);
   std::string problem = OnInstructed(node, message->body);
   if (!problem.empty()) ReportError({event, false, line, std::move(problem)});
 }

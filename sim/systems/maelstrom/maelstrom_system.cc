@@ -65,8 +65,9 @@ const Table& ExerciseTable() {
        Value<Count32, &S::first_node>("first_node",
                                       "0: programs know the last node as n0")
            .Between(0, 1),
-       Value<DurationCodec, &S::gap>("gap", "mean time between two requests")
-           .Between(10 * kMicrosecond, 3600 * kSecond),
+       Value<DurationCodec, &S::gap>(
+           "gap", "mean time between two requests; 0s: no requests")
+           .Between(0, 3600 * kSecond),
        Value<ChoiceCodec<Topology>, &S::topology>(
            "topology", "broadcast: the neighbours that are proposed"),
        Value<Count32, &S::max_txn_length>("max_txn_length",
@@ -162,6 +163,10 @@ void CheckExercise(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("maelstrom",
                        "only broadcast and g-set have a stable latency",
                        "leave out the limits of latency");
+  }
+  if (exercise.gap > 0 && exercise.gap < 10 * kMicrosecond) {
+    diagnostics->Error("maelstrom.gap", "the rate is too high",
+                       "use at least 10us");
   }
   if (scenario.workload.clients == 0) {
     diagnostics->Error("workload.clients", "a workload needs a client",

@@ -14,6 +14,8 @@ using reports::Exchange;
 constexpr Nanos kRetryPause = 20 * kMillisecond;
 // For a node that may be a follower which always refuses.
 constexpr int kFewAttempts = 3;
+// Seconds, for all logs and nodes together.
+constexpr int kMaxWaitsForLogs = 10;
 
 Request StreamOf(ScriptKind kind) {
   return kind == ScriptKind::kGet     ? Request::kGet
@@ -127,8 +129,20 @@ auto ExerciseWorkload::ReadKeys(NodeId only, Demand demand) -> Result {
   const bool has_reads = workload_ > maelstrom::Workload::kUniqueIds;
   clients_.Rewind();
   for (const std::uint64_t key : keys_) {
-    const Result result =
-        Ask(has_reads ? ScriptKind::kGet : ScriptKind::kPut, key, only, demand);
+    const ScriptKind kind = has_reads ? ScriptKind::kGet : ScriptKind::kPut;
+    Result result = Ask(kind, key, only, demand);
+    // A log may be replicated in the background.
+    while (result == Result::kServed && clients_.LagsBehind(key) &&
+           waits_for_logs_++ < kMaxWaitsForLogs) {
+      transport_.Wait(kSecond, [] { return false; });
+      result = Ask(kind, key, only, demand);
+    }
+    if (result != Result::kServed) return result;
+  }
+  // These come last, because they move the client's position in the log.
+  for (const std::uint64_t key : keys_) {
+    if (workload_ != maelstrom::Workload::kKafka) break;
+    const Result result = Ask(ScriptKind::kScan, key, only, demand);
     if (result != Result::kServed) return result;
   }
   return Result::kServed;

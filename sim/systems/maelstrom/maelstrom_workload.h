@@ -62,6 +62,7 @@ class ExerciseWorkload final : public sim::Workload {
   LivenessFacts& facts_;
   Transport& transport_;
   WorkloadClients clients_;
+  int waits_for_logs_ = 0;
   std::set<std::uint64_t> keys_;  // used before the final reads
   std::uint32_t next_node_ = 0;   // the last one that has served, from 0
 };

@@ -108,7 +108,7 @@ class Maelstrom(house.InScratch):
         for nemesis, kind, effect in (
                 ("partition", "partition", "stopped"), ("one-way", "partition", "stopped"),
                 ("loss", "link", "lost"), ("duplicate", "link", "doubled"), ("delay", "link", "delayed"),
-                ("pause", "pause", "stood still")):
+                ("stragglers", "link", "delayed"), ("pause", "pause", "stood still")):
             with self.subTest(nemesis):
                 said = self.maelstrom(0, SOLUTIONS + "counter.py", "-w pn-counter --node-count 2 --time-limit 8 "
                                       f"--recovery 1s --seed 1 --json --nemesis {nemesis}")
@@ -141,6 +141,28 @@ class Maelstrom(house.InScratch):
             '        if request["type"] != "read":\n')
         said = self.maelstrom(1, refusing, "-w lin-kv --node-count 1 --time-limit 1 --rate 20 --seed 1 --no-keep")
         self.assertRegex(said, "liveness/unserved.*n1 answered `cas` with.*not yet")
+
+    def test_a_compare_and_set_must_compare(self):
+        program = course_mistakes.edited(self.folder, "node.py", '    if data[key] != request["from"]:', "    if False:")
+        said = self.maelstrom(1, program.with_name("wal.py"), "-w lin-kv --node-count 1 --time-limit 1 --rate 50 --seed 1 --no-keep")
+        self.assertIn("safety/non-linearizable", said)
+
+    def test_a_log_must_keep_its_committed_offsets(self):
+        program = course_mistakes.edited(self.folder, "kafka.py", "if key in committed", "if False")
+        self.assertRegex(self.maelstrom(1, program, f"{SMALL} -w kafka --key-count 1 --no-keep"),
+                         "Maelstrom does not check this.*a committed offset is missing")
+
+    def test_the_options_of_maelstroms_tutorial(self):
+        echo = SOLUTIONS + "echo.py"
+        said = self.maelstrom(0, echo, "-w echo --nodes n1,n2 --time-limit 1 --seed 1 --log-net-send --log-net-recv")
+        self.assertRegex(said, r'2 nodes.* send c1 -> n1 \{"type":"echo".* recv c1 -> n1')
+        self.assertIn("3 runs", self.maelstrom(0, echo, "-w echo --node-count 1 --time-limit 1 --test-count 3 --nemesis kill"))
+        self.assertIn("no client asked", self.maelstrom(4, echo, "-w echo --node-count 1 --time-limit 1 --rate 0"))
+        self.maelstrom(0, SOLUTIONS + "broadcast.py", f"{SMALL} -w broadcast --topology tree --recovery 1s")
+        self.assertIn("must be named", self.maelstrom(2, echo, "-w echo --nodes a,b"))
+
+    def test_each_message_has_an_id(self):
+        self.assertRegex(self.script(1, 'echo "$line" >&2; exit 3'), r'after: \{"id":\d+,"src":"c1"')
 
     def test_javascript(self):
         self.maelstrom(0, SOLUTIONS + "js/broadcast.js", f"{SMALL} -w broadcast --recovery 2s {NETWORK}")

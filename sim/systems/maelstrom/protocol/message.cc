@@ -34,12 +34,17 @@ absl::StatusOr<Envelope> ParseEnvelope(Slice line) {
   const auto body = absl::c_find(json->names, "body") - json->names.begin();
   return Envelope{std::string(TextMember(*json, "src")),
                   std::string(TextMember(*json, "dest")),
-                  std::move(json->items[std::size_t(body)])};
+                  std::move(json->items[std::size_t(body)]),
+                  json->Find("id") != nullptr};
 }
 
-std::string EnvelopeLine(Slice src, Slice dest, Slice body) {
-  return absl::StrCat(R"({"src":")", src, R"(","dest":")", dest, R"(","body":)",
-                      body, "}");
+std::string EnvelopeLine(std::uint64_t id, Slice src, Slice dest, Slice body) {
+  return absl::StrCat(R"({"id":)", id, R"(,"src":")", src, R"(","dest":")",
+                      dest, R"(","body":)", body, "}");
+}
+
+std::string WithId(std::uint64_t id, Slice line) {
+  return absl::StrCat(R"({"id":)", id, ",", line.substr(line.find('{') + 1));
 }
 
 }  // namespace wringer::sim::maelstrom

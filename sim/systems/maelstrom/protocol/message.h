@@ -35,12 +35,17 @@ struct Envelope {
   std::string src;
   std::string dest;
   Json body;  // an object
+  bool has_id = false;
 };
 
 // InvalidArgument says what is wrong with the line. Accepts any bytes.
 absl::StatusOr<Envelope> ParseEnvelope(Slice line);
-// `body` is JSON text. The names need no escapes.
-std::string EnvelopeLine(Slice src, Slice dest, Slice body);
+// `body` is JSON text. The names need no escapes. `id` identifies the message,
+// as in Maelstrom.
+std::string EnvelopeLine(std::uint64_t id, Slice src, Slice dest, Slice body);
+// Adds an `id`, and keeps all other bytes. REQUIRES: ParseEnvelope accepts
+// `line`.
+std::string WithId(std::uint64_t id, Slice line);
 
 }  // namespace wringer::sim::maelstrom
 

@@ -17,6 +17,7 @@ using enum ScriptKind;
 // The values that one transaction writes are id * 100 + 0, 1, 2 ...
 constexpr std::uint64_t kValuesPerTxn = 100;
 constexpr std::uint64_t kWriteOnceEvery = 4;
+constexpr std::uint64_t kStaleEvery = 3;
 constexpr std::uint64_t kFirstWriteOnceKey = 1'000'000;
 // A slow load would need too long to show that the nodes have recovered.
 constexpr Nanos kMaxGapAfterLoad = 200 * kMillisecond;
@@ -115,6 +116,7 @@ std::optional<ScriptedOp> LoadGenerator::Next() {
       return std::nullopt;
     return script_[count_++];
   }
+  if (exercise_.gap == 0) return std::nullopt;
   if (at_ >= end && !std::exchange(after_load_, true)) {
     at_ = std::min(at_, end + kMaxGapAfterLoad);
   }
@@ -195,8 +197,11 @@ std::string RequestMaker::RegisterMembers(const ScriptedOp& op) const {
                         ",\"value\":", op.id);
   }
   const auto last = last_values_.find(op.key);
-  return absl::StrCat(R"("type":"cas","key":)", op.key, ",\"from\":",
-                      last == last_values_.end() ? "0" : last->second,
+  const Slice from = last == last_values_.end() ? Slice()
+                     : op.id % kStaleEvery == 0 ? last->second.second
+                                                : last->second.first;
+  return absl::StrCat(R"("type":"cas","key":)", op.key,
+                      ",\"from\":", from.empty() ? "0" : from,
                       ",\"to\":", op.id);
 }
 
@@ -249,14 +254,27 @@ std::string RequestMaker::TxnMembers(const ScriptedOp& op) const {
                       "]");
 }
 
+bool RequestMaker::LagsBehind(std::uint32_t client, std::uint64_t key) const {
+  const auto last = last_offsets_.find(key);
+  const auto next = positions_.find({client, absl::StrCat(key)});
+  return last != last_offsets_.end() &&
+         (next == positions_.end() || next->second <= last->second);
+}
+
 bool RequestMaker::Learn(const ScriptedOp& op, const Json& request,
                          const Json& reply) {
   const Workload workload = ExerciseOf(scenario_).workload;
   if (workload == Workload::kLinKv) {
-    last_values_[op.key] = op.kind == kGet ? JsonText(Member(reply, "value"))
-                                           : absl::StrCat(op.id);
+    auto& [latest, before] = last_values_[op.key];
+    std::string value = op.kind == kGet ? JsonText(Member(reply, "value"))
+                                        : absl::StrCat(op.id);
+    if (value != latest) before = std::exchange(latest, std::move(value));
   }
   if (workload != Workload::kKafka) return false;
+  if (op.kind == kPut) {
+    std::int64_t& last = last_offsets_[op.key];
+    last = std::max(last, *IntegerMember(reply, "offset"));
+  }
   if (op.kind == kScan) {
     const std::string& key = Member(request, "keys").items[0].text;
     positions_[{op.client, key}] =

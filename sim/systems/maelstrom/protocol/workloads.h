@@ -11,7 +11,8 @@
 //   scan    list_committed_offsets
 //   multi   txn                                    `value` gives its steps
 //
-// What a request writes is derived from its `id`, and so is unique.
+// What a request writes is derived from its `id`, and so is unique. A cas whose
+// `id` is a multiple of 3 expects a value that has been replaced.
 #ifndef WR_SIM_SYSTEMS_MAELSTROM_PROTOCOL_WORKLOADS_H_
 #define WR_SIM_SYSTEMS_MAELSTROM_PROTOCOL_WORKLOADS_H_
 
@@ -44,7 +45,8 @@ class LoadGenerator {
   // `scenario` must outlive this object.
   LoadGenerator(const Scenario* scenario, std::uint64_t seed);
 
-  // The next operation in order of time. Only workload.script has an end.
+  // The next operation in order of time. Only workload.script has an end,
+  // and a gap of 0 gives none.
   std::optional<ScriptedOp> Next();
 
  private:
@@ -79,6 +81,9 @@ class RequestMaker {
   // Takes a well-formed reply that is no error. Returns true if it is a poll
   // that has moved on, so that another one may return more.
   bool Learn(const ScriptedOp& op, const Json& request, const Json& reply);
+  // True if a send to this log was acknowledged with an offset that the client
+  // has not polled yet.
+  bool LagsBehind(std::uint32_t client, std::uint64_t key) const;
   // All consumers begin again at offset 0.
   void Rewind() { positions_.clear(); }
 
@@ -88,7 +93,10 @@ class RequestMaker {
   std::string TxnMembers(const ScriptedOp& op) const;
 
   const Scenario& scenario_;
-  std::map<std::uint64_t, std::string> last_values_;  // lin-kv: by key
+  // lin-kv: the latest known value of each key, and the one before it.
+  std::map<std::uint64_t, std::pair<std::string, std::string>> last_values_;
+  std::map<std::uint64_t, std::int64_t>
+      last_offsets_;  // kafka: of sends, by key
   // kafka: the next offset to poll, by client and key.
   std::map<std::pair<std::uint32_t, std::string>, std::int64_t> positions_;
 };

@@ -8,6 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "reports/history/exchanges.h"
 #include "sim/systems/maelstrom/protocol/services.h"
+#include "sim/systems/maelstrom/protocol/storm.h"
 #include "sim/systems/maelstrom/protocol/workloads.h"
 
 namespace wringer::sim::maelstrom {
@@ -16,6 +17,42 @@ namespace {
 // Bodies are written with ' for ".
 Json Body(Slice members) {
   return JsonOf("{" + absl::StrReplaceAll(members, {{"'", "\""}}) + "}");
+}
+
+TEST(MaelstromProtocol, AStormIsMoreThanTheRequestsExplain) {
+  const auto is_storm = [](int requests, int per_second) {
+    StormWatch watch(/*nodes=*/5);
+    for (int i = 0; i < requests; ++i) watch.NoteRequest(0);
+    bool storm = false;
+    for (Nanos i = 0; i < 3 * per_second; ++i) {
+      storm |= watch.NoteMessage(i * kSecond / per_second);
+    }
+    return storm;
+  };
+  EXPECT_FALSE(is_storm(0, 50'000));
+  EXPECT_TRUE(is_storm(10, 100'000));
+  EXPECT_FALSE(is_storm(100, 100'000));
+}
+
+TEST(MaelstromProtocol, AStormIsNamedByItsTypeAndNodes) {
+  const std::string gossip = R"({"type":"gossip"})";
+  const std::string text = DescribeStorm({{0, "n1", "n2", R"({"type":"old"})"},
+                                          {0, "n2", "n3", gossip},
+                                          {0, "c1", "n1", R"({"type":"read"})"},
+                                          {0, "n1", "", "a log line"},
+                                          {0, "n3", "n2", gossip},
+                                          {0, "n1", "n2", gossip}},
+                                         3);
+  EXPECT_TRUE(absl::StrContains(
+      text, "3 were `gossip`, most of them between n2 and n3"))
+      << text;
+}
+
+TEST(MaelstromProtocol, AnIdIsAddedWithoutChangingTheMessage) {
+  const std::string line =
+      WithId(7, R"( {"src":"n1","dest":"n2","body":{"x":1.50}})");
+  EXPECT_EQ(line, R"({"id":7,"src":"n1","dest":"n2","body":{"x":1.50}})");
+  EXPECT_TRUE(ParseEnvelope(line)->has_id);
 }
 
 TEST(MaelstromProtocol, AnErrorSaysWhatALineLacks) {

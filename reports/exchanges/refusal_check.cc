@@ -1,0 +1,80 @@
+// The linearizability checker ignores failed calls, as Jepsen's does. So a
+// store that refuses every compare-and-set would pass. This check proves a
+// refusal wrong where only one value is possible during the whole call.
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "reports/exchanges/proof.h"
+#include "reports/exchanges/workload_checks.h"
+
+namespace wringer::reports {
+namespace {
+
+constexpr std::int64_t kKeyDoesNotExist = 20;
+
+struct Write {
+  const Exchange* call;
+  std::string value;
+};
+
+// The write whose value the register has throughout `cas`; null if that is not
+// certain.
+const Write* OnlyPossibleWrite(const std::vector<Write>& writes,
+                               const Exchange& cas) {
+  const Write* last = nullptr;
+  for (const Write& write : writes) {
+    if (write.call->call_seq < cas.return_seq) last = &write;
+  }
+  if (last == nullptr || last->call->return_seq > cas.call_seq) return nullptr;
+  const auto may_follow = [&](const Write& other) {
+    return &other < last && other.call->return_seq > last->call->call_seq;
+  };
+  return absl::c_any_of(writes, may_follow) ? nullptr : last;
+}
+
+}  // namespace
+
+void CheckRefusedCompareAndSets(const CallsOfType& calls, CheckResult* result) {
+  const History& history = calls.history();
+  std::map<std::string, std::vector<Write>> writes;  // that may take effect
+  for (const Exchange& call : calls) {
+    if (call.ReadsOnly() || call.outcome == Outcome::kFail) continue;
+    const Json request = RequestOf(call);
+    writes[CanonicalText(Member(request, "key"))].push_back(
+        {&call,
+         CanonicalText(Member(
+             request, call.kind == ExchangeKind::kCas ? "to" : "value"))});
+  }
+  for (const Exchange& cas : calls) {
+    if (cas.ok() || !WasServed(history, cas)) continue;
+    const Json request = RequestOf(cas);
+    const std::vector<Write>& of_key =
+        writes[CanonicalText(Member(request, "key"))];
+    const Write* proof = nullptr;
+    if (IntegerMember(ResponseOf(cas), "code") == kKeyDoesNotExist) {
+      const auto earlier = absl::c_find_if(of_key, [&](const Write& write) {
+        return write.call->return_seq < cas.call_seq;
+      });
+      if (earlier != of_key.end()) proof = &*earlier;
+    } else if (const Write* only = OnlyPossibleWrite(of_key, cas);
+               only && only->value == CanonicalText(Member(request, "from"))) {
+      proof = only;
+    }
+    if (proof == nullptr) continue;
+    Proof(&history,
+          {.kind = "wrong-refusal",
+           .title = "a compare-and-set was refused for a wrong reason"})
+        .Show(*proof->call)
+        .Show(cas)
+        .Say(
+            "No other write explains that error. A node that cannot tell "
+            "should answer with the code 11.")
+        .Stricter()
+        .Breaks("the errors 20 and 22 describe the register's current value",
+                result);
+  }
+}
+
+}  // namespace wringer::reports

@@ -1,0 +1,66 @@
+#include "sim/systems/maelstrom/protocol/storm.h"
+
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/str_cat.h"
+#include "reports/exchanges/proof.h"
+#include "sim/systems/maelstrom/protocol/message.h"
+
+namespace wringer::sim::maelstrom {
+namespace {
+
+// Messages per second. A node that polls a service on a LAN without any pause
+// stays below that.
+constexpr std::uint64_t kPerNode = 12'000;
+constexpr std::uint64_t kPerRequestAndLink = 20;
+
+using Counts = std::map<std::string, std::uint64_t>;
+
+const Counts::value_type& MostFrequent(const Counts& counts) {
+  return *std::ranges::max_element(counts, {}, &Counts::value_type::second);
+}
+
+}  // namespace
+
+void StormWatch::Advance(Nanos now) {
+  if (now / kSecond == second_) return;
+  second_ = now / kSecond;
+  messages_ = requests_ = 0;
+}
+
+void StormWatch::NoteRequest(Nanos now) {
+  Advance(now);
+  max_requests_ = std::max(max_requests_, ++requests_);
+}
+
+bool StormWatch::NoteMessage(Nanos now) {
+  Advance(now);
+  return ++messages_ > kPerNode * nodes_ +
+                           kPerRequestAndLink * max_requests_ * nodes_ * nodes_;
+}
+
+std::string DescribeStorm(const std::vector<reports::Message>& messages,
+                          std::uint64_t count) {
+  Counts types;
+  std::map<std::string, Counts> pairs;  // by type
+  std::uint64_t seen = 0;
+  for (auto it = messages.rbegin(); it != messages.rend() && seen < count;
+       ++it) {
+    if (it->to.empty() || it->from[0] == 'c' || it->to[0] == 'c') continue;
+    ++seen;
+    const std::string type =
+        reports::Excerpt(TextMember(JsonOf(it->text), "type"));
+    ++types[type];
+    const auto [first, second] = std::minmax(it->from, it->to);
+    ++pairs[type][absl::StrCat(first, " and ", second)];
+  }
+  const auto& [type, of_type] = MostFrequent(types);
+  return absl::StrCat("a storm of ", seen,
+                      " messages within one second stopped the run; ", of_type,
+                      " were `", type, "`, most of them between ",
+                      MostFrequent(pairs[type]).first,
+                      ". Does a handler answer each reply with a new request?");
+}
+
+}  // namespace wringer::sim::maelstrom

@@ -1,0 +1,43 @@
+// Detects a message storm, such as two nodes that answer each other's replies
+// forever. Such a run would use up its real time without a verdict.
+#ifndef WR_SIM_SYSTEMS_MAELSTROM_PROTOCOL_STORM_H_
+#define WR_SIM_SYSTEMS_MAELSTROM_PROTOCOL_STORM_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "engine/base/types.h"
+#include "reports/history/history.h"
+
+namespace wringer::sim::maelstrom {
+
+// Counts messages in each second of simulated time. The limit leaves room for
+// heartbeats, and for flooding each request to all nodes many times over.
+class StormWatch {
+ public:
+  explicit StormWatch(std::uint32_t nodes) : nodes_(nodes) {}
+
+  void NoteRequest(Nanos now);
+  // For a message between nodes or services. Returns true if it is too many.
+  bool NoteMessage(Nanos now);
+  std::uint64_t messages() const { return messages_; }  // in this second
+
+ private:
+  void Advance(Nanos now);
+
+  const std::uint64_t nodes_;
+  Nanos second_ = 0;
+  std::uint64_t messages_ = 0;
+  std::uint64_t requests_ = 0;
+  std::uint64_t max_requests_ = 0;  // of any second: retries may come later
+};
+
+// Names the most frequent type among the last `count` messages between servers,
+// and the two nodes that exchanged most of those. REQUIRES: there is one.
+std::string DescribeStorm(const std::vector<reports::Message>& messages,
+                          std::uint64_t count);
+
+}  // namespace wringer::sim::maelstrom
+
+#endif  // WR_SIM_SYSTEMS_MAELSTROM_PROTOCOL_STORM_H_
