@@ -79,7 +79,7 @@ TEST(MaelstromProtocol, AReplyHasTheFormOfItsWorkload) {
   EXPECT_TRUE(
       fits(Workload::kBroadcast, read, "'type':'read_ok','messages':[]"));
   EXPECT_FALSE(
-      fits(Workload::kBroadcast, read, "'type':'read_ok','messages':null"));
+      fits(Workload::kBroadcast, read, "'type':'read_ok','messages':7"));
   EXPECT_FALSE(fits(Workload::kBroadcast, read, "'type':'read','messages':[]"));
   EXPECT_FALSE(fits(Workload::kGCounter, read, "'type':'read_ok','value':'1'"));
   EXPECT_TRUE(fits(Workload::kLinKv, read, "'type':'error','code':1000"));
