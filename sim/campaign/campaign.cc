@@ -195,7 +195,7 @@ void Campaign::Enter(int worker) {
 std::string Campaign::Work(std::uint64_t job) {
   const PlannedRun run = *plan_.At(job);
   const std::int64_t real = HostNanos();
-  const std::int64_t cpu = ProcessCpuNanos();
+  const std::int64_t cpu = CpuNanosWithChildren();
   RunRecord record = judge_(plan_.scenarios()[run.scenario], run.seed);
   const RunRecord blank = Blank(run);
   record.scenario = blank.scenario;
@@ -203,7 +203,7 @@ std::string Campaign::Work(std::uint64_t job) {
   record.seed = blank.seed;
   record.build = blank.build;
   record.real_ns = HostNanos() - real;
-  record.cpu_ns = ProcessCpuNanos() - cpu;
+  record.cpu_ns = CpuNanosWithChildren() - cpu;
   record.worker = worker_;
   // Write the record before answering, so that every reported run is on disk.
   if (writer_ != nullptr && !writer_->Append(record).ok()) ::_exit(kNoDisk);

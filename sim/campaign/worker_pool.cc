@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -120,6 +121,16 @@ bool Drain(int fd, std::string* out, std::size_t most) {
 std::int64_t HostNanos() { return NanosOf(CLOCK_MONOTONIC); }
 
 std::int64_t ProcessCpuNanos() { return NanosOf(CLOCK_PROCESS_CPUTIME_ID); }
+
+std::int64_t CpuNanosWithChildren() {
+  rusage children{};
+  ::getrusage(RUSAGE_CHILDREN, &children);
+  std::int64_t total = ProcessCpuNanos();
+  for (const timeval& time : {children.ru_utime, children.ru_stime}) {
+    total += std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_usec * 1000;
+  }
+  return total;
+}
 
 bool KilledFromOutside(const JobResult& result) {
   return result.fate == JobFate::kCrashed &&

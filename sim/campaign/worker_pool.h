@@ -116,6 +116,9 @@ class WorkerPool {
 std::int64_t HostNanos();
 // The CPU time that this process has used. A signal handler may call it.
 std::int64_t ProcessCpuNanos();
+// The same, plus the time of all descendants that have ended, such as the
+// guests of finished runs.
+std::int64_t CpuNanosWithChildren();
 
 }  // namespace wringer::sim
 

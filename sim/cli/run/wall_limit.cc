@@ -34,9 +34,10 @@ volatile std::int64_t cpu_at_look = 0;
 // True while a line of the trace is printed, which may wait for its reader.
 volatile bool printing = false;
 
-// The real time and CPU time of the last run if it exceeded its limit; else 0.
+// The real time of the last run if it exceeded its limit; else 0.
 std::int64_t late_real_ns = 0;
-std::int64_t late_cpu_ns = 0;
+// When it began. The time of guests counts only once they have ended.
+std::int64_t cpu_with_children_before = 0;
 
 void SetTimer(long seconds) {
   itimerval timer{};
@@ -70,16 +71,14 @@ void OnWallTimer(int) {
 
 void KeepWallLimit(const sim::Scenario& scenario, sim::RunOptions* run) {
   const std::int64_t limit = scenario.run.limits.wall;
-  const std::int64_t cpu_began = sim::ProcessCpuNanos();
+  cpu_with_children_before = sim::CpuNanosWithChildren();
   wall_end = sim::HostNanos() + limit;
-  cpu_at_look = cpu_began;
-  run->out_of_time = [limit, cpu_began] {
+  cpu_at_look = sim::ProcessCpuNanos();
+  run->out_of_time = [limit] {
     const std::int64_t now = sim::HostNanos();
-    const std::int64_t cpu = sim::ProcessCpuNanos();
-    cpu_at_look = cpu;
+    cpu_at_look = sim::ProcessCpuNanos();
     if (now <= wall_end) return false;
     late_real_ns = limit + (now - wall_end);
-    late_cpu_ns = cpu - cpu_began;
     return true;
   };
   ::signal(SIGALRM, OnWallTimer);
@@ -104,6 +103,8 @@ void EndWallLimit() {
   wall_end = std::numeric_limits<std::int64_t>::max() - kGrace;
   // Warn if the run exceeded its limit and got less than half of one CPU core.
   const std::int64_t real_ns = std::exchange(late_real_ns, 0);
+  const std::int64_t late_cpu_ns =
+      sim::CpuNanosWithChildren() - cpu_with_children_before;
   if (late_cpu_ns >= real_ns / 2) return;
   Err(absl::StrCat(
       "warning: the machine was busy, or the process was stopped: the run got ",

@@ -70,8 +70,6 @@ void ForgetSupervisor() {
   FixLimit(RLIMIT_NOFILE, 16384);
   FixLimit(RLIMIT_CORE, 1);  // with 0, a core dump would still go to a pipe
   for (int signal = 1; signal < NSIG; ++signal) ::signal(signal, SIG_DFL);
-  // The kernel then removes the orphans that process 1 inherits.
-  ::signal(SIGCHLD, SIG_IGN);
 }
 
 // Makes the next process id of the caller's namespace `last` + 1. The sysctl
@@ -328,16 +326,20 @@ absl::StatusOr<Sandbox::Shell> Sandbox::StartShell(
   if (!shell.errors.valid()) {
     ::kill(tracee.id(), SIGKILL);
     tracee.Reap();
+    ReapOrphans();
     return StartError("make pipes", EMFILE, "Raise `ulimit -n`");
   }
   CallIn(tracee, SYS_setsid, {});
-  std::memset(page_->scratch, 0, sizeof page_->scratch);  // SIG_DFL
-  CallIn(tracee, SYS_rt_sigaction,
-         {SIGCHLD, kScratchAddress, 0, sizeof(SignalSet)});
   const Arguments arguments = PlaceCommand(tracee, command, environment);
   tracee.SetSignalMask(0);
   tracee.Prepare(kSyscallInstruction, SYS_execve, arguments);
   return shell;
+}
+
+void Sandbox::ReapOrphans() {
+  const Arguments any_child = {~std::uint64_t{0}, 0, WNOHANG | __WALL};
+  while (CallIn(init_, SYS_wait4, any_child) > 0) {
+  }
 }
 
 Descriptor Sandbox::ConnectToSupervisor(const Descriptor& socket) const {

@@ -58,6 +58,12 @@ class Sandbox {
   absl::StatusOr<Shell> StartShell(const std::string& command,
                                    const std::vector<std::string>& environment);
 
+  // Makes process 1 wait for its children that have ended. Their CPU time then
+  // counts as that of the supervisor's children once the sandbox is destroyed.
+  void ReapOrphans();
+  // The host's id of process 1.
+  pid_t host_pid() const { return init_.id(); }
+
   // Call it at the end of a successful execve. Maps the SharedPage, makes our
   // vDSO the program's, and replaces the 16 bytes of AT_RANDOM.
   static void PrepareProgram(Tracee& tracee, Slice random_bytes);

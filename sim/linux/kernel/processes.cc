@@ -98,6 +98,7 @@ void Kernel::Bury(Process& process) {
     status = thread.tracee.Reap();
     Retire(thread);
   }
+  sandbox_->ReapOrphans();
   ::unlink(ProcEntryOf(*sandbox_, process).c_str());
   process.real_timer.reset();
   process.timers.clear();
