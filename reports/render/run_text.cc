@@ -232,7 +232,8 @@ std::string RunText(const CheckedRun& run, const RunTextOptions& options,
         &out, CheckLine(line.sign, line.name, line.text, line.word, style));
   }
   for (const std::string& halt : report.halts) {
-    absl::StrAppend(&out, "  ! halted: ", halt, "\n");
+    absl::StrAppend(&out, "  ! halted: ", halt.substr(0, halt.find('\n')),
+                    "\n");
   }
   for (const auto& [bug, reached] : report.planted) {
     if (reached == 0) continue;  // `report.lines` already warns of this
@@ -264,6 +265,8 @@ std::string RunEnding(const RunReport& run, const Style& style) {
                           : run.expected_seen  ? "shows " + run.expected
                                               : "does not show " + run.expected,
                           " so far");
+    // Halts are judged only at the end of a run.
+    if (!run.halts.empty()) reason = "a node has halted";
   } else if (run.expected.empty() || run.expected_seen) {
     color = Color::kGood;
     word = "PASS";

@@ -65,6 +65,35 @@ void ReadCoverage(const Json* object, RunCoverage* coverage) {
   object->items[1].GetUint(&coverage->judged);
 }
 
+// Each package is an array: program, package, functions, and the reached ones.
+void WriteFunctions(const RunRecord& record, JsonWriter* json) {
+  json->Array();
+  for (const ReachedFunctions& one : record.new_functions) {
+    json->Array().String(one.program).String(one.package).Uint(one.functions);
+    for (const std::uint32_t number : one.reached) json->Uint(number);
+    json->End();
+  }
+  json->End();
+}
+
+void ReadFunctions(const Json* environment, RunRecord* record) {
+  const Json* array =
+      environment ? environment->Find("new_functions") : nullptr;
+  if (array == nullptr) return;
+  for (const Json& package : array->items) {
+    const std::vector<Json>& items = package.items;
+    if (items.size() < 3) continue;
+    ReachedFunctions one{items[0].text, items[1].text, 0, {}};
+    items[2].GetUint(&one.functions);
+    for (std::size_t i = 3; i < items.size(); ++i) {
+      std::uint64_t number = 0;
+      if (items[i].GetUint(&number))
+        one.reached.push_back(std::uint32_t(number));
+    }
+    record->new_functions.push_back(std::move(one));
+  }
+}
+
 // Reads members of one JSON object. After a missing or invalid one, ok() is
 // false.
 class Reader {
@@ -174,7 +203,12 @@ std::string EncodeRecord(const RunRecord& r) {
   json.Key("mutants");
   WriteCounts(r.mutants, &json);
   json.Key("environment").Object().Field("real_ns", r.real_ns);
-  json.Field("cpu_ns", r.cpu_ns).Field("worker", r.worker).End().End();
+  json.Field("cpu_ns", r.cpu_ns).Field("worker", r.worker);
+  if (!r.new_functions.empty()) {
+    json.Key("new_functions");
+    WriteFunctions(r, &json);
+  }
+  json.End().End();
   line.pop_back();  // the CRC is the last field
   const std::uint32_t crc = Crc32c(line);
   absl::StrAppend(&line, kCrcField, absl::StrFormat("%08x", crc), "\"}");
@@ -232,6 +266,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   r.real_ns = host.Number("real_ns");
   r.cpu_ns = host.Number("cpu_ns");
   r.worker = host.Number("worker");
+  ReadFunctions(json->Find("environment"), &r);
   if (!known || !in.ok() || !host.ok()) {
     return absl::InvalidArgumentError("a record lacks a field");
   }

@@ -52,6 +52,15 @@ struct RunCoverage {
   bool operator==(const RunCoverage&) const = default;
 };
 
+// Functions of one package of a program that a run has reached.
+struct ReachedFunctions {
+  std::string program;  // the path of the executable
+  std::string package;
+  std::uint64_t functions = 0;         // in the package
+  std::vector<std::uint32_t> reached;  // numbers below `functions`
+  bool operator==(const ReachedFunctions&) const = default;
+};
+
 struct RunRecord {
   std::string scenario;  // path, as given to the campaign
   std::string identity;  // hash of the resolved scenario, settings included
@@ -102,7 +111,9 @@ struct RunRecord {
   NamedCounts mutants;  // active mutants, with their number of executions
 
   std::int64_t real_ns = 0;  // environment: depends on the host
-  std::int64_t cpu_ns = 0;
+  std::int64_t cpu_ns = 0;   // including that of guests
+  // Only those that no earlier run of the same worker has reported.
+  std::vector<ReachedFunctions> new_functions;
   // The number of the worker process that executed the run and wrote this
   // record. -1 if the parent process (the "collector") wrote the record, for
   // example because the run crashed its worker.

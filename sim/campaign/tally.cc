@@ -43,6 +43,19 @@ void Keep(UndecidedRun run, std::vector<UndecidedRun>* runs) {
   if (runs->size() > kUndecidedKept) runs->pop_back();
 }
 
+void AddFunctions(const RunRecord& record, Tally* tally) {
+  for (const ReachedFunctions& one : record.new_functions) {
+    PackageTally& package = tally->programs[one.program][one.package];
+    package.functions = std::max(package.functions, one.functions);
+    for (const std::uint32_t number : one.reached) {
+      const auto [first, is_new] =
+          package.first_seeds.try_emplace(number, record.seed);
+      first->second = std::min(first->second, record.seed);
+      tally->functions_reached += is_new;
+    }
+  }
+}
+
 std::string NameOf(const std::string& violation,
                    const std::string& fingerprint) {
   const std::string what = violation.substr(violation.find('/') + 1);
@@ -75,6 +88,7 @@ bool Tally::Add(const RunRecord& record) {
     ++scenario.marks[mark];
   }
   for (const auto& [site, count] : record.sites) sites[site] += count;
+  AddFunctions(record, this);
   for (const std::string& id : record.unfired) ++scenario.unfired[id];
   for (const auto& [mutant, count] : record.mutants) {
     if (count > 0) ++mutants[mutant];

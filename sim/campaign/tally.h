@@ -81,6 +81,13 @@ struct JudgedTally {
   std::uint64_t share() const { return runs == 0 ? 0 : shares / runs; }
 };
 
+// Which functions of one package of a program were reached.
+struct PackageTally {
+  std::uint64_t functions = 0;
+  // For each reached function, the lowest seed that reached it.
+  std::map<std::uint32_t, std::uint64_t> first_seeds;
+};
+
 class Tally {
  public:
   // True if the record shows a failure bucket for the first time.
@@ -102,6 +109,9 @@ class Tally {
   std::map<std::string, std::uint64_t> marks;
   // Number of faults that fired at each site that some run aimed at.
   std::map<std::string, std::uint64_t> sites;
+  // By the path of the executable, and then by package.
+  std::map<std::string, std::map<std::string, PackageTally>> programs;
+  std::uint64_t functions_reached = 0;  // in all of them
   // Number of runs that executed the mutant.
   std::map<std::string, std::uint64_t> mutants;
   std::map<std::string, ScenarioTally> scenarios;

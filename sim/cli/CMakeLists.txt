@@ -8,6 +8,7 @@ wringer_library(
     campaign/sweep_command.cc
     campaign/sweep_files.cc
     campaign/sweep_formats.cc
+    campaign/sweep_functions.cc
     campaign/sweep_page.cc
     campaign/sweep_plan.cc
     campaign/sweep_report.cc
@@ -30,6 +31,8 @@ wringer_library(
     swarm_flags.cc
     reproduce/stop_point.cc
     terminal.cc
+    run/guest_debugging.cc
+    run/stop_at.cc
     run/trace_options.cc
     run/verify_command.cc
     run/wall_limit.cc

@@ -43,6 +43,9 @@ struct RunOptionsCli {
   std::optional<std::int64_t> log_to;
   std::string history;  // --history FILE: write the history here
   RunFiles files;
+  std::string syscalls;  // --syscalls FILE
+  std::string pcap;      // --pcap FILE
+  std::string node;      // --node: the one to debug
   bool ledger = false;
   // --no-expect: judge by what the design guarantees, not by [expect].
   bool expect = true;
@@ -52,6 +55,7 @@ struct RunOptionsCli {
   // Only `replay` uses these:
   bool force = false;  // go on although the run differs from the capsule
   bool gdb = false;
+  bool shell = false;
   std::string stop_at;  // event number or simulated time
 };
 

@@ -74,6 +74,12 @@ void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
                   "Write an HTML page about the run here");
   app->add_option("--perfetto", options->files.perfetto,
                   "Write a trace for ui.perfetto.dev here");
+  app->add_option("--syscalls", options->syscalls,
+                  "Programs: write a trace of their syscalls here");
+  app->add_option("--pcap", options->pcap,
+                  "Programs: write their packets here, for Wireshark");
+  app->add_option("--node", options->node,
+                  "Programs: trace or debug only this server");
   AddCauseRuns(app, options);
   app->add_flag("--ledger", options->ledger, "List every fault");
   AddOff(app, "--no-expect", &options->expect,
@@ -123,8 +129,10 @@ void AddReplay(CommandLine* line, const Extras& extras) {
                 "Continue although the run differs from the capsule");
   app->add_flag("--gdb", options->gdb,
                 "Run in the debugger and stop shortly before the violation");
+  app->add_flag("--shell", options->shell,
+                "Programs: stop the run and open a shell on a node");
   app->add_option("--stop-at", options->stop_at,
-                  "Event number or simulated time to stop the debugger at");
+                  "Event number or time to stop at; programs dump their cores");
 }
 
 void AddExplain(CommandLine* line) {

@@ -608,6 +608,8 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   const bool stuck = result.rule == Rule::kSettles && !result.waiver &&
                      result.status == RuleStatus::kViolated;
   line.text = stuck ? SettlingText(run.result) : LivenessSummary(run, result);
+  // The stack of a crash is shown once, with the verdict.
+  line.text = line.text.substr(0, line.text.find("\n  at "));
   if (result.status == RuleStatus::kUndecided) {
     line.sign = LineSign::kWarning;
     line.word = "INCONCLUSIVE";

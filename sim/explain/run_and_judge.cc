@@ -9,6 +9,7 @@
 #include "sim/campaign/fingerprint.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/remarks.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/signature.h"
@@ -20,6 +21,9 @@ NamedCounts SitesOf(const Ledger& ledger) {
   std::map<std::string, std::uint64_t> sites;
   for (const LedgerEntry& entry : ledger.entries()) {
     const FaultTrigger& trigger = entry.fault.trigger;
+    if (trigger.kind == FaultTrigger::Kind::kFunction) {
+      sites["function " + trigger.text] += entry.fired;
+    }
     if (trigger.kind != FaultTrigger::Kind::kCall) continue;
     sites[trigger.text + " " + (trigger.file.empty() ? "*" : trigger.file)] +=
         entry.fired;
@@ -114,7 +118,16 @@ RunRecord RunAndJudge(const OneRun& run) {
   options.replay_line = run.replay;
   options.stacks = run.stacks;
   RunRecord record;
+  const RunsOnHost* const host =
+      run.coverage != nullptr ? HostSystemOf(run.scenario) : nullptr;
+  if (host != nullptr) host->MeasureCoverage(run.coverage, &options);
   const auto result = Run(run.scenario, options);
+  if (host != nullptr) {
+    for (PackageCoverage& one : host->TakeNewCoverage(run.coverage)) {
+      record.new_functions.push_back(
+          {one.program, one.package, one.functions, std::move(one.reached)});
+    }
+  }
   if (!result.ok()) {
     // This is no finding, so it must never enter a baseline.
     record.verdict = RunVerdict::kInconclusive;

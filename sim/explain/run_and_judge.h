@@ -28,6 +28,9 @@ struct OneRun {
   // mark or test something. RunRecord::untested says if the run tested nothing.
   bool marks_over_all = false;
   fiber::StackReserve* stacks = nullptr;  // reused between runs; may be null
+  // If set, RunRecord::new_functions is filled in for systems whose nodes are
+  // programs. See RunsOnHost::MeasureCoverage.
+  OwnPart* coverage = nullptr;
 };
 
 // Leaves the record's scenario, identity, seed, build and environment for the

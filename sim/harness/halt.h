@@ -12,6 +12,8 @@ namespace wringer::sim {
 struct Halt {
   NodeId node;
   Nanos at = 0;  // since the load began
+  // One line. After a crash, a line "  at FUNCTION" follows for each of the top
+  // stack frames.
   std::string why{};
   // Its data is intact, but has entries that the other replicas have lost.
   bool diverged = false;

@@ -42,6 +42,12 @@ class RunLoop {
 
   // Ends the run at the next look, as RunOptions::until does.
   void Stop() { cut_short_ = cut_short_.value_or(RunEnd::kStopped); }
+  // Ends the run after the current event. For an event that has found
+  // RunOptions::out_of_time to be true, or has stopped the run for a debugger.
+  void StopNow(RunEnd end) {
+    cut_short_ = cut_short_.value_or(end);
+    world_->RequestStop();
+  }
 
   // Set once a limit of events, of real time or RunOptions::until has ended the
   // run.

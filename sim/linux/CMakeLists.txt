@@ -4,7 +4,8 @@ add_subdirectory(deployment)
 # The TCP and UDP of guests and of their clients. It needs no operating system.
 wringer_library(
   sim_guest_net
-  SOURCES net/network_stack.cc net/packet.cc net/tcp_connection.cc net/tcp_stream.cc
+  SOURCES net/network_stack.cc net/packet.cc net/packet_capture.cc net/tcp_connection.cc
+          net/tcp_stream.cc
   HEADERS net/alarm.h
   DEPS engine_base sim_core sim_net absl::function_ref absl::status absl::statusor
   PRIVATE_DEPS absl::strings)
@@ -23,7 +24,7 @@ set(front_deps engine_base sim_core sim_disk sim_guest_net sim_net sim_tracer
 if(NOT CMAKE_SYSTEM_NAME STREQUAL Linux OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   wringer_library(
     sim_guest
-    SOURCES audit.cc other_machines.cc ${python_client_source}
+    SOURCES audit.cc coverage.cc other_machines.cc ${python_client_source}
     HEADERS guests.h python_client.h
     DEPS ${front_deps}
     PRIVATE_DEPS absl::strings)
@@ -37,6 +38,7 @@ target_link_libraries(sim_guest_elsewhere PRIVATE wringer_options ${front_deps})
 wringer_library(
   sim_guest_host
   SOURCES
+    host/core_file.cc
     host/elf_file.cc
     host/memory_map.cc
     host/random_device.cc
@@ -45,20 +47,24 @@ wringer_library(
     host/shared_page.cc
     host/spin_probe.cc
     host/tracee.cc
+    host/unwinder.cc
   HEADERS host/descriptor.h
   DEPS engine_base sim_tracer absl::statusor
-  PRIVATE_DEPS absl::strings)
+  PRIVATE_DEPS absl::strings PkgConfig::dw)
 
 wringer_library(
   sim_guest_kernel
   SOURCES
     audit.cc
+    coverage.cc
     disk/data_folder.cc
+    kernel/breakpoints.cc
     kernel/call_names.cc
     kernel/call_table.cc
     kernel/commands.cc
     kernel/compatibility_page.cc
     kernel/guest_clock.cc
+    kernel/inspection.cc
     kernel/kernel.cc
     kernel/processes.cc
     kernel/scheduler.cc
@@ -69,7 +75,7 @@ wringer_library(
     kernel/virtual_file.cc
   HEADERS guests.h
   DEPS ${front_deps} sim_guest_host
-  PRIVATE_DEPS absl::strings)
+  PRIVATE_DEPS absl::str_format absl::strings)
 
 wringer_library(
   sim_guest

@@ -1,5 +1,6 @@
 #include "sim/linux/audit.h"
 
+#include <cstring>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -39,6 +40,10 @@ std::string CallText(const CallRecord& call) {
                     absl::Hex(argument));
   }
   absl::StrAppend(&text, ") = ", call.result);
+  constexpr std::int64_t kMaxErrno = 133;
+  if (call.result < 0 && call.result >= -kMaxErrno) {
+    absl::StrAppend(&text, " (", std::strerror(int(-call.result)), ")");
+  }
   if (call.data_start.empty()) return text;
   return absl::StrCat(text, "  \"", absl::CHexEscape(call.data_start),
                       "\" (hash ", absl::Hex(call.data_hash), ")");

@@ -12,9 +12,11 @@
 #ifndef WR_SIM_LINUX_GUESTS_H_
 #define WR_SIM_LINUX_GUESTS_H_
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,6 +26,7 @@
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
 #include "sim/linux/audit.h"
+#include "sim/linux/coverage.h"
 #include "sim/world/core/node_runtime.h"
 #include "sim/world/disk/sim_disk.h"
 #include "sim/world/net/sim_network.h"
@@ -77,6 +80,15 @@ struct CommandExit {
   int code = 0;  // 128 + the signal, if one has ended it
 };
 
+// The files that describe a process at one moment.
+struct ProcessDump {
+  std::string program{};     // "postgres"
+  int pid = 0;               // as the node's guests see it
+  std::string executable{};  // the path on the node
+  std::string core_file{};
+  std::string stacks_file{};  // the stacks of all threads, as text
+};
+
 // A guest process died of an uncaught SIGSEGV, SIGABRT, SIGBUS, SIGILL or
 // SIGFPE. Child processes are reported too, even if their parent carries on.
 struct ProcessCrash {
@@ -85,6 +97,11 @@ struct ProcessCrash {
   std::string program{};  // "postgres"
   int pid = 0;            // as the node's guests see it
   int signal = 0;
+  // The top frames of the crashed thread, the innermost first: function names,
+  // or "libc.so.6+0x8aeec" for a function without one.
+  std::vector<std::string> stack{};
+  // See GuestOptions::crash_directory.
+  std::optional<absl::StatusOr<ProcessDump>> dump{};
 };
 
 // A moment at which a power loss is most likely to find a bug.
@@ -108,13 +125,54 @@ struct SiteCall {
 };
 inline constexpr char kSocketFile[] = "socket";
 
-// The names of the syscalls that a SiteCall can have.
-inline constexpr Slice kSiteCalls[] = {
-    "write",     "writev",   "pwrite64",  "pwritev",   "pwritev2",
-    "sendto",    "sendmsg",  "fsync",     "fdatasync", "ftruncate",
-    "fallocate", "truncate", "open",      "openat",    "creat",
-    "rename",    "renameat", "renameat2", "link",      "linkat",
-    "unlink",    "unlinkat", "mkdir",     "mkdirat",   "rmdir"};
+// A syscall that a SiteCall can have, and how it names its file.
+struct SiteSyscall {
+  enum class File : std::uint8_t {
+    kDescriptor,  // the first argument
+    kPath,        // the first argument
+    kPathAt,      // the second argument, relative to the first
+  };
+  Slice name;
+  File file = File::kDescriptor;
+  // Flags follow the path, and only O_CREAT or O_TRUNC make the call a site.
+  bool opens = false;
+};
+inline constexpr auto kSiteCalls = [] {
+  using enum SiteSyscall::File;
+  return std::to_array<SiteSyscall>({{"write"},
+                                     {"writev"},
+                                     {"pwrite64"},
+                                     {"pwritev"},
+                                     {"pwritev2"},
+                                     {"sendto"},
+                                     {"sendmsg"},
+                                     {"fsync"},
+                                     {"fdatasync"},
+                                     {"ftruncate"},
+                                     {"fallocate"},
+                                     {"truncate", kPath},
+                                     {"open", kPath, true},
+                                     {"openat", kPathAt, true},
+                                     {"creat", kPath},
+                                     {"rename", kPath},
+                                     {"renameat", kPathAt},
+                                     {"renameat2", kPathAt},
+                                     {"link", kPath},
+                                     {"linkat", kPathAt},
+                                     {"unlink", kPath},
+                                     {"unlinkat", kPathAt},
+                                     {"mkdir", kPath},
+                                     {"mkdirat", kPathAt},
+                                     {"rmdir", kPath}});
+}();
+
+// A thread is at the entry of a function, and has not executed any of it.
+struct FunctionEntry {
+  NodeId node{};
+  Nanos at = 0;              // as in a SiteCall
+  Slice function{};          // demangled, without parameters
+  std::uint64_t ticket = 0;  // for Guests::Release
+};
 
 struct GuestOptions {
   // Guests see /usr, /etc, /opt and the like, and these folders of the host at
@@ -141,6 +199,27 @@ struct GuestOptions {
   // while all others go on. It is not called during `setup`. Slows a run by
   // about 10 %.
   std::function<bool(const SiteCall&)> on_site{};
+
+  // The next three apply to servers: the processes of GuestNode::command on
+  // nodes with a disk.
+  //
+  // Gets the functions that are reached in their executables, except in
+  // interpreters and small stripped tools. The run stays the same. It must
+  // outlive the Guests.
+  FunctionCoverage* coverage = nullptr;
+  // Selects functions of their executables and libraries. It is asked when code
+  // is loaded and again at each entry, until it returns false.
+  std::function<bool(Slice function)> watches_function{};
+  // Like `on_site`, for each entry into such a function.
+  std::function<bool(const FunctionEntry&)> on_function{};
+
+  // If set, the first crash of each program on each node is dumped there.
+  std::string crash_directory{};
+  // Called often during turns. Once it has returned true, the guests run for a
+  // moment longer, for Guests::DescribeBusyThread. Then they stop for good, and
+  // `on_out_of_time` is called, also during a turn.
+  std::function<bool()> out_of_time{};
+  std::function<void()> on_out_of_time{};
 };
 
 // Something that a guest did and the supervisor cannot simulate. A run with
@@ -219,7 +298,8 @@ class Guests {
   virtual void Pause(NodeId node) = 0;
   virtual void Resume(NodeId node) = 0;
   virtual bool Paused(NodeId node) const = 0;
-  // Lets the thread of a SiteCall go on. Does nothing if it has died.
+  // Lets the thread of a SiteCall or FunctionEntry go on. Does nothing if it
+  // has died.
   virtual void Release(NodeId node, std::uint64_t ticket) = 0;
   // Sends SIGTERM to all processes. REQUIRES: Up.
   virtual void Terminate(NodeId node) = 0;
@@ -252,13 +332,23 @@ class Guests {
   // after kAdvicePrefix if there is any. Each line begins with a newline and is
   // indented. It covers the time since the last Start, and works after a Kill.
   virtual std::string ExplainFailedStart(NodeId node) const = 0;
-  // Names the running process that has used the most real CPU time: "n1 server
-  // (process 2) has computed for 4 s". Returns "" if there is none. Computing
-  // takes no simulated time, so this explains a run that hits its wall limit.
-  // The text depends on the host.
-  virtual std::string DescribeBusiestProcess() const = 0;
+  // After GuestOptions::out_of_time: the node, thread, function and callers of
+  // a thread that was computing; "" if none was. Computing takes no simulated
+  // time, so this explains a run that makes no progress. The text depends on
+  // the host.
+  virtual std::string DescribeBusyThread() const = 0;
   virtual GuestStats stats() const = 0;
   virtual const Audit& audit() const = 0;
+
+  // ---- debugging; call these between events. REQUIRES: Up ----
+  // Dumps each process of the node into `directory`. Those that have used the
+  // most simulated CPU time come first. The run stays the same.
+  virtual absl::StatusOr<std::vector<ProcessDump>> Dump(
+      NodeId node, const std::string& directory) const = 0;
+  // The host's id of a process that is in the node's namespaces, for nsenter.
+  virtual int HostPid(NodeId node) const = 0;
+  // The variables that the node's commands get, as "NAME=value".
+  virtual std::vector<std::string> Environment(NodeId node) const = 0;
 };
 
 }  // namespace wringer::sim::guest

@@ -47,6 +47,9 @@ struct FaultTrigger {
     // A thread of `node` is about to make the syscall `text` on `file`. It
     // waits until the fault has fired.
     kCall,
+    // A thread of `node` enters a function whose name matches the pattern
+    // `text`. It waits until the fault has fired.
+    kFunction,
   };
   Kind kind = Kind::kAt;
   Nanos at = 0;
@@ -72,6 +75,12 @@ inline bool WaitsForFault(const FaultTrigger& trigger) {
 // True if only the nodes of a black box can set the trigger off.
 inline bool WatchesProgram(const FaultTrigger& trigger) {
   return trigger.kind >= FaultTrigger::Kind::kOwnMark;
+}
+
+// True if the thread that sets the trigger off waits for the fault.
+inline bool HoldsThread(const FaultTrigger& trigger) {
+  return trigger.kind == FaultTrigger::Kind::kCall ||
+         trigger.kind == FaultTrigger::Kind::kFunction;
 }
 
 // True if the trigger waits for any node to become leader.

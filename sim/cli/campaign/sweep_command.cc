@@ -340,7 +340,7 @@ class Sweep {
         options_.swarm, planned.scenario, options_.settings, seed);
     sim::RunRecord record = sim::RunAndJudge(
         {scenario, seed, replay,
-         /*marks_over_all=*/!planned.pinned.has_value(), &stacks_});
+         /*marks_over_all=*/!planned.pinned.has_value(), &stacks_, &coverage_});
     // The swarm draws new faults for each run, so do not report a fault that
     // did not fire in its only run.
     if (options_.swarm.on) record.unfired.clear();
@@ -508,6 +508,7 @@ class Sweep {
   std::vector<sim::Part> missing_;  // parts that did not end
   bool unfinished_ = false;         // see SweepOutcome
   fiber::StackReserve stacks_;      // used in workers
+  sim::OwnPart coverage_;           // likewise
   std::set<std::pair<std::uint64_t, std::string>> sample_;  // seed and path
   std::map<std::pair<std::uint64_t, std::string>, std::uint64_t>
       passed_;                                                // digests

@@ -11,6 +11,7 @@
 #include "reports/render/annotations.h"
 #include "reports/render/junit.h"
 #include "sim/campaign/sweep/build_id.h"
+#include "sim/cli/campaign/sweep_functions.h"
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/report/program.h"
@@ -62,7 +63,10 @@ void WriteCoverage(const sim::SweepOutcome& o, JsonWriter* json) {
   }
   json->End().Key("sites").Object();
   for (const auto& [site, faults] : o.tally->sites) json->Field(site, faults);
-  json->End().Key("marks").Object();
+  json->End();
+  if (!o.tally->programs.empty())
+    WriteFunctions(*o.tally, &json->Key("programs"));
+  json->Key("marks").Object();
   for (const auto& [mark, runs] : o.tally->marks) json->Field(mark, runs);
   json->End();
   std::size_t possible = 0;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "reports/report/figures.h"
+#include "sim/cli/campaign/sweep_functions.h"
 #include "sim/cli/terminal.h"
 
 namespace wringer::cli {
@@ -53,8 +54,10 @@ std::string CountsLine(const sim::SweepOutcome& o) {
 std::string SpeedLines(const sim::SweepOutcome& o) {
   const Tally& t = *o.tally;
   return absl::StrFormat(
-      " speed    %s; %s operations a simulated s\n", SweepSpeed(o),
-      sim::CountText(Per(t.operations, t.simulated_ns, kSecond)));
+      " speed    %s; %s operations a simulated s\n"
+      " cpu      %s per run\n",
+      SweepSpeed(o), sim::CountText(Per(t.operations, t.simulated_ns, kSecond)),
+      sim::DurationText(t.cpu_ns / std::int64_t(t.runs)));
 }
 
 std::string FaultsLine(const sim::SweepOutcome& o) {
@@ -382,7 +385,8 @@ std::string SweepText(const sim::SweepOutcome& o, const Style& style,
   if (o.tally->runs > 0) {
     if (verbose)
       absl::StrAppend(&text, SpeedLines(o), MarksLine(o), ChecksLine(o));
-    absl::StrAppend(&text, FaultsLine(o), SitesLine(o), JudgedLine(o),
+    absl::StrAppend(&text, FaultsLine(o), SitesLine(o),
+                    FunctionsText(*o.tally, verbose), JudgedLine(o),
                     UntestedLine(o));
   }
   absl::StrAppend(&text, ResultsLine(o));

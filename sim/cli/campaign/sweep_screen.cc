@@ -17,6 +17,10 @@ std::uint64_t PerSecond(std::uint64_t n, std::int64_t real_ns) {
   return n * 1000 / static_cast<std::uint64_t>(ms);
 }
 
+std::size_t ThingsSeen(const sim::Tally& tally) {
+  return tally.marks.size() + tally.sites.size() + tally.functions_reached;
+}
+
 }  // namespace
 
 SweepScreen::SweepScreen(const CommonOptions& common, const sim::Tally* tally,
@@ -30,7 +34,7 @@ SweepScreen::SweepScreen(const CommonOptions& common, const sim::Tally* tally,
       style_(StyleFor(common, STDERR_FILENO)),
       simulated_before_ns_(tally->simulated_ns),
       status_(common, StatusLine::kEveryHalfMinute),
-      marks_(tally->marks.size() + tally->sites.size()) {}
+      marks_(ThingsSeen(*tally)) {}
 
 // Shows the progress against the time budget if there is one, else in runs.
 std::string SweepScreen::Progress() const {
@@ -69,8 +73,7 @@ void SweepScreen::Tick() {
 }
 
 void SweepScreen::OnRecord(const sim::RunRecord& record, bool new_kind) {
-  if (const std::size_t seen = tally_.marks.size() + tally_.sites.size();
-      seen > marks_) {
+  if (const std::size_t seen = ThingsSeen(tally_); seen > marks_) {
     marks_ = seen;
     new_mark_ns_ = real_ns();
   }

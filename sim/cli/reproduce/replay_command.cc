@@ -17,6 +17,7 @@
 #include "sim/cli/divergence_report.h"
 #include "sim/cli/load.h"
 #include "sim/cli/reproduce/stop_point.h"
+#include "sim/cli/run/guest_debugging.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/start/embedded_files.h"
 #include "sim/cli/swarm_flags.h"
@@ -179,27 +180,31 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   // With other settings or another seed the run is expected to differ.
   const bool checked =
       scenario->capsule && options.settings.empty() && scenario->seed == seed;
-  if (options.gdb) return StartDebugger(*scenario, options, seed);
+  // With programs as nodes, the debugger is for them and not for the simulator.
+  const bool has_guests = sim::HostSystemOf(*scenario) != nullptr;
   auto run = PrepareRun(common, "replay", options, *scenario, seed);
-  if (!run) return sim::kUsage;
+  bool debugger_failed = false;
+  if (!run ||
+      !AddGuestDebugging(common, options, *scenario, &*run, &debugger_failed)) {
+    return sim::kUsage;
+  }
+  if (options.gdb && !has_guests)
+    return StartDebugger(*scenario, options, seed);
   std::optional<StopPoint> stop;
-  if (!options.stop_at.empty()) {
-    stop = StopPoint::Parse(options.stop_at, *scenario);
-    if (!stop) {
-      return Complain(
-          absl::StrCat("--stop-at: \"", options.stop_at,
-                       "\" is neither an event nor a time"),
-          "give an event number such as 48123, or a time such as 7.2s");
-    }
-    run->run_observers.push_back(&*stop);
+  if (!options.stop_at.empty() && !has_guests) {
+    const std::optional<StopAt> at = ParseStopAt(options.stop_at);
+    if (!at) return sim::kUsage;
+    run->run_observers.push_back(&stop.emplace(*at, *scenario));
   }
   if (!IsWhole(*scenario, options)) return sim::kUsage;
   OutRunHead(common, options.scenario, *scenario, seed);
   if (checked) WarnOfBuild(*scenario->capsule);
   const bool other_host = checked && WarnOfHost(*scenario);
   const std::int64_t began = sim::HostNanos();
-  const auto result = RunWithProgress(common, *scenario, *run,
-                                      /*in_debugger=*/stop.has_value());
+  const auto result =
+      RunWithProgress(common, *scenario, *run,
+                      /*in_debugger=*/StopsForDebugging(options));
+  if (debugger_failed) return sim::kUsage;
   if (!result.ok()) {
     return Complain(result.status().message(), "change the scenario's design");
   }
@@ -213,7 +218,8 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   const sim::PrintedRun printed{*scenario,        *result,           verdict,
                                 options.scenario, run->replay_line,  real_ns,
                                 options.ledger,   common.verbose > 0};
-  const bool whole = !options.until && result->end != sim::RunEnd::kWallLimit;
+  const bool whole = !options.until && result->end != sim::RunEnd::kStopped &&
+                     result->end != sim::RunEnd::kWallLimit;
   const bool compared = checked && whole && options.expect;
   return ConcludeRun(common, options, printed,
                      compared ? SameVerdict(*scenario->capsule, verdict) : "");

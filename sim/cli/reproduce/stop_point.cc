@@ -3,11 +3,8 @@
 #include <limits>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "engine/base/check.h"
-#include "engine/settings/units.h"
 #include "sim/cli/reproduce/node_lines.h"
 #include "sim/cli/terminal.h"
 #include "sim/world/core/node_runtime.h"
@@ -21,23 +18,6 @@ StopPoint* Of(void* stop) {
 }
 
 }  // namespace
-
-std::optional<StopPoint> StopPoint::Parse(const std::string& text,
-                                          const sim::Scenario& scenario) {
-  StopPoint stop(scenario);
-  std::uint64_t event = 0;
-  // Reports print an event as "#48,123".
-  const std::string digits = absl::StrReplaceAll(text, {{"#", ""}, {",", ""}});
-  if (absl::SimpleAtoi(digits, &event) && event > 0) {
-    stop.event_ = event;
-    return stop;
-  }
-  if (settings::ParseQuantity(text, settings::Dimension::kDuration, &stop.at_)
-          .ok()) {
-    return stop;
-  }
-  return std::nullopt;
-}
 
 void StopPoint::Attach(const sim::World* world, const sim::NodeAccess& access) {
   world_ = world;

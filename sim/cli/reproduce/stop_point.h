@@ -11,11 +11,10 @@
 #define WR_SIM_CLI_REPRODUCE_STOP_POINT_H_
 
 #include <cstdint>
-#include <optional>
-#include <string>
 #include <vector>
 
 #include "sim/cli/reproduce/node_lines.h"
+#include "sim/cli/run/stop_at.h"
 #include "sim/harness/run_observer.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/node_fibers.h"
@@ -25,10 +24,11 @@ namespace wringer::cli {
 
 class StopPoint final : public sim::RunObserver {
  public:
-  // Parses an event number ("48123") or a time ("7.2s"). Returns nullopt if
-  // `text` is neither.
-  static std::optional<StopPoint> Parse(const std::string& text,
-                                        const sim::Scenario& scenario);
+  StopPoint(const StopAt& stop, const sim::Scenario& scenario)
+      : nodes_(NodesOf(scenario)),
+        preloads_(scenario.workload.preload),
+        event_(stop.event),
+        at_(stop.time) {}
 
   void Attach(const sim::World* world, const sim::NodeAccess& access) override;
   void AfterEvent(const sim::EventRecord& event) override;
@@ -45,9 +45,6 @@ class StopPoint final : public sim::RunObserver {
   void PrintFiber(std::size_t i) const;
 
  private:
-  explicit StopPoint(const sim::Scenario& scenario)
-      : nodes_(NodesOf(scenario)), preloads_(scenario.workload.preload) {}
-
   std::vector<NodeId> nodes_;
   bool preloads_;
   std::uint64_t event_ = 0;  // 0: stop by time

@@ -7,6 +7,7 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/finding_folder.h"
 #include "sim/cli/investigate.h"
+#include "sim/cli/run/guest_debugging.h"
 #include "sim/cli/run/one_run.h"
 #include "sim/cli/swarm_flags.h"
 #include "sim/cli/terminal.h"
@@ -24,8 +25,10 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   if (!chosen) return sim::kUsage;
   if (!options.expect) chosen->scenario.expect = {};
   const auto& [scenario, seed, subject] = *chosen;
-  const auto run = PrepareRun(common, "run", options, scenario, seed);
-  if (!run) return sim::kUsage;
+  auto run = PrepareRun(common, "run", options, scenario, seed);
+  if (!run || !AddGuestDebugging(common, options, scenario, &*run, nullptr)) {
+    return sim::kUsage;
+  }
   OutRunHead(common, subject, scenario, seed);
   const std::int64_t began = sim::HostNanos();
   const auto result = RunWithProgress(common, scenario, *run);

@@ -29,15 +29,15 @@ void RefuseCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                          "this mark belongs to Wringer's own database",
                          "name one of your own `sometimes` assertions");
     }
-    const bool waits_for_call = fault.trigger.kind == FaultTrigger::Kind::kCall;
-    if ((waits_for_call || InfoOf(fault.kind).needs_guests) &&
+    const bool holds_thread = HoldsThread(fault.trigger);
+    if ((holds_thread || InfoOf(fault.kind).needs_guests) &&
         !SystemOf(scenario).NemesisFactsOf(scenario).has_guests) {
       diagnostics->Error(
           path,
           "only unmodified programs have syscalls, signals and connections",
           "use another trigger or kind of fault");
     } else if (fault.kind == FaultKind::kStall &&
-               (!waits_for_call ||
+               (!holds_thread ||
                 fault.nodes != std::vector{Target::Of(Role::kSame)})) {
       diagnostics->Error(path,
                          "a stall holds the thread that sets off its trigger",

@@ -6,6 +6,7 @@
 #define WR_SIM_HARNESS_SYSTEM_RUNS_ON_HOST_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,52 @@ struct CallComparison {
   std::string difference{};
 };
 
+// A process whose stacks and core file have been written.
+struct DumpedProcess {
+  std::string program{};     // "postgres"
+  int pid = 0;               // as its node sees it
+  std::string executable{};  // the path on its node
+  std::string core_file{};
+  std::string stacks_file{};
+};
+
+struct StoppedNode {
+  NodeId id{};
+  int host_pid = 0;  // of a process in the node's namespaces
+  std::vector<std::string> environment{};
+  // A process that has just crashed comes first; otherwise the busiest one.
+  std::vector<DumpedProcess> processes{};
+};
+
+struct StoppedRun {
+  std::string moment{};  // "at 1.2 s (event 4711)"
+  std::string halt{};    // Halt::text(), if that has stopped the run
+  std::vector<StoppedNode> nodes{};  // those that are up
+};
+
+// Ways to look into a run. None of them changes it before it stops.
+struct DebugOptions {
+  std::string syscall_file{};  // gets all syscalls, one on each line
+  std::string pcap_file{};     // gets all TCP and UDP packets
+  NodeId node{};  // if set, only its syscalls, halts and processes count
+
+  // If set, it is called once while the processes still exist, and the run ends
+  // afterwards. That happens after `stop_event`, at RunOptions::until or at the
+  // end of the run, whichever comes first.
+  std::function<void(const StoppedRun&)> on_stop{};
+  std::uint64_t stop_event = 0;  // 0: none
+  bool stops_at_halt = false;    // also stop when a server crashes or exits
+  std::string dump_directory{};  // for the files of StoppedRun
+};
+
+// The functions of one package or namespace of a program.
+struct PackageCoverage {
+  std::string program{};  // the path of the executable
+  std::string package{};  // empty for functions without one
+  std::uint32_t functions = 0;
+  std::vector<std::uint32_t> reached{};  // numbers below `functions`
+};
+
 class RunsOnHost {
  public:
   // Makes a run record all system calls. Its digest stays the same.
@@ -32,8 +79,18 @@ class RunsOnHost {
   virtual CallComparison CompareCalls(const RunResult& first,
                                       const RunResult& second) const = 0;
 
+  virtual void Debug(DebugOptions debug, RunOptions* options) const = 0;
+
+  // Makes a run note in `memory` which functions its servers reach. Its digest
+  // stays the same. Runs should share one `memory`, which starts empty, because
+  // only the first entry into a function costs time.
+  virtual void MeasureCoverage(OwnPart* memory, RunOptions* options) const = 0;
+  // Returns the packages and functions that were noted since the last call.
+  virtual std::vector<PackageCoverage> TakeNewCoverage(
+      OwnPart* memory) const = 0;
+
   // Makes a run write the log and the final disk of each node into `folder`,
-  // which it creates or empties.
+  // which it creates or empties; also the stacks and core files of crashes.
   virtual void KeepNodesIn(const std::string& folder,
                            RunOptions* options) const = 0;
 

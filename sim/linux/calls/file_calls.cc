@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <sys/syscall.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 
@@ -216,53 +217,25 @@ std::int64_t RunSparsely(Thread& thread) {
 
 // -------------------------------------------------------------------- sites
 
-// The path that the call changes or syncs; "" if there is none. Keep the cases
-// equal to kSiteCalls.
+// The path that the call changes or syncs; "" if there is none.
 std::string ChangedPath(const Thread& thread) {
-  const auto path_in = [&thread](std::size_t argument, bool at) {
-    return GuestPath(thread, at ? thread.int_arg(argument - 1) : AT_FDCWD,
-                     thread.arg(argument));
-  };
-  constexpr int kChanges = O_CREAT | O_TRUNC;
-  switch (thread.call.number) {
-    case SYS_write:
-    case SYS_writev:
-    case SYS_pwrite64:
-    case SYS_pwritev:
-    case SYS_pwritev2:
-    case SYS_sendto:
-    case SYS_sendmsg:
-    case SYS_fsync:
-    case SYS_fdatasync:
-    case SYS_ftruncate:
-    case SYS_fallocate: {
-      const OpenFile file(thread, thread.int_arg(0));
-      if (file.As<InternetSocket>() != nullptr) return kSocketFile;
-      const bool on_disk = file.valid() && file.status.st_nlink > 0 &&
-                           thread.kernel.data()->Find(file.status) != nullptr;
-      return on_disk ? GuestPath(thread, thread.int_arg(0), "") : "";
-    }
-    case SYS_open:
-      return (thread.int_arg(1) & kChanges) != 0 ? path_in(0, false) : "";
-    case SYS_openat:
-      return (thread.int_arg(2) & kChanges) != 0 ? path_in(1, true) : "";
-    case SYS_creat:
-    case SYS_truncate:
-    case SYS_rename:
-    case SYS_link:
-    case SYS_unlink:
-    case SYS_mkdir:
-    case SYS_rmdir:
-      return path_in(0, false);
-    case SYS_renameat:
-    case SYS_renameat2:
-    case SYS_linkat:
-    case SYS_unlinkat:
-    case SYS_mkdirat:
-      return path_in(1, true);
-    default:
-      return "";
+  using File = SiteSyscall::File;
+  const auto site = std::ranges::find(
+      kSiteCalls, Slice(CallName(thread.call.number)), &SiteSyscall::name);
+  if (site == kSiteCalls.end()) return "";
+  if (site->file == File::kDescriptor) {
+    const OpenFile file(thread, thread.int_arg(0));
+    if (file.As<InternetSocket>() != nullptr) return kSocketFile;
+    const bool on_disk = file.valid() && file.status.st_nlink > 0 &&
+                         thread.kernel.data()->Find(file.status) != nullptr;
+    return on_disk ? GuestPath(thread, thread.int_arg(0), "") : "";
   }
+  const bool at = site->file == File::kPathAt;
+  const std::size_t path = at ? 1 : 0;
+  if (site->opens && (thread.int_arg(path + 1) & (O_CREAT | O_TRUNC)) == 0) {
+    return "";
+  }
+  return GuestPath(thread, at ? thread.int_arg(0) : AT_FDCWD, thread.arg(path));
 }
 
 }  // namespace
@@ -314,10 +287,13 @@ std::int64_t RunOnPath(Thread& thread, bool has_folder) {
 void NoteCode(Thread& thread, const CodeMapping& mapping) {
   const std::optional<struct stat> status =
       thread.kernel.sandbox().Stat(mapping.path);
-  if (!status || !IsFileOfHost(thread, *status)) return;
-  RunState& run = thread.kernel.run();
-  run.audit.AddHostFile(mapping.path);
-  run.random_devices.Patch(thread.tracee, mapping);
+  if (!status) return;
+  if (IsFileOfHost(thread, *status)) {
+    RunState& run = thread.kernel.run();
+    run.audit.AddHostFile(mapping.path);
+    run.random_devices.Patch(thread.tracee, mapping);
+  }
+  PlantBreakpoints(thread, mapping);
 }
 
 std::shared_ptr<DiskRequest> EndOnDisk(Thread& thread, const TracedCall& call,

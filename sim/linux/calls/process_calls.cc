@@ -79,6 +79,11 @@ Outcome Execute(Thread& thread) {
   process.timers.clear();
   process.aio_contexts.clear();
   process.segv_action.reset();
+  if (process.trap_action &&
+      process.trap_action->handler != SignalAction::kIgnore) {
+    process.trap_action.reset();
+  }
+  process.breakpoints.clear();
   process.program = std::string(
       absl::StripAsciiWhitespace(ReadText(thread.tracee.ProcPath("comm"))));
   constexpr std::uint64_t kCodeSegmentOf64Bits = 0x33;

@@ -174,10 +174,9 @@ Outcome SendSignal(Thread& thread) {
 // EmulateTimeStampCounter may have to restore this action.
 Outcome SetSegvAction(Thread& thread) {
   if (thread.arg(1) == 0) return Outcome::Pass();
-  const auto action =
-      thread.tracee.Read<std::array<std::uint64_t, 4>>(thread.arg(1));
-  constexpr std::uint64_t kIgnore = 1;
-  const bool stays = action[0] > kIgnore && (action[1] & SA_RESETHAND) == 0;
+  const auto action = thread.tracee.Read<SignalAction>(thread.arg(1));
+  const bool stays = action.handler > SignalAction::kIgnore &&
+                     (action.flags & SA_RESETHAND) == 0;
   thread.process.segv_action = stays ? std::optional(action) : std::nullopt;
   return Outcome::Pass();
 }
@@ -193,6 +192,7 @@ void AddSignalCalls(CallTable* table) {
   table->Handle({SYS_rt_sigtimedwait}, WaitForSignalOfSet);
   table->Handle({SYS_signalfd, SYS_signalfd4}, OpenSignalFile);
   table->HandleIf(SYS_rt_sigaction, {{0, ~0u, SIGSEGV}}, SetSegvAction);
+  table->StopIf(SYS_rt_sigaction, {0, ~0u, SIGTRAP});  // for NoteTrapAction
   table->LeaveFree({SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_sigaltstack});
   table->Pass({SYS_rt_sigpending});
 }

@@ -2,6 +2,6 @@ add_compile_options(${WR_RARE_FLAGS})
 
 wringer_library(
   sim_guest_deployment
-  SOURCES guest_deployment.cc guest_system.cc host_record.cc node_output.cc
+  SOURCES guest_debugger.cc guest_deployment.cc guest_system.cc host_record.cc node_output.cc
   DEPS sim_black_box sim_guest
   PRIVATE_DEPS sim_tracer absl::strings)

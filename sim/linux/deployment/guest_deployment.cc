@@ -8,6 +8,7 @@
 #include "engine/base/status_macros.h"
 #include "reports/history/utf8.h"
 #include "sim/linux/deployment/host_record.h"
+#include "sim/world/disk/disk_fault.h"
 
 namespace wringer::sim {
 namespace {
@@ -42,7 +43,8 @@ GuestDeployment::GuestDeployment(Testbed* testbed)
 
 absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
                                            guest::GuestOptions options) {
-  options.audit = run_options_.audit;
+  const DebugOptions& debug = run_options_.debug;
+  options.audit = run_options_.audit || !debug.syscall_file.empty();
   options.on_line = [this](const auto& line) { OnLine(line); };
   options.on_exit = [this](const auto& exit) { OnExit(exit); };
   options.on_crash = [this](const auto& crash) { OnCrash(crash); };
@@ -52,18 +54,42 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
     }
     Trigger(FaultEvent::kDiskChange, moment.node);
   };
-  const auto waits_for_call = [](const FaultSpec& fault) {
-    return fault.trigger.kind == FaultTrigger::Kind::kCall;
-  };
-  if (testbed().options.on_site ||
-      absl::c_any_of(testbed().plan, waits_for_call)) {
-    options.on_site = [this](const auto& site) { return OnSite(site); };
-  }
+  WatchForTriggers(&options);
+  options.coverage = run_options_.coverage;
+  options.crash_directory =
+      debug.on_stop ? debug.dump_directory : run_options_.keep_in;
+  options.out_of_time = testbed().options.out_of_time;
+  options.on_out_of_time = [this] { loop().StopNow(RunEnd::kWallLimit); };
   WR_RETURN_IF_ERROR(guest::CheckMachine());
   WR_ASSIGN_OR_RETURN(
       guests_,
       guest::Guests::Create(&network(), std::move(nodes), std::move(options)));
+  debugger_.emplace(&debug, &testbed(), guests_.get(), &network());
   return absl::OkStatus();
+}
+
+void GuestDeployment::WatchForTriggers(guest::GuestOptions* options) {
+  bool watches_sites = testbed().options.on_site != nullptr;
+  for (const FaultSpec& fault : testbed().plan) {
+    watches_sites |= fault.trigger.kind == FaultTrigger::Kind::kCall;
+    if (fault.trigger.kind == FaultTrigger::Kind::kFunction) {
+      unknown_functions_.insert(fault.trigger.text);
+    }
+  }
+  if (watches_sites) {
+    options->on_site = [this](const auto& site) { return OnSite(site); };
+  }
+  if (unknown_functions_.empty()) return;
+  options->on_function = [this](const auto& entry) {
+    return OnFunction(entry);
+  };
+  options->watches_function = [this](Slice name) {
+    std::erase_if(unknown_functions_, [name](const std::string& pattern) {
+      return MatchesPattern(name, pattern);
+    });
+    return testbed().driver != nullptr &&
+           testbed().driver->WaitsForFunction(name);
+  };
 }
 
 // ---- nodes ----
@@ -121,6 +147,14 @@ bool GuestDeployment::OnSite(const guest::SiteCall& site) {
                         });
 }
 
+bool GuestDeployment::OnFunction(const guest::FunctionEntry& entry) {
+  return testbed().driver->OnFunction(
+      entry.function, entry.node, entry.at,
+      [this, node = entry.node, ticket = entry.ticket] {
+        guests_->Release(node, ticket);
+      });
+}
+
 void GuestDeployment::OnLine(const guest::OutputLine& line) {
   if (TakeMessage(line)) return;
   const NodeId node = line.command.node;
@@ -134,6 +168,7 @@ void GuestDeployment::OnLine(const guest::OutputLine& line) {
 
 // A program that cannot start would repeat itself at every restart.
 void GuestDeployment::AddHalt(Halt halt) {
+  debugger_->OnHalt(halt);
   std::vector<Halt>& halts = testbed().result.halts;
   const auto same = [&](const Halt& one) { return one.text() == halt.text(); };
   if (absl::c_none_of(halts, same)) halts.push_back(std::move(halt));
@@ -159,8 +194,14 @@ void GuestDeployment::OnExit(const guest::CommandExit& exit) {
 void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
   const std::string what =
       absl::StrCat(crash.program, " died of ", SignalName(crash.signal));
-  const std::string last_words = LastWords(output_[crash.node]);
+  std::string why = what + LastWords(output_[crash.node]);
   Log(crash.node, absl::StrCat("[wringer] ", what));
+  for (const std::string& frame : crash.stack) {
+    const std::string line = "  at " + reports::PrintableText(frame);
+    Log(crash.node, absl::StrCat("[wringer] ", line));
+    absl::StrAppend(&why, "\n", line);
+  }
+  if (crash.dump) Abort(crash.dump->status());
   const std::vector<std::string>& allowed = scenario().expect.crashes;
   if (absl::c_linear_search(allowed, crash.program) ||
       absl::c_linear_search(allowed, "*")) {
@@ -170,9 +211,11 @@ void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
     if (!absl::c_linear_search(remarks, remark)) remarks.push_back(remark);
     return;
   }
+  has_crashed_ = true;
+  debugger_->OnCrash(crash);
   AddHalt({.node = crash.node,
            .at = world().scenario_now(),
-           .why = what + last_words,
+           .why = std::move(why),
            .faulted = crash.signal != SIGABRT});
 }
 
@@ -191,17 +234,43 @@ void GuestDeployment::KeepNodes() {
   }
 }
 
+void GuestDeployment::AddRemarks() {
+  auto& remarks = guest_result().remarks;
+  if (const std::uint64_t loops = guests_->stats().spin_loops; loops > 0) {
+    remarks.emplace_back("busy waiting",
+                         absl::StrCat(Counted(loops, "loop"),
+                                      " without a system call had to sleep"));
+  }
+  if (const std::string thread = guests_->DescribeBusyThread();
+      !thread.empty() && loop().cut_short() == RunEnd::kWallLimit) {
+    remarks.emplace_back(
+        "busy thread",
+        absl::StrCat("computing takes no simulated time, and this thread was "
+                     "computing when the real time ran out: ",
+                     reports::PrintableText(thread)));
+  }
+  if (has_crashed_) {
+    remarks.emplace_back("crash",
+                         "`replay --gdb` opens the process; a saved finding "
+                         "has its stacks and core file in nodes/");
+  }
+  for (const std::string& pattern : unknown_functions_) {
+    remarks.emplace_back(
+        "unknown function",
+        absl::StrCat("no server has a function named \"", pattern,
+                     "\". Write the whole name or use *; inlined and stripped "
+                     "functions have none"));
+  }
+}
+
 absl::Status GuestDeployment::Report() {
   Abort(BlackBox::Report());
   guests_->EndRun();
   RunResult& result = testbed().result;
   result.digest = Mix64(result.digest ^ guests_->audit().digest());
   guest_result().audit = guests_->audit();
-  if (const std::uint64_t loops = guests_->stats().spin_loops; loops > 0) {
-    guest_result().remarks.emplace_back(
-        "busy waiting", absl::StrCat(Counted(loops, "loop"),
-                                     " without a system call had to sleep"));
-  }
+  AddRemarks();
+  Abort(debugger_->Finish());
   if (!run_options_.keep_in.empty()) KeepNodes();
   for (const guest::Unsupported& call : guests_->unsupported()) {
     Abort(absl::UnimplementedError(

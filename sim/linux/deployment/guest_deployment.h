@@ -13,15 +13,19 @@
 #include <vector>
 
 #include "sim/harness/black_box/black_box.h"
+#include "sim/harness/system/runs_on_host.h"
+#include "sim/linux/deployment/guest_debugger.h"
 #include "sim/linux/deployment/node_output.h"
 #include "sim/linux/guests.h"
 
 namespace wringer::sim {
 
-// For RunOptions::own. Neither changes the run.
+// For RunOptions::own. None of these changes the run.
 struct GuestRunOptions {
   bool audit = false;   // record every syscall
   std::string keep_in;  // a directory for logs and final disks; empty: none
+  DebugOptions debug;
+  guest::FunctionCoverage* coverage = nullptr;
 };
 
 // In RunResult::own.
@@ -77,17 +81,24 @@ class GuestDeployment : public BlackBox {
   }
 
  private:
+  void WatchForTriggers(guest::GuestOptions* options);
   void OnLine(const guest::OutputLine& line);
   bool OnSite(const guest::SiteCall& site);
+  bool OnFunction(const guest::FunctionEntry& entry);
   void OnCrash(const guest::ProcessCrash& crash);
+  void AddRemarks();
   void AddHalt(Halt halt);
   void KeepNodes();
 
   const GuestRunOptions& run_options_;
   std::map<NodeId, NodeOutput> output_;
   std::unique_ptr<guest::Guests> guests_;
+  std::optional<GuestDebugger> debugger_;
+  // The patterns of function triggers that match no function of a program yet.
+  StringSet unknown_functions_;
   std::set<NodeId> terminated_;  // their programs may exit
   std::optional<Halt> last_exit_;
+  bool has_crashed_ = false;  // and the scenario does not allow it
   absl::Status status_;
 };
 

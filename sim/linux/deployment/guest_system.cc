@@ -6,6 +6,10 @@
 namespace wringer::sim {
 namespace {
 
+struct CoverageMemory {
+  guest::FunctionCoverage programs;
+};
+
 const guest::Audit& AuditOf(const RunResult& result) {
   return result.own.As<GuestRunResult>().audit;
 }
@@ -33,6 +37,27 @@ void GuestSystem::RecordCalls(RunOptions* options) const {
 CallComparison GuestSystem::CompareCalls(const RunResult& first,
                                          const RunResult& second) const {
   return CompareAudits(AuditOf(first), AuditOf(second));
+}
+
+void GuestSystem::Debug(DebugOptions debug, RunOptions* options) const {
+  options->own.As<GuestRunOptions>().debug = std::move(debug);
+}
+
+void GuestSystem::MeasureCoverage(OwnPart* memory, RunOptions* options) const {
+  options->own.As<GuestRunOptions>().coverage =
+      &memory->As<CoverageMemory>().programs;
+}
+
+std::vector<PackageCoverage> GuestSystem::TakeNewCoverage(
+    OwnPart* memory) const {
+  std::vector<PackageCoverage> all;
+  for (auto& [path, program] : memory->As<CoverageMemory>().programs) {
+    for (auto& [name, package] : program.TakeNew()) {
+      all.push_back(
+          {path, name, package.functions, std::move(package.reached)});
+    }
+  }
+  return all;
 }
 
 void GuestSystem::KeepNodesIn(const std::string& folder,

@@ -20,6 +20,9 @@ class GuestSystem : public BlackBoxSystem, public RunsOnHost {
   void RecordCalls(RunOptions* options) const final;
   CallComparison CompareCalls(const RunResult& first,
                               const RunResult& second) const final;
+  void Debug(DebugOptions debug, RunOptions* options) const final;
+  void MeasureCoverage(OwnPart* memory, RunOptions* options) const final;
+  std::vector<PackageCoverage> TakeNewCoverage(OwnPart* memory) const final;
   void KeepNodesIn(const std::string& folder, RunOptions* options) const final;
   void NoteHost(const RunResult& result, Scenario* capsule) const final;
   std::vector<std::string> HostChanges(const Scenario& capsule) const final;

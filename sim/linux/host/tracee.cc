@@ -21,7 +21,6 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr Nanos kWaitStep = 10 * kMillisecond;
 // A thread that waits for the CPU or for a disk of the host is not asleep, so a
 // busy machine does not reach this count.
 constexpr int kLooksUntilStuck = 300;
@@ -50,10 +49,10 @@ sigset_t ChildSignal() {
   return set;
 }
 
-// Returns false if no child has changed its state within kWaitStep.
-bool SleepUntilChildChanges() {
+// Returns false if no child has changed its state within `wait`.
+bool SleepUntilChildChanges(Nanos wait) {
   const sigset_t set = ChildSignal();
-  const timespec step{0, kWaitStep};
+  const timespec step{0, wait};
   return ::sigtimedwait(&set, nullptr, &step) > 0;
 }
 
@@ -145,9 +144,9 @@ void Tracee::KillIfAsleep() {
   ::kill(id_, SIGKILL);
 }
 
-Tracee::Stop Tracee::Await() {
+Tracee::Stop Tracee::Await(Nanos wait) {
   while (stop_ == Stop::kRunning && !Collect()) {
-    if (SleepUntilChildChanges()) continue;
+    if (SleepUntilChildChanges(wait)) continue;
     KillIfAsleep();
     break;
   }
@@ -176,9 +175,9 @@ void Tracee::RunTo(Stop wanted, int request) {
   }
 }
 
-Tracee::Stop Tracee::Continue(int signal) {
+Tracee::Stop Tracee::Continue(int signal, Nanos wait) {
   Resume(PTRACE_CONT, signal);
-  return Await();
+  return Await(wait);
 }
 
 Tracee::Stop Tracee::Interrupt() {
@@ -326,7 +325,7 @@ std::int64_t Tracee::RunExec(const std::vector<Tracee*>& others) {
       }
       if (!other->wait_status_) Ptrace(PTRACE_CONT, other->id_);
     }
-    SleepUntilChildChanges();
+    SleepUntilChildChanges(kWaitStep);
   }
   return stop_ == Stop::kExit ? result() : Run();
 }

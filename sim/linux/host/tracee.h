@@ -81,9 +81,10 @@ class Tracee {
   bool was_stuck() const { return was_stuck_; }
 
   // ---- running the guest's code ----
-  // Continue and Await return kRunning if there is no stop within about 10 ms.
-  Stop Continue(int signal = 0);
-  Stop Await();
+  // Continue and Await return kRunning if there is no stop within about `wait`.
+  static constexpr Nanos kWaitStep = 10 * kMillisecond;
+  Stop Continue(int signal = 0, Nanos wait = kWaitStep);
+  Stop Await(Nanos wait = kWaitStep);
   // Stops a running thread. It may stop for another reason first.
   Stop Interrupt();
   // Executes one instruction. The stop is then kSignal with SIGTRAP.

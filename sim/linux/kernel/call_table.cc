@@ -97,8 +97,10 @@ std::vector<sock_filter> CallTable::MakeFilter(bool traps_all) const {
   for (std::uint32_t number = 0; number < rows_.size(); ++number) {
     const Row& row = rows_[number];
     if (traps_all || !row.free) continue;
-    filter.push_back(FilterSkipUnless(number, 4 * row.trap_if.size() + 1));
-    for (const Condition& test : row.trap_if) {
+    std::vector<Condition> tests = row.trap_if;
+    tests.insert(tests.end(), row.stop_if.begin(), row.stop_if.end());
+    filter.push_back(FilterSkipUnless(number, 4 * tests.size() + 1));
+    for (const Condition& test : tests) {
       filter.push_back(
           FilterLoad(offsetof(seccomp_data, args) + 8 * test.argument));
       filter.push_back({BPF_ALU | BPF_AND | BPF_K, 0, 0, test.mask});

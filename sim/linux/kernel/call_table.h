@@ -93,6 +93,11 @@ class CallTable {
   // The call is free unless one of the conditions holds.
   void HandleIf(long number, std::vector<Condition> conditions, Handler handler,
                 Support support = {});
+  // A free call stops the guest if the condition holds, so that the supervisor
+  // sees it. It still takes no simulated time.
+  void StopIf(long number, Condition condition) {
+    rows_[std::size_t(number)].stop_if.push_back(condition);
+  }
   // Trapped, so that they cost time and can end a turn, but real.
   void Pass(std::initializer_list<long> numbers, Support support = {});
   // These calls return 0 and do nothing.
@@ -125,6 +130,7 @@ class CallTable {
     bool free = false;
     std::vector<Condition> trap_if;
     std::optional<Support> support;
+    std::vector<Condition> stop_if{};
   };
   Row& Add(long number, Support support);
 

@@ -57,6 +57,7 @@ absl::Status Kernel::Launch(const Command& command, const std::string& text,
   Process& process = AddProcess(shell.tracee, nullptr).process;
   process.program = "sh";
   process.command = command;
+  process.is_server = command.role == Command::Role::kMain && data_ != nullptr;
   files_.AddPipe(std::move(shell.output),
                  std::make_unique<OutputPipe>(this, command, false));
   files_.AddPipe(std::move(shell.errors),

@@ -12,20 +12,25 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "engine/base/random.h"
 #include "sim/linux/guests.h"
+#include "sim/linux/host/elf_file.h"
 #include "sim/linux/host/random_device.h"
 #include "sim/linux/host/sandbox.h"
+#include "sim/linux/kernel/inspection.h"
 #include "sim/linux/kernel/start_log.h"
 #include "sim/linux/kernel/thread.h"
 #include "sim/linux/kernel/virtual_file.h"
 #include "sim/linux/net/network_stack.h"
 
 namespace wringer::sim::guest {
+
+class SpinWatch;  // host/spin_probe.h
 
 // What the kernels of all nodes share.
 struct RunState {
@@ -43,6 +48,18 @@ struct RunState {
   std::function<void(ProcessCrash)> on_crash;
   std::function<bool(const SiteCall&)> on_site;  // may be empty
   std::uint64_t last_ticket = 0;
+
+  // As in GuestOptions.
+  FunctionCoverage* coverage = nullptr;
+  std::function<bool(Slice)> watches_function;
+  std::function<bool(const FunctionEntry&)> on_function;
+  std::string crash_directory;
+  std::function<bool()> out_of_time;
+  std::function<void()> on_out_of_time;
+
+  SymbolCache symbols;
+  std::set<std::pair<NodeId, std::string>> dumped;  // programs that crashed
+  std::optional<BusySampler> sampler;  // once the run is out of time
 };
 
 class Kernel {
@@ -133,6 +150,15 @@ class Kernel {
   // Both return false if the thread's turn is over.
   bool Serve(Thread& thread);
   bool Advance(Thread& thread);
+  // These also return false if the thread's turn is over. `entries` counts
+  // watched function entries since the last trapped call.
+  bool PassSignalStop(Thread& thread, int* entries);
+  bool PassBreakpoint(Thread& thread, const Breakpoint& breakpoint,
+                      int* entries);
+  bool WatchComputation(Thread& thread, SpinWatch* watch);
+  // Lets the thread run, and waits for a moment.
+  void Resume(Thread& thread, int signal = 0);
+  bool IsOutOfTime();
   void Block(Thread& thread, Nanos deadline);
   void Record(const Thread& thread, std::int64_t result);
   void FeedInputs();

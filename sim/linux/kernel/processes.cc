@@ -35,11 +35,6 @@ bool MayBeSameFutex(const Thread& waiter, const Process& waker,
   return shared && wait.shared && (wait.address ^ address) % kPageBytes == 0;
 }
 
-bool IsCrashSignal(int signal) {
-  return signal == SIGSEGV || signal == SIGABRT || signal == SIGBUS ||
-         signal == SIGILL || signal == SIGFPE;
-}
-
 std::string ProcEntryOf(const Sandbox& sandbox, const Process& process) {
   return sandbox.HostPath(absl::StrCat("/proc/", process.id));
 }
@@ -55,6 +50,9 @@ Thread& Kernel::AddProcess(const Tracee& tracee, Process* parent) {
   if (parent != nullptr) {
     process.program = parent->program;
     process.segv_action = parent->segv_action;
+    process.trap_action = parent->trap_action;
+    process.is_server = parent->is_server;
+    process.breakpoints = parent->breakpoints;
   }
   Thread& thread = AddThread(tracee, process);
   process.id = thread.id;
@@ -117,7 +115,9 @@ void Kernel::Bury(Process& process) {
                    .at = runtime()->busy_until(),
                    .program = process.program,
                    .pid = process.id,
-                   .signal = WTERMSIG(status)});
+                   .signal = WTERMSIG(status),
+                   .stack = process.crash.stack,
+                   .dump = process.crash.dump});
   }
   TellOfEnd(process);
   if (!process.command) return;

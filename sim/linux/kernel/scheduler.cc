@@ -18,6 +18,9 @@ constexpr std::uint64_t kCallsPerTurn = 16;  // on average
 // A waiting loop sleeps for the first time, then twice as long, and so on.
 constexpr Nanos kFirstSpinSleep = kMillisecond;
 constexpr Nanos kLongestSpinSleep = 64 * kMillisecond;
+// A loop through a watched function hides from the SpinWatch, so its turn ends
+// after this many entries without a trapped call.
+constexpr int kEntriesPerTurn = 1000;
 
 }  // namespace
 
@@ -88,7 +91,7 @@ void Kernel::Block(Thread& thread, Nanos deadline) {
 
 void Kernel::TakeTurn() {
   turn_ = {};
-  if (paused_) return;
+  if (paused_ || (IsOutOfTime() && run_.sampler->done())) return;
   in_turn_ = true;
   if (runnable_.empty()) Settle();
   if (!runnable_.empty()) {
@@ -181,53 +184,120 @@ bool Kernel::Serve(Thread& thread) {
   return !thread.tracee.ended();
 }
 
+bool Kernel::IsOutOfTime() {
+  if (run_.out_of_time && run_.out_of_time() && !run_.sampler) {
+    run_.sampler.emplace();
+  }
+  return run_.sampler.has_value();
+}
+
+void Kernel::Resume(Thread& thread, int signal) {
+  thread.tracee.Continue(signal, run_.sampler ? 0 : Tracee::kWaitStep);
+}
+
 // Lets the thread compute until its next trapped call.
 bool Kernel::Advance(Thread& thread) {
   using Stop = Tracee::Stop;
   Tracee& tracee = thread.tracee;
   SpinWatch watch(run_.compute_limit, &thread.spin_effort);
+  int entries = 0;
   clock_.Publish();
-  tracee.Continue();
+  Resume(thread);
   while (!tracee.ended()) {
     if (tracee.stop() == Stop::kRunning) {
-      const SpinWatch::Finding finding = watch.Look(tracee);
-      if (finding == SpinWatch::Finding::kSpins) {
-        ++run_.stats.spin_loops;
-        Charge(thread, clock_.Collect());
-        thread.spin_sleep = std::clamp(2 * thread.spin_sleep, kFirstSpinSleep,
-                                       kLongestSpinSleep);
-        thread.call.interruptible = true;
-        Block(thread, clock_.Monotonic() + thread.spin_sleep);
-        return false;
-      }
-      if (finding == SpinWatch::Finding::kEndless) {
-        tracee.Interrupt();
-        tracee.LoadRegisters();
-        Report(thread.process,
-               absl::StrCat("a loop without system calls that cannot be "
-                            "preempted (",
-                            DescribeThread(thread), ")"));
-        Signal(thread.process, SIGKILL);
-      }
+      if (!WatchComputation(thread, &watch)) return false;
     } else if (tracee.stop() == Stop::kEntry) {
       thread.call = {.number = tracee.call(), .arguments = tracee.arguments()};
       if (!run_.calls.IsFree(tracee.call(), tracee.arguments())) break;
-      Record(thread, tracee.Run());
-      tracee.Continue();
+      NoteTrapAction(thread);
+      if (run_.audited) Record(thread, tracee.Run());
+      Resume(thread);
     } else if (tracee.stop() != Stop::kSignal) {
-      tracee.Continue();
-    } else if (!EmulateTimeStampCounter(thread)) {
-      tracee.Continue(SignalToDeliver(thread));
-    } else if (clock_.HasReadingsLeft()) {
-      tracee.Continue();
-    } else {
-      Charge(thread, clock_.Collect());
-      runnable_.push_back(&thread);
+      Resume(thread);
+    } else if (!PassSignalStop(thread, &entries)) {
       return false;
     }
   }
   Charge(thread, clock_.Collect());
   return !tracee.ended();
+}
+
+bool Kernel::WatchComputation(Thread& thread, SpinWatch* watch) {
+  Tracee& tracee = thread.tracee;
+  if (IsOutOfTime()) {
+    run_.sampler->Look(thread);
+    if (!run_.sampler->done()) return true;
+    if (run_.on_out_of_time) run_.on_out_of_time();
+    return false;
+  }
+  const SpinWatch::Finding finding = watch->Look(tracee);
+  if (finding == SpinWatch::Finding::kSpins) {
+    ++run_.stats.spin_loops;
+    Charge(thread, clock_.Collect());
+    thread.spin_sleep =
+        std::clamp(2 * thread.spin_sleep, kFirstSpinSleep, kLongestSpinSleep);
+    thread.call.interruptible = true;
+    Block(thread, clock_.Monotonic() + thread.spin_sleep);
+    return false;
+  }
+  if (finding == SpinWatch::Finding::kEndless) {
+    tracee.Interrupt();
+    Report(
+        thread.process,
+        absl::StrCat("a loop without system calls that cannot be preempted (",
+                     DescribeThread(thread), ")"));
+    Signal(thread.process, SIGKILL);
+  }
+  return true;
+}
+
+bool Kernel::PassSignalStop(Thread& thread, int* entries) {
+  if (const Breakpoint* const breakpoint = TakeBreakpoint(thread)) {
+    return PassBreakpoint(thread, *breakpoint, entries);
+  }
+  if (!EmulateTimeStampCounter(thread)) {
+    Resume(thread, SignalToDeliver(thread));
+  } else if (clock_.HasReadingsLeft()) {
+    Resume(thread);
+  } else {
+    Charge(thread, clock_.Collect());
+    runnable_.push_back(&thread);
+    return false;
+  }
+  return true;
+}
+
+bool Kernel::PassBreakpoint(Thread& thread, const Breakpoint& breakpoint,
+                            int* entries) {
+  const bool is_new_entry = thread.resumes_at != breakpoint.address;
+  if (!is_new_entry) thread.resumes_at = 0;
+  bool is_watched = false;
+  for (const std::string& name : breakpoint.watched) {
+    if (!run_.watches_function(name)) continue;
+    is_watched = true;
+    if (is_new_entry && run_.on_function({.node = runtime()->id(),
+                                          .at = runtime()->busy_until(),
+                                          .function = name,
+                                          .ticket = ++run_.last_ticket})) {
+      thread.held_with = run_.last_ticket;
+      thread.resumes_at = breakpoint.address;
+      Charge(thread, clock_.Collect());
+      Block(thread, kNever);
+      return false;
+    }
+  }
+  if (!is_watched) {
+    RemoveBreakpoint(thread, breakpoint);
+  } else if (++*entries == kEntriesPerTurn) {
+    thread.resumes_at = breakpoint.address;
+    Charge(thread, clock_.Collect() + kEntriesPerTurn * kCallCost);
+    runnable_.push_back(&thread);
+    return false;
+  } else if (!StepOverBreakpoint(thread, breakpoint)) {
+    return true;
+  }
+  Resume(thread);
+  return true;
 }
 
 void Kernel::Record(const Thread& thread, std::int64_t result) {

@@ -21,9 +21,7 @@ void UndoForcedSignal(Thread& thread) {
   Tracee& tracee = thread.tracee;
   const SignalSet mask = tracee.SignalMask();
   if (mask == 0 || (tracee.Status().caught & SignalBit(SIGSEGV)) != 0) return;
-  std::memcpy(thread.kernel.sandbox().page().scratch, &*action, sizeof *action);
-  tracee.Inject(kSyscallInstruction, SYS_rt_sigaction,
-                {SIGSEGV, kScratchAddress, 0, sizeof mask});
+  RestoreSignalAction(thread, SIGSEGV, *action);
   tracee.SetSignalMask(mask | SignalBit(SIGSEGV));
 }
 
@@ -35,6 +33,14 @@ bool StopsProcess(const Tracee& tracee, int signal) {
 }
 
 }  // namespace
+
+void RestoreSignalAction(Thread& thread, int signal,
+                         const SignalAction& action) {
+  std::memcpy(thread.kernel.sandbox().page().scratch, &action, sizeof action);
+  thread.tracee.Inject(
+      kSyscallInstruction, SYS_rt_sigaction,
+      {std::uint64_t(signal), kScratchAddress, 0, sizeof(SignalSet)});
+}
 
 bool EmulateTimeStampCounter(Thread& thread) {
   Tracee& tracee = thread.tracee;
@@ -67,6 +73,7 @@ int SignalToDeliver(Thread& thread) {
     info.si_utime = info.si_stime = 0;
     tracee.SetSignalInfo(info);
   }
+  NoteCrash(thread);
   return signal;
 }
 

@@ -6,6 +6,10 @@
 
 namespace wringer::sim::guest {
 
+// Sets the action again after a trap of ours has made the kernel reset it.
+void RestoreSignalAction(Thread& thread, int signal,
+                         const SignalAction& action);
+
 // Guests may not execute rdtsc and rdtscp, because these tell the real time. If
 // the signal is the SIGSEGV of such an instruction, executes it on the
 // simulated clock, and returns true.

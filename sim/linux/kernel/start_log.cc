@@ -217,6 +217,9 @@ std::string StartLog::Explain() const {
     absl::StrAppend(&text, "\n  ", last_crash_->program, " (process ",
                     last_crash_->pid, ") died of signal ", last_crash_->signal,
                     ": ", ::strsignal(last_crash_->signal));
+    for (const std::string& frame : last_crash_->stack) {
+      absl::StrAppend(&text, "\n    at ", frame);
+    }
   }
   text += RefusalList();
   if (const std::string advice = Advice(); !advice.empty()) {

@@ -5,11 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
-#include "sim/linux/host/elf_file.h"
 #include "sim/linux/kernel/kernel.h"
-#include "sim/linux/tracer/host_io.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -96,13 +92,6 @@ Outcome Thread::Refuse(Slice what, int error) {
 Outcome Thread::Unsupported(Slice what, int error) {
   kernel.Report(process, what);
   return Refuse(what, error);
-}
-
-std::string DescribeThread(const Thread& thread) {
-  return absl::StrCat(
-      NodeName(thread.kernel.runtime()->id()), ", thread ", thread.id, " \"",
-      absl::StripAsciiWhitespace(ReadText(thread.tracee.ProcPath("comm"))),
-      "\", ", DescribeLocation(thread.tracee));
 }
 
 }  // namespace wringer::sim::guest

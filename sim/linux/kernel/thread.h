@@ -19,6 +19,7 @@
 #include "sim/linux/guests.h"
 #include "sim/linux/host/descriptor.h"
 #include "sim/linux/host/tracee.h"
+#include "sim/linux/kernel/breakpoints.h"
 #include "sim/linux/kernel/call_table.h"
 #include "sim/linux/kernel/guest_clock.h"
 
@@ -98,7 +99,9 @@ struct Thread {
   enum class State : std::uint8_t { kRunnable, kBlocked, kGone };
   State state = State::kRunnable;
   bool in_call = false;
-  std::uint64_t held_with = 0;  // not 0: the ticket of its SiteCall
+  std::uint64_t held_with = 0;  // not 0: the ticket for Kernel::Release
+  // The thread's turn has ended at this breakpoint, which it will hit again.
+  std::uint64_t resumes_at = 0;
   Call call;
 
   // The thread is woken when one of these descriptors is ready. They are
@@ -117,9 +120,14 @@ struct Thread {
   std::int64_t spin_effort = 0;  // see SpinWatch
 };
 
-// "n1, thread 7 \"worker\", function Wait() in /usr/bin/db". It depends on the
-// host, so it is only for messages. REQUIRES: the thread is stopped.
-std::string DescribeThread(const Thread& thread);
+// The argument of rt_sigaction.
+struct SignalAction {
+  static constexpr std::uint64_t kIgnore = 1;
+  std::uint64_t handler = 0;
+  std::uint64_t flags = 0;
+  std::uint64_t restorer = 0;
+  SignalSet mask = 0;
+};
 
 struct Process {
   pid_t host_id = 0;
@@ -134,7 +142,14 @@ struct Process {
   Thread* vfork_parent = nullptr;  // waits until our execve or end
   int parent_death_signal = 0;
   // The last argument of rt_sigaction for SIGSEGV, if that has set a handler.
-  std::optional<std::array<std::uint64_t, 4>> segv_action{};
+  std::optional<SignalAction> segv_action{};
+  std::optional<SignalAction> trap_action{};  // unless it is the default
+  // It belongs to GuestNode::command on a node with a disk.
+  bool is_server = false;
+  // One list for each mapping, sorted by address. Forked processes share the
+  // lists, which also have the breakpoints that were removed from memory.
+  std::vector<std::shared_ptr<const std::vector<Breakpoint>>> breakpoints{};
+  ProcessCrash crash{};  // the stack and dump, once a fatal signal has come
 
   struct PosixTimer {
     int clock = 0;

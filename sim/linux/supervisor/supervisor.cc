@@ -147,9 +147,20 @@ class Supervisor final : public Guests {
   std::string ExplainFailedStart(NodeId node) const override {
     return Of(node).log.Explain();
   }
-  std::string DescribeBusiestProcess() const override;
+  std::string DescribeBusyThread() const override {
+    return run_.sampler ? run_.sampler->Describe() : "";
+  }
   GuestStats stats() const override { return run_.stats; }
   const Audit& audit() const override { return run_.audit; }
+
+  absl::StatusOr<std::vector<ProcessDump>> Dump(
+      NodeId node, const std::string& directory) const override;
+  int HostPid(NodeId node) const override {
+    return KernelOf(node).sandbox().host_pid();
+  }
+  std::vector<std::string> Environment(NodeId node) const override {
+    return EnvironmentOf(Of(node).node);
+  }
 
  private:
   struct Notice {
@@ -200,6 +211,12 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
   run_.calls = MakeCallTable();
   run_.audited = options_.audit;
   run_.compute_limit = options_.compute_limit;
+  run_.coverage = options_.coverage;
+  run_.watches_function = options_.watches_function;
+  run_.on_function = options_.on_function;
+  run_.crash_directory = options_.crash_directory;
+  run_.out_of_time = options_.out_of_time;
+  run_.on_out_of_time = options_.on_out_of_time;
   run_.on_line = [this](const OutputLine& line) {
     Of(line.command.node).log.AddLine(line.text);
     if (run_ended_ && options_.on_line) return options_.on_line(line);
@@ -406,23 +423,21 @@ void Supervisor::Post(NodeId about, Nanos at, std::function<void()> deliver) {
                       std::move(deliver)};
 }
 
-std::string Supervisor::DescribeBusiestProcess() const {
-  std::string text;
-  Nanos longest = -1;
-  for (const auto& [node, machine] : machines_) {
-    if (machine.kernel == nullptr) continue;
-    for (const auto& process : machine.kernel->processes()) {
-      Nanos used = 0;
-      for (const auto& thread : process->threads)
-        used += thread->tracee.CpuTime();
-      if (used <= longest) continue;
-      longest = used;
-      text = absl::StrCat(NodeName(node), " ", process->program, " (process ",
-                          process->id, ") has computed for ", used / kSecond,
-                          " s");
-    }
+absl::StatusOr<std::vector<ProcessDump>> Supervisor::Dump(
+    NodeId node, const std::string& directory) const {
+  std::vector<const Process*> processes;
+  for (const auto& process : KernelOf(node).processes()) {
+    processes.push_back(process.get());
   }
-  return text;
+  std::ranges::stable_sort(processes, std::greater<>(), &Process::cpu_time);
+  std::vector<ProcessDump> dumps;
+  for (const Process* process : processes) {
+    WR_ASSIGN_OR_RETURN(
+        ProcessDump dump,
+        DumpProcess(*process->threads.front(), /*crashed=*/false, directory));
+    dumps.push_back(std::move(dump));
+  }
+  return dumps;
 }
 
 std::vector<Unsupported> Supervisor::unsupported() const {

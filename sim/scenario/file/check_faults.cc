@@ -117,6 +117,7 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
     case FaultTrigger::Kind::kOwnMark:
     case FaultTrigger::Kind::kLog:
     case FaultTrigger::Kind::kCall:
+    case FaultTrigger::Kind::kFunction:
       break;
   }
   if (!trigger.file.empty() && trigger.kind != FaultTrigger::Kind::kCall) {

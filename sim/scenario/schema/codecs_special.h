@@ -106,6 +106,8 @@ using OnLogCodec =
     TriggerCodec<FaultTrigger::Kind::kLog, TextCodec, &FaultTrigger::text>;
 using OnCallCodec =
     TriggerCodec<FaultTrigger::Kind::kCall, TextCodec, &FaultTrigger::text>;
+using OnFunctionCodec =
+    TriggerCodec<FaultTrigger::Kind::kFunction, TextCodec, &FaultTrigger::text>;
 
 // Text that is left out of a dumped scenario if it is empty.
 struct OptionalTextCodec : TextCodec {

@@ -53,7 +53,7 @@ std::uint32_t KindsOfFault(const void* fault) {
 
 // The keys that say what a trigger waits for.
 constexpr Slice kMilestones[] = {"mark",  "event", "role", "fault",
-                                 "ended", "log",   "call"};
+                                 "ended", "log",   "call", "function"};
 
 void FinishTrigger(const DocValue& table, void*, DiagnosticLog* log) {
   int found = 0;
@@ -61,12 +61,12 @@ void FinishTrigger(const DocValue& table, void*, DiagnosticLog* log) {
     found += table.Find(key) != nullptr ? 1 : 0;
   }
   if (found != 1) {
-    log->Error(table.span,
-               found == 0 ? "this trigger waits for nothing"
-                          : "this trigger waits for several things",
-               "name one of mark, event, role, fault, ended, log, call: when = "
-               "{ event = "
-               "\"disk-sync\", node = \"n1\", count = 3 }");
+    log->Error(
+        table.span,
+        found == 0 ? "this trigger waits for nothing"
+                   : "this trigger waits for several things",
+        "name one of mark, event, role, fault, ended, log, call, "
+        "function: when = { event = \"disk-sync\", node = \"n1\", count = 3 }");
   }
 }
 
@@ -74,7 +74,7 @@ const Table& TriggerTable() {
   using S = FaultTrigger;
   static const Table kTable = InlineTable<S>(
       "What makes a fault fire, instead of a time. Takes one of the first "
-      "seven keys.",
+      "eight keys.",
       {Whole<OnMarkCodec>(
            "mark",
            "a coverage probe (a mark in the code) is reached; for your own "
@@ -91,6 +91,11 @@ const Table& TriggerTable() {
                           "programs: a thread is about to make this syscall, "
                           "and waits until the fault has fired",
                           "\"rename\""),
+       Whole<OnFunctionCodec>(
+           "function",
+           "programs: a thread enters a function with this name, where * "
+           "matches anything, and waits until the fault has fired",
+           "\"*.applySnapshot\""),
        Value<OptionalTextCodec, &S::file>(
            "file",
            "call: only on this path below /data, where * matches anything; or "

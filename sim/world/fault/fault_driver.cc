@@ -28,6 +28,11 @@ bool AimsAt(NodeId leader, const FaultSpec& fault) {
          names(fault.link.to);
 }
 
+bool NamesFunction(const FaultTrigger& trigger, Slice name) {
+  return trigger.kind == FaultTrigger::Kind::kFunction &&
+         MatchesPattern(name, trigger.text);
+}
+
 }  // namespace
 
 FaultDriver::FaultDriver(FaultTarget* cluster, std::vector<FaultSpec> plan,
@@ -230,6 +235,27 @@ bool FaultDriver::OnCall(Slice call, Slice file, NodeId node, Nanos at,
   return false;
 }
 
+bool FaultDriver::OnFunction(Slice name, NodeId node, Nanos at,
+                             std::function<void()> release) {
+  for (const std::size_t i : by_text_) {
+    if (!NamesFunction(faults_[i].spec.trigger, name) ||
+        !Occurred(i, node, at - world_->now())) {
+      continue;
+    }
+    faults_[i].release = std::move(release);
+    ledger_.entries()[i].interrupted = std::string(name);
+    return true;
+  }
+  return false;
+}
+
+bool FaultDriver::WaitsForFunction(Slice name) const {
+  return !healed_ && std::ranges::any_of(by_text_, [&](std::size_t i) {
+    return faults_[i].state == State::kArmed &&
+           NamesFunction(faults_[i].spec.trigger, name);
+  });
+}
+
 bool FaultDriver::Matches(const FaultTrigger& trigger, NodeId node) const {
   if (!trigger.node) return true;
   if (trigger.node->kind == Target::Kind::kNode) {
@@ -405,8 +431,12 @@ const Ledger& FaultDriver::Audit() {
     LedgerEntry& entry = ledger_.entries()[i];
     entry.effect = faults_[i].injector->effect();
     if (!entry.interrupted.empty() && !entry.effect.text.empty()) {
-      absl::StrAppend(&entry.effect.text, "; the next syscall was ",
-                      entry.interrupted);
+      const bool is_call =
+          faults_[i].spec.trigger.kind == FaultTrigger::Kind::kCall;
+      absl::StrAppend(
+          &entry.effect.text,
+          is_call ? "; the next syscall was " : "; a thread was entering ",
+          entry.interrupted);
     }
     if (entry.effect.masked.empty() && entry.nodes.empty() &&
         entry.fault.kind != FaultKind::kLink &&

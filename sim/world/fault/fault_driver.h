@@ -93,6 +93,11 @@ class FaultDriver {
   // later event. That may never happen if the run ends first.
   bool OnCall(Slice call, Slice file, NodeId node, Nanos at,
               std::function<void()> release);
+  // Like OnCall, for a thread that enters the function `name`.
+  bool OnFunction(Slice name, NodeId node, Nanos at,
+                  std::function<void()> release);
+  // False if OnFunction will never return true for `name` again.
+  bool WaitsForFunction(Slice name) const;
   // False until Start.
   bool started() const { return started_; }
 

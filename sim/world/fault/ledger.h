@@ -55,8 +55,8 @@ struct LedgerEntry {
   std::string target;
   // How often the trigger occurred before the fault fired.
   std::uint64_t occurred = 0;
-  // The syscall that was about to be made: "rename db/meta.tmp". Only for a
-  // FaultTrigger::Kind::kCall.
+  // The syscall that was about to be made: "rename db/meta.tmp"; or the
+  // function that was being entered. Only if the trigger HoldsThread.
   std::string interrupted;
   bool fired = false;
   Nanos fired_at = -1;

@@ -24,6 +24,25 @@ TEST(RunRecord, ComesBackAsItWas) {
   EXPECT_EQ(*again, record);
 }
 
+// Each worker reports a function only once, so the records overlap by chance.
+TEST(RunRecord, ReachedFunctionsAddUpInAnyOrder) {
+  std::vector<RunRecord> records = {SampleRecord(5), SampleRecord(9)};
+  records[0].new_functions = {{"/bin/db", "log", 10, {1, 2}},
+                              {"/bin/db", "", 3, {}}};
+  records[1].new_functions = {{"/bin/db", "log", 10, {2, 7}}};
+  EXPECT_EQ(DecodeRecord(EncodeRecord(records[0])).value(), records[0]);
+  const std::map<std::uint32_t, std::uint64_t> first_seeds = {
+      {1, 5}, {2, 5}, {7, 9}};
+  for (const std::size_t first : {0u, 1u}) {
+    Tally tally;
+    tally.Add(records[first]);
+    tally.Add(records[1 - first]);
+    EXPECT_EQ(tally.functions_reached, 3u);
+    EXPECT_EQ(tally.programs["/bin/db"]["log"].first_seeds, first_seeds);
+    EXPECT_EQ(tally.programs["/bin/db"][""].functions, 3u);
+  }
+}
+
 TEST(RunRecord, CutAnywhereIsNoRecord) {
   const std::string line = EncodeRecord(SampleRecord(1));
   for (std::size_t size = 0; size < line.size(); ++size) {

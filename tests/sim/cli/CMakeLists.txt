@@ -82,7 +82,7 @@ foreach(
   wringer_cli_test(${name})
 endforeach()
 # verdicts_test.py reads tests/testdata/cases/guests and tests/testdata/sweeps.
-foreach(name programs collections search maelstrom course verdicts)
+foreach(name programs collections search guest_debugging maelstrom course verdicts)
   wringer_cli_test(${name} NEEDS_GUESTS)
 endforeach()
 
@@ -97,6 +97,7 @@ wringer_test(
     compare_parts_test.cc
     score_board_test.cc
     shrink_text_test.cc
+    sweep_functions_test.cc
     sweep_outcome_test.cc
     wall_limit_test.cc
   DEPS

@@ -1,4 +1,5 @@
-wringer_test(sim_guest_network_test SOURCES network_test.cc DEPS sim_guest_client)
+wringer_test(sim_guest_network_test SOURCES network_test.cc packet_capture_test.cc
+             DEPS sim_guest_client)
 
 if(NOT TARGET sim_guest_kernel)
   return()  # guests cannot run on this kind of machine
@@ -12,18 +13,26 @@ target_link_libraries(guest_programs PRIVATE wringer_options)
 target_compile_options(guest_programs PRIVATE -fno-sanitize=all -O1)
 target_link_options(guest_programs PRIVATE -fno-sanitize=all)
 
+# Without optimisation, so that no function is inlined or ends in a tail call.
+add_executable(guest_debuggee programs/debuggee.cc)
+target_link_libraries(guest_debuggee PRIVATE wringer_options)
+target_compile_options(guest_debuggee PRIVATE -fno-sanitize=all -O0)
+target_link_options(guest_debuggee PRIVATE -fno-sanitize=all)
+
 # Not compile definitions, which would not fit the precompiled header.
 file(GENERATE OUTPUT built_programs.cc CONTENT "
 namespace wringer::sim::guest {
+extern const char kBuiltDebuggee[] = \"$<TARGET_FILE:guest_debuggee>\";
 extern const char kBuiltPrograms[] = \"$<TARGET_FILE:guest_programs>\";
 extern const char kBuiltWringerd[] = \"$<TARGET_FILE:wringerd>\";
 }
 ")
 wringer_test(
   sim_guest_test
-  SOURCES guest_cluster.cc servers_test.cc supervisor_test.cc
+  SOURCES debugging_test.cc guest_cluster.cc servers_test.cc supervisor_test.cc
+          symbols_test.cc
           ${CMAKE_CURRENT_BINARY_DIR}/built_programs.cc
   DEPS sim_guest sim_guest_client tests_source_path
   LABEL sim)
 set_tests_properties(sim_guest_test PROPERTIES SKIP_RETURN_CODE 77)
-add_dependencies(sim_guest_test guest_programs wringerd)
+add_dependencies(sim_guest_test guest_debuggee guest_programs wringerd)

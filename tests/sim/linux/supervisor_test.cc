@@ -210,16 +210,9 @@ TEST(GuestDeterminism, NamesTheThreadAndFunctionOfAnEndlessLoop) {
   const std::vector<Unsupported> reported = cluster.guests().unsupported();
   ASSERT_EQ(reported.size(), 1u);
   for (const char* part :
-       {"n1, thread 2 \"guest_programs\"", "CountForever("}) {
+       {"n1, thread 2 \"guest_programs\"", "::CountForever in /"}) {
     EXPECT_TRUE(absl::StrContains(reported[0].what, part)) << reported[0].what;
   }
-}
-
-TEST(GuestDeterminism, NamesTheProcessThatComputesMost) {
-  GuestCluster cluster(1, {{}, {.command = "exec sleep 1000"}});
-  cluster.RunFor(kSecond);
-  EXPECT_TRUE(absl::StartsWith(cluster.guests().DescribeBusiestProcess(),
-                               "n2 sleep (process 2) has computed for "));
 }
 
 TEST(GuestDeterminism, WhatCannotBeSimulatedIsNamed) {

@@ -227,13 +227,14 @@ void CheckFaultsOfGuests(const Scenario& scenario,
                          "Wringer does not know what a program's files are for",
                          "select them with `path` instead");
     }
+    std::vector<Slice> calls;
+    for (const auto& site : guest::kSiteCalls) calls.push_back(site.name);
     if (fault.trigger.kind == FaultTrigger::Kind::kCall &&
-        !absl::c_linear_search(guest::kSiteCalls, fault.trigger.text)) {
-      diagnostics->Error(
-          path + ".when.call",
-          absl::StrCat("a fault cannot wait for the syscall \"",
-                       fault.trigger.text, "\""),
-          "use one of " + absl::StrJoin(guest::kSiteCalls, ", "));
+        !absl::c_linear_search(calls, fault.trigger.text)) {
+      diagnostics->Error(path + ".when.call",
+                         absl::StrCat("a fault cannot wait for the syscall \"",
+                                      fault.trigger.text, "\""),
+                         "use one of " + absl::StrJoin(calls, ", "));
     }
   }
 }

@@ -113,6 +113,34 @@ TEST_F(ProgramTriggers, AStallHoldsTheThreadUntilItEnds) {
   EXPECT_EQ(Entry().fault.nodes, std::vector{Target::Of(Role::kSame)});
 }
 
+TEST_F(ProgramTriggers, AFunctionIsWatchedUntilItsFaultIsTriggered) {
+  FaultSpec fault = OnText(Kind::kFunction, "*.Apply", FaultKind::kStall);
+  fault.trigger.count = 2;
+  Start({fault});
+  const auto enter = [this](Slice name) {
+    return driver_->OnFunction(name, N(2), 0, [this] { ++released_; });
+  };
+  EXPECT_FALSE(driver_->WaitsForFunction("raft.ApplyAll"));
+  EXPECT_FALSE(enter("raft.ApplyAll"));
+  EXPECT_FALSE(Call(N(2), "*.Apply"));
+  EXPECT_FALSE(enter("raft.Apply"));
+  EXPECT_TRUE(driver_->WaitsForFunction("store.Apply"));
+  EXPECT_TRUE(enter("store.Apply"));
+  EXPECT_FALSE(driver_->WaitsForFunction("store.Apply"));
+  cluster_.RunTo(9);
+  EXPECT_EQ(released_, 0);
+  cluster_.RunTo(10);
+  EXPECT_EQ(released_, 1);
+  EXPECT_EQ(Entry().interrupted, "store.Apply");
+}
+
+TEST_F(ProgramTriggers, NoFunctionIsWatchedAfterHealing) {
+  Start({OnText(Kind::kFunction, "Apply", FaultKind::kCrash)});
+  EXPECT_TRUE(driver_->WaitsForFunction("Apply"));
+  driver_->HealAll();
+  EXPECT_FALSE(driver_->WaitsForFunction("Apply"));
+}
+
 TEST_F(ProgramTriggers, HealingReleasesAThreadInAStall) {
   Start({AtRename(FaultKind::kStall)});
   ASSERT_TRUE(Call(N(2)));

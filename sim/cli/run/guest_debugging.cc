@@ -1,0 +1,214 @@
+#include "sim/cli/run/guest_debugging.h"
+
+#include <signal.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/settings/shell_quoted.h"
+#include "sim/cli/load.h"
+#include "sim/cli/run/stop_at.h"
+#include "sim/cli/terminal.h"
+#include "sim/harness/system/runs_on_host.h"
+#include "sim/scenario/names.h"
+#include "sim/verdict/rules/rules.h"
+#include "sim/world/machine/world_setup.h"
+
+namespace wringer::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using Strings = std::vector<std::string>;
+
+std::vector<char*> Pointers(Strings& words) {
+  std::vector<char*> pointers;
+  for (std::string& word : words) pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
+// Runs a program on our terminal, and waits for it. Ctrl-C reaches only that
+// program. Returns false if it cannot be started.
+bool RunInForeground(Strings words, char** environment) {
+  sigset_t none, keyboard;
+  ::sigemptyset(&none);
+  ::sigemptyset(&keyboard);
+  ::sigaddset(&keyboard, SIGINT);
+  posix_spawnattr_t attributes;
+  ::posix_spawnattr_init(&attributes);
+  ::posix_spawnattr_setsigmask(&attributes, &none);
+  ::posix_spawnattr_setsigdefault(&attributes, &keyboard);
+  ::posix_spawnattr_setflags(&attributes,
+                             POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+  const auto on_interrupt = ::signal(SIGINT, SIG_IGN);
+  pid_t child = 0;
+  const int error =
+      ::posix_spawnp(&child, words[0].c_str(), nullptr, &attributes,
+                     Pointers(words).data(), environment);
+  while (error == 0 && ::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
+  }
+  ::signal(SIGINT, on_interrupt);
+  ::posix_spawnattr_destroy(&attributes);
+  return error == 0;
+}
+
+bool RunGdb(const sim::StoppedNode& node) {
+  if (node.processes.empty()) {
+    Complain(absl::StrCat(NodeName(node.id), " has no process at this time"),
+             "choose an earlier time with --stop-at, or use --shell");
+    return false;
+  }
+  const sim::DumpedProcess& process = node.processes.front();
+  const std::string root = absl::StrCat("/proc/", node.host_pid, "/root");
+  Strings words = {"gdb", "-q", process.executable, process.core_file};
+  // A program that was built on the node exists only there.
+  std::error_code error;
+  if (!fs::equivalent(process.executable, root + process.executable, error)) {
+    words[2] = root + process.executable;
+    words.insert(words.end(), {"-iex", "set sysroot " + root});
+  }
+  if (RunInForeground(words, environ)) return true;
+  Complain("cannot start gdb", "apt-get install gdb");
+  return false;
+}
+
+bool RunShell(const sim::StoppedNode& node) {
+  Out(absl::StrCat("This shell is on ", NodeName(node.id),
+                   ", whose processes are stopped. `exit` ends the run.\n"));
+  Strings environment = node.environment;
+  environment.push_back(absl::StrCat("PS1=", NodeName(node.id), ":$PWD$ "));
+  if (const char* terminal = std::getenv("TERM")) {
+    environment.push_back(absl::StrCat("TERM=", terminal));
+  }
+  Strings words = {"nsenter", "--target", absl::StrCat(node.host_pid),
+                   "--user",  "--mount",  "--uts",
+                   "--ipc",   "--net",    "--pid",
+                   "--root",  "--wd",     "--preserve-credentials",
+                   "/bin/sh"};
+  if (::access("/bin/bash", X_OK) == 0) {
+    words.back() = "/bin/bash";
+    words.push_back("--norc");
+  }
+  if (RunInForeground(words, Pointers(environment).data())) return true;
+  Complain("cannot start nsenter", "apt-get install util-linux");
+  return false;
+}
+
+std::string StopText(const sim::StoppedRun& run) {
+  std::string text = absl::StrCat("Stopped ", run.moment,
+                                  run.halt.empty() ? "" : ": ", run.halt, "\n");
+  for (const sim::StoppedNode& node : run.nodes) {
+    for (const sim::DumpedProcess& process : node.processes) {
+      absl::StrAppend(&text, "  ", NodeName(node.id), " ", process.program,
+                      " (process ", process.pid, ")\n    stacks  ",
+                      process.stacks_file, "\n    core    gdb ",
+                      ShellQuoted(process.executable), " ",
+                      ShellQuoted(process.core_file), "\n");
+    }
+  }
+  return text + "\n";
+}
+
+// Returns false after it has printed an error.
+bool OnStop(const RunOptionsCli& options, const sim::StoppedRun& run) {
+  if (run.nodes.empty()) {
+    Complain(absl::StrCat(options.node.empty() ? "every node" : options.node,
+                          " is down ", run.moment),
+             "choose another time with --stop-at");
+    return false;
+  }
+  return (!options.gdb || RunGdb(run.nodes.front())) &&
+         (!options.shell || RunShell(run.nodes.front()));
+}
+
+// Without --stop-at, the run stops at the first crash or exit of a server, or
+// else when the capsule's violation is seen.
+bool SetStop(const RunOptionsCli& options, const sim::Scenario& scenario,
+             sim::DebugOptions* debug, sim::RunOptions* run) {
+  if (options.stop_at.empty()) {
+    const auto& capsule = scenario.capsule;
+    debug->stops_at_halt =
+        !capsule || capsule->violation == Info(sim::Rule::kNoHalt).id;
+    if (!debug->stops_at_halt && capsule->at > 0 && !run->until) {
+      run->until = capsule->at;
+    }
+    return true;
+  }
+  const std::optional<StopAt> stop = ParseStopAt(options.stop_at);
+  if (!stop) return false;
+  debug->stop_event = stop->event;
+  if (stop->event == 0) run->until = stop->time;
+  return true;
+}
+
+// Removes the files of the previous stop, and nothing else.
+void RemoveOldDumps(const std::string& directory) {
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(directory, error)) {
+    const fs::path extension = entry.path().extension();
+    if (extension == ".core" || extension == ".stacks")
+      fs::remove(entry, error);
+  }
+}
+
+}  // namespace
+
+bool StopsForDebugging(const RunOptionsCli& options) {
+  return options.gdb || options.shell || !options.stop_at.empty();
+}
+
+bool AddGuestDebugging(const CommonOptions& common,
+                       const RunOptionsCli& options,
+                       const sim::Scenario& scenario, sim::RunOptions* run,
+                       bool* failed) {
+  const sim::RunsOnHost* const host = sim::HostSystemOf(scenario);
+  if (host == nullptr) {
+    if (options.syscalls.empty() && options.pcap.empty() && !options.shell &&
+        options.node.empty()) {
+      return true;
+    }
+    Complain(
+        "--syscalls, --pcap, --shell and --node need nodes that are programs",
+        "use --log, or `replay --gdb`");
+    return false;
+  }
+  sim::DebugOptions debug{.syscall_file = options.syscalls,
+                          .pcap_file = options.pcap};
+  if (!options.node.empty()) {
+    debug.node = sim::ParseNodeName(options.node);
+    const std::vector<NodeId> servers = sim::ReplicasOf(scenario);
+    if (!absl::c_linear_search(servers, debug.node)) {
+      Complain(
+          absl::StrCat("--node: there is no server \"", options.node, "\""),
+          absl::StrCat("the servers are n1 to ", NodeName(servers.back())));
+      return false;
+    }
+  }
+  if (!CanWriteTo(options.syscalls, "--syscalls") ||
+      !CanWriteTo(options.pcap, "--pcap")) {
+    return false;
+  }
+  if (StopsForDebugging(options)) {
+    if (!SetStop(options, scenario, &debug, run)) return false;
+    debug.dump_directory = common.out + "/stopped";
+    RemoveOldDumps(debug.dump_directory);
+    debug.on_stop = [options, failed, say = common.json ? Err : Out](
+                        const sim::StoppedRun& stopped) {
+      say(StopText(stopped));
+      *failed = !OnStop(options, stopped);
+    };
+  }
+  host->Debug(std::move(debug), run);
+  return true;
+}
+
+}  // namespace wringer::cli

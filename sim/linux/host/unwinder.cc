@@ -1,0 +1,160 @@
+#include "sim/linux/host/unwinder.h"
+
+#include <elfutils/libdwfl.h>
+#include <sys/mman.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sim/linux/host/shared_page.h"
+#include "sim/linux/tracer/host_io.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr std::size_t kMaxFrames = 128;
+
+// Separate debug files are not used, because libdw may ask a server for them.
+constexpr Dwfl_Callbacks kNoSearch = {
+    [](auto...) { return -1; }, [](auto...) { return -1; }, nullptr, nullptr};
+
+// The address, and whether it is that of the next instruction to execute rather
+// than a return address.
+using RawFrames = std::vector<std::pair<std::uint64_t, bool>>;
+
+int AddFrame(Dwfl_Frame* frame, void* out) {
+  RawFrames& frames = *static_cast<RawFrames*>(out);
+  Dwarf_Addr address = 0;
+  bool is_exact = false;
+  if (!dwfl_frame_pc(frame, &address, &is_exact)) return DWARF_CB_ABORT;
+  frames.emplace_back(address, is_exact);
+  return frames.size() < kMaxFrames ? DWARF_CB_OK : DWARF_CB_ABORT;
+}
+
+}  // namespace
+
+std::string Frame::Name() const {
+  if (!function.empty()) return function;
+  if (file.empty()) return absl::StrCat("0x", absl::Hex(address));
+  return absl::StrCat(file.substr(file.rfind('/') + 1), "+0x",
+                      absl::Hex(offset));
+}
+
+Unwinder::Unwinder(const Tracee& thread, SymbolCache* symbols)
+    : symbols_(*symbols),
+      root_(thread.ProcPath("root")),
+      mappings_(ParseMemoryMap(ReadText(thread.ProcPath("maps")))),
+      dwfl_(dwfl_begin(&kNoSearch)) {
+  const Mapping* first = nullptr;  // of the file that is mapped here
+  for (const Mapping& mapping : mappings_) {
+    if (!mapping.path.starts_with('/')) continue;
+    if (mapping.offset == 0) first = &mapping;
+    if (first == nullptr || first->path != mapping.path ||
+        (mapping.protection() & PROT_EXEC) == 0) {
+      continue;
+    }
+    dwfl_report_elf(dwfl_, mapping.path.c_str(), (root_ + mapping.path).c_str(),
+                    -1, std::exchange(first, nullptr)->low, false);
+  }
+  dwfl_report_end(dwfl_, nullptr, nullptr);
+
+  static constexpr Dwfl_Thread_Callbacks kCallbacks = {
+      .next_thread = [](Dwfl*, void*, void**) { return pid_t{0}; },
+      .get_thread =
+          [](Dwfl*, pid_t, void* current, void** argument) {
+            *argument = current;
+            return true;
+          },
+      .memory_read =
+          [](Dwfl*, Dwarf_Addr address, Dwarf_Word* word, void* current) {
+            return ReadMemory(static_cast<Current*>(current)->id, address, word,
+                              sizeof *word) == sizeof *word;
+          },
+      .set_initial_registers =
+          [](Dwfl_Thread* out, void* current) {
+            const auto& r = static_cast<Current*>(current)->registers;
+            const Dwarf_Word in_dwarf_order[] = {
+                r.rax, r.rdx, r.rcx, r.rbx, r.rsi, r.rdi, r.rbp, r.rsp, r.r8,
+                r.r9,  r.r10, r.r11, r.r12, r.r13, r.r14, r.r15, r.rip};
+            return dwfl_thread_state_registers(
+                out, 0, std::size(in_dwarf_order), in_dwarf_order);
+          },
+      .detach = nullptr,
+      .thread_detach = nullptr};
+  dwfl_attach_state(dwfl_, nullptr, thread.id(), &kCallbacks, &current_);
+}
+
+Unwinder::~Unwinder() { dwfl_end(dwfl_); }
+
+const Mapping* Unwinder::CodeAt(std::uint64_t address) const {
+  for (const Mapping& mapping : mappings_) {
+    if (mapping.contains(address) && (mapping.protection() & PROT_EXEC) != 0) {
+      return &mapping;
+    }
+  }
+  return nullptr;
+}
+
+Frame Unwinder::Describe(std::uint64_t address, bool is_return_address) {
+  Frame frame{.address = address};
+  if (address - kVdsoAddress < kVdsoBytes) {
+    frame.function = "[vdso]";
+    return frame;
+  }
+  const Mapping* const code = CodeAt(address);
+  if (code == nullptr || !code->path.starts_with('/')) return frame;
+  frame.file = code->path;
+  frame.offset = address - code->low + code->offset;
+  const SymbolTable*& table = tables_[code->path];
+  if (table == nullptr) table = &symbols_.Of(root_ + code->path);
+  // A call may be the last instruction of its function.
+  if (const ElfFunction* function =
+          table->At(frame.offset - is_return_address)) {
+    frame.function = function->DisplayName();
+    frame.at_entry = function->offset == frame.offset;
+  }
+  return frame;
+}
+
+std::vector<Frame> Unwinder::Stack(const Tracee& thread) {
+  Tracee copy = thread;  // the registers that `thread` remembers must stay
+  copy.LoadRegisters();
+  current_ = {copy.id(), copy.registers()};
+  user_regs_struct& registers = current_.registers;
+  std::vector<Frame> stack = {Describe(registers.rip, false)};
+  // In these cases there may be no unwind table, and the frame pointer is still
+  // the caller's, but the return address is on top of the stack.
+  const bool has_no_frame =
+      (stack[0].at_entry &&
+       CodeAt(copy.Read<std::uint64_t>(registers.rsp)) != nullptr) ||
+      CodeAt(registers.rip) == nullptr ||
+      registers.rip - kVdsoAddress < kVdsoBytes;
+  if (has_no_frame) {
+    stack.push_back(Describe(copy.Read<std::uint64_t>(registers.rsp), true));
+    registers.rip = stack.back().address - 1;
+    registers.rsp += 8;
+  }
+  RawFrames raw;
+  dwfl_getthread_frames(dwfl_, copy.id(), AddFrame, &raw);
+  for (std::size_t i = 1; i < raw.size(); ++i) {
+    const auto [address, is_exact] = raw[i];
+    // Following frame pointers may end in garbage.
+    if (!is_exact && CodeAt(address) == nullptr) break;
+    stack.push_back(Describe(address, !is_exact));
+    // libdw also calls the address of the signal trampoline exact.
+    stack.back().interrupted = is_exact && i > 1 && raw[i - 1].second;
+  }
+  return stack;
+}
+
+std::span<const Frame> FramesOfCrash(std::span<const Frame> stack) {
+  std::size_t first = 0;
+  for (std::size_t i = 0; i < stack.size(); ++i) {
+    if (stack[i].interrupted || stack[i].function == "abort") first = i;
+  }
+  return stack.subspan(first);
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,233 @@
+#include "sim/linux/kernel/breakpoints.h"
+
+#include <fcntl.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "sim/linux/kernel/kernel.h"
+#include "sim/linux/kernel/signal_delivery.h"
+#include "sim/linux/tracer/host_io.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr char kInt3 = '\xcc';
+constexpr SignalSet kTrap = SignalBit(SIGTRAP);
+// A stripped program with fewer functions is taken for a tool such as mv.
+constexpr std::size_t kMinStrippedFunctions = 1000;
+
+// Their functions say nothing about the code that they run.
+bool IsInterpreter(Slice path) {
+  Slice name = path.substr(path.rfind('/') + 1);
+  name = name.substr(0, name.find_first_of(".0123456789"));
+  constexpr Slice kNames[] = {"bash", "beam", "busybox", "java",   "node",
+                              "perl", "php",  "pypy",    "python", "ruby"};
+  return std::ranges::find(kNames, name) != std::end(kNames);
+}
+
+// The path with the name by which the program was started. Debian's
+// redis-server, for example, is a symbolic link to redis-check-rdb.
+std::string PathAsStarted(const Process& process, const std::string& path) {
+  const std::size_t name = path.rfind('/') + 1;
+  // The kernel shortens the name.
+  if (absl::StartsWith(path.substr(name), process.program)) return path;
+  return path.substr(0, name) + process.program;
+}
+
+// Returns null if the file's functions do not count.
+ProgramCoverage* CoverageOf(FunctionCoverage* all, const std::string& path,
+                            const SymbolTable& symbols) {
+  const std::vector<ElfFunction>& functions = symbols.functions();
+  if (functions.empty() ||
+      (symbols.stripped() && functions.size() < kMinStrippedFunctions)) {
+    return nullptr;
+  }
+  auto known = all->find(path);
+  if (known == all->end()) {
+    std::vector<std::string> packages;
+    for (const ElfFunction& one : functions) packages.push_back(one.Package());
+    known = all->try_emplace(path, std::move(packages)).first;
+  }
+  // Another run may have built a different program at this path.
+  return known->second.size() == functions.size() ? &known->second : nullptr;
+}
+
+// By offset in the file.
+std::map<std::uint64_t, std::vector<std::string>> WatchedNames(
+    const RunState& run, const SymbolTable& symbols) {
+  std::map<std::uint64_t, std::vector<std::string>> names;
+  if (!run.watches_function) return names;
+  for (const auto* list : {&symbols.functions(), &symbols.aliases()}) {
+    for (const ElfFunction& function : *list) {
+      std::string name = function.DisplayName();
+      if (name.empty() || !run.watches_function(name)) continue;
+      std::vector<std::string>& known = names[function.offset];
+      if (std::ranges::find(known, name) == known.end()) {
+        known.push_back(std::move(name));
+      }
+    }
+  }
+  return names;
+}
+
+// A single step over pushf or syscall would show the trap flag to the guest.
+bool CanReplace(Slice code) {
+  return !code.empty() && code[0] != kInt3 && code[0] != '\x9c' &&
+         !absl::StartsWith(code, "\x0f\x05");
+}
+
+// Go's FIPS 140 module can verify a checksum of its own code.
+bool ChecksItself(const ElfFunction& function) {
+  return function.is_go && absl::StrContains(function.name, "fips");
+}
+
+void SetByte(Tracee& tracee, std::uint64_t address, char byte) {
+  const std::uint64_t aligned = address / 8 * 8;
+  auto word = tracee.Read<std::uint64_t>(aligned);
+  reinterpret_cast<char*>(&word)[address - aligned] = byte;
+  tracee.Patch(aligned, word);
+}
+
+const Breakpoint* FindBreakpoint(const Process& process,
+                                 std::uint64_t address) {
+  // A later mapping may have replaced an earlier one.
+  for (auto list = process.breakpoints.rbegin();
+       list != process.breakpoints.rend(); ++list) {
+    const auto found =
+        std::ranges::lower_bound(**list, address, {}, &Breakpoint::address);
+    if (found != (*list)->end() && found->address == address) return &*found;
+  }
+  return nullptr;
+}
+
+// If SIGTRAP was blocked or ignored, the kernel has unblocked it and reset its
+// action. Without a handler that leaves no trace, so we assume that it was
+// blocked if SIGILL is: programs block all of these signals or none.
+void UndoForcedTrap(Thread& thread) {
+  Tracee& tracee = thread.tracee;
+  const std::optional<SignalAction>& action = thread.process.trap_action;
+  const SignalSet mask = tracee.SignalMask();
+  bool was_blocked = (mask & SignalBit(SIGILL)) != 0;
+  if (action) {
+    const ThreadStatus status = tracee.Status();
+    const bool was_reset = ((status.caught | status.ignored) & kTrap) == 0;
+    if (was_reset) RestoreSignalAction(thread, SIGTRAP, *action);
+    if (action->handler != SignalAction::kIgnore) was_blocked = was_reset;
+  }
+  if (was_blocked) tracee.SetSignalMask(mask | kTrap);
+}
+
+}  // namespace
+
+void PlantBreakpoints(Thread& thread, const CodeMapping& mapping) {
+  RunState& run = thread.kernel.run();
+  Tracee& tracee = thread.tracee;
+  if (!thread.process.is_server) return;
+  const bool counts = run.coverage != nullptr && !IsInterpreter(mapping.path) &&
+                      mapping.path == LinkTarget(tracee.ProcPath("exe"));
+  if (!counts && !run.watches_function) return;
+  const SymbolTable& symbols =
+      run.symbols.Of(tracee.ProcPath("root" + mapping.path));
+  ProgramCoverage* const coverage =
+      counts ? CoverageOf(run.coverage,
+                          PathAsStarted(thread.process, mapping.path), symbols)
+             : nullptr;
+  const auto watched = WatchedNames(run, symbols);
+  if (coverage == nullptr && watched.empty()) return;
+
+  std::string code = tracee.ReadBytes(mapping.address, mapping.size);
+  const auto planted = std::make_shared<std::vector<Breakpoint>>();
+  for (std::size_t i = 0; i < symbols.functions().size(); ++i) {
+    const ElfFunction& function = symbols.functions()[i];
+    const std::uint64_t at = function.offset - mapping.offset;
+    const auto names = watched.find(function.offset);
+    const bool is_new =
+        coverage != nullptr && !coverage->reached(i) && !ChecksItself(function);
+    if ((!is_new && names == watched.end()) || at >= code.size() ||
+        !CanReplace(Slice(code).substr(at))) {
+      continue;
+    }
+    planted->push_back(
+        {mapping.address + at, std::exchange(code[at], kInt3), coverage, i});
+    if (names != watched.end()) planted->back().watched = names->second;
+  }
+  if (planted->empty()) return;
+  thread.process.breakpoints.push_back(planted);
+  // One write is much faster than thousands, but a kernel may forbid it.
+  const Descriptor memory(
+      ::open(tracee.ProcPath("mem").c_str(), O_WRONLY | O_CLOEXEC));
+  if (coverage != nullptr &&
+      ::pwrite(memory.get(), code.data(), code.size(),
+               off_t(mapping.address)) == ssize_t(code.size())) {
+    return;
+  }
+  for (const Breakpoint& one : *planted) SetByte(tracee, one.address, kInt3);
+}
+
+const Breakpoint* TakeBreakpoint(Thread& thread) {
+  Tracee& tracee = thread.tracee;
+  if (tracee.signal() != SIGTRAP) return nullptr;
+  user_regs_struct registers = tracee.registers();
+  const Breakpoint* const hit = FindBreakpoint(thread.process, --registers.rip);
+  if (hit == nullptr || tracee.SignalInfo().si_code != SI_KERNEL) {
+    std::optional<SignalAction>& action = thread.process.trap_action;
+    if (action && (action->flags & SA_RESETHAND) != 0) action.reset();
+    return nullptr;
+  }
+  tracee.SetRegisters(registers);
+  UndoForcedTrap(thread);
+  if (hit->coverage != nullptr) hit->coverage->Reach(hit->function);
+  return hit;
+}
+
+// Without the ancestors, each process that they fork would hit it again.
+void RemoveBreakpoint(Thread& thread, const Breakpoint& breakpoint) {
+  for (Process* process = &thread.process;
+       process != nullptr &&
+       FindBreakpoint(*process, breakpoint.address) == &breakpoint;
+       process = process->parent) {
+    Tracee& tracee = process->threads.front()->tracee;
+    if (tracee.Read<char>(breakpoint.address) != kInt3) continue;
+    SetByte(tracee, breakpoint.address, breakpoint.original);
+  }
+}
+
+bool StepOverBreakpoint(Thread& thread, const Breakpoint& breakpoint) {
+  constexpr SignalSet kFaults = SignalBit(SIGSEGV) | SignalBit(SIGBUS) |
+                                SignalBit(SIGILL) | SignalBit(SIGFPE);
+  Tracee& tracee = thread.tracee;
+  const SignalSet mask = tracee.SignalMask();
+  // No handler may run while the breakpoint is gone.
+  tracee.SetSignalMask((mask | ~kFaults) & ~kTrap);
+  SetByte(tracee, breakpoint.address, breakpoint.original);
+  // An interrupt of the SpinWatch may still be pending.
+  while (tracee.Step() == Tracee::Stop::kTrap &&
+         tracee.registers().rip == breakpoint.address) {
+  }
+  if (tracee.ended()) return false;
+  SetByte(tracee, breakpoint.address, kInt3);
+  const bool stepped =
+      tracee.stop() == Tracee::Stop::kSignal && tracee.signal() == SIGTRAP;
+  const std::optional<SignalAction>& action = thread.process.trap_action;
+  if (stepped && action && action->handler == SignalAction::kIgnore) {
+    RestoreSignalAction(thread, SIGTRAP, *action);
+  }
+  tracee.SetSignalMask(mask);
+  return stepped;
+}
+
+void NoteTrapAction(Thread& thread) {
+  if (thread.call.number != SYS_rt_sigaction || thread.int_arg(0) != SIGTRAP ||
+      thread.arg(1) == 0) {
+    return;
+  }
+  const auto action = thread.tracee.Read<SignalAction>(thread.arg(1));
+  thread.process.trap_action =
+      action.handler == 0 ? std::nullopt : std::optional(action);
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,188 @@
+#include "sim/linux/kernel/inspection.h"
+
+#include <algorithm>
+#include <cstring>
+#include <filesystem>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/status_macros.h"
+#include "sim/linux/host/core_file.h"
+#include "sim/linux/host/unwinder.h"
+#include "sim/linux/kernel/kernel.h"
+#include "sim/linux/tracer/host_io.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+constexpr std::size_t kCrashFrames = 8;
+constexpr std::size_t kSamples = 9;
+constexpr int kMaxLooks = 2000;
+constexpr Nanos kSampleInterval = kMillisecond;
+
+std::vector<Frame> StackOf(const Thread& thread) {
+  return Unwinder(thread.tracee, &thread.kernel.run().symbols)
+      .Stack(thread.tracee);
+}
+
+// "thread 7 \"worker\"".
+std::string NameOf(const Thread& thread) {
+  return absl::StrCat(
+      "thread ", thread.id, " \"",
+      absl::StripAsciiWhitespace(ReadText(thread.tracee.ProcPath("comm"))),
+      "\"");
+}
+
+std::string NodeOf(const Thread& thread) {
+  return NodeName(thread.kernel.runtime()->id());
+}
+
+std::string Describe(const Thread& thread, const std::vector<Frame>& stack) {
+  // The outer frames say whose work a library function is doing.
+  constexpr std::size_t kInnerCallers = 3, kOuterCallers = 5;
+  const Frame& top = stack.front();
+  std::string text = absl::StrCat(NodeOf(thread), ", ", NameOf(thread),
+                                  ", function ", top.Name());
+  if (!top.file.empty()) absl::StrAppend(&text, " in ", top.file);
+  std::vector<std::string> callers;
+  for (std::size_t i = 1; i < stack.size(); ++i) {
+    if (i <= kInnerCallers || i + kOuterCallers >= stack.size()) {
+      callers.push_back(stack[i].Name());
+    } else if (i == kInnerCallers + 1) {
+      callers.push_back("...");
+    }
+  }
+  if (callers.empty()) return text;
+  return absl::StrCat(text, ", called from ", absl::StrJoin(callers, " < "));
+}
+
+std::string StateOf(const Thread& thread) {
+  if (thread.held_with != 0) return "held by a fault";
+  const bool blocked = thread.state == Thread::State::kBlocked;
+  if (!thread.in_call) return blocked ? "in a busy-wait loop" : "runnable";
+  return absl::StrCat(blocked ? "blocked in " : "runnable, in ",
+                      CallName(thread.call.number));
+}
+
+std::string StacksText(const std::vector<const Thread*>& threads,
+                       bool crashed) {
+  const Thread& first = *threads.front();
+  std::string text = absl::StrCat(NodeOf(first), ": ", first.process.program,
+                                  " (process ", first.process.id, ")\n");
+  Unwinder unwinder(first.tracee, &first.kernel.run().symbols);
+  for (const Thread* thread : threads) {
+    absl::StrAppend(
+        &text, "\n", NameOf(*thread), ": ",
+        crashed && thread == &first
+            ? absl::StrCat("crashed: ", ::strsignal(first.tracee.signal()))
+            : StateOf(*thread),
+        "\n");
+    int number = 0;
+    for (const Frame& frame : unwinder.Stack(thread->tracee)) {
+      if (frame.interrupted) text += "  <signal handler called>\n";
+      absl::StrAppendFormat(&text, "  #%-3d%s", number++, frame.Name());
+      if (!frame.file.empty()) {
+        absl::StrAppendFormat(&text, "  (%s+0x%x)", frame.file, frame.offset);
+      }
+      text += "\n";
+    }
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string DescribeThread(const Thread& thread) {
+  return Describe(thread, StackOf(thread));
+}
+
+absl::StatusOr<ProcessDump> DumpProcess(const Thread& first, bool crashed,
+                                        const std::string& directory) {
+  const Process& process = first.process;
+  std::vector<const Thread*> threads = {&first};
+  for (const auto& thread : process.threads) {
+    if (thread.get() != &first) threads.push_back(thread.get());
+  }
+  CoreProcess core{process.id, process.program, {}, crashed};
+  for (const Thread* one : threads) {
+    core.threads.push_back({one->id, &one->tracee});
+  }
+  const std::string stem =
+      absl::StrCat(directory, "/", NodeOf(first), ".", process.program, ".",
+                   process.id, crashed ? ".crash" : "");
+  const ProcessDump dump{.program = process.program,
+                         .pid = process.id,
+                         .executable = LinkTarget(first.tracee.ProcPath("exe")),
+                         .core_file = stem + ".core",
+                         .stacks_file = stem + ".stacks"};
+  std::error_code error;  // the writes report what went wrong
+  std::filesystem::create_directories(directory, error);
+  WR_RETURN_IF_ERROR(WriteText(dump.stacks_file, StacksText(threads, crashed)));
+  WR_RETURN_IF_ERROR(WriteCoreFile(dump.core_file, core));
+  return dump;
+}
+
+bool IsCrashSignal(int signal) {
+  return signal == SIGSEGV || signal == SIGABRT || signal == SIGBUS ||
+         signal == SIGILL || signal == SIGFPE;
+}
+
+void NoteCrash(Thread& thread) {
+  const int signal = thread.tracee.signal();
+  if (!IsCrashSignal(signal)) return;
+  // Runtimes such as the JVM catch SIGSEGV on purpose.
+  const ThreadStatus status = thread.tracee.Status();
+  if (((status.caught | status.ignored) & SignalBit(signal)) != 0) return;
+  ProcessCrash& crash = thread.process.crash;
+  const std::vector<Frame> stack = StackOf(thread);
+  for (const Frame& frame : FramesOfCrash(stack)) {
+    if (crash.stack.size() < kCrashFrames) crash.stack.push_back(frame.Name());
+  }
+  RunState& run = thread.kernel.run();
+  if (!run.crash_directory.empty() &&
+      run.dumped.emplace(thread.kernel.runtime()->id(), thread.process.program)
+          .second) {
+    crash.dump = DumpProcess(thread, /*crashed=*/true, run.crash_directory);
+  }
+}
+
+void BusySampler::Look(Thread& thread) {
+  Tracee& tracee = thread.tracee;
+  ++looks_;
+  if (tracee.Await(kSampleInterval) != Tracee::Stop::kRunning ||
+      tracee.Interrupt() != Tracee::Stop::kTrap) {
+    return;
+  }
+  // On a busy host, the thread may not even have returned from its syscall.
+  if (tracee.ReadBytes(tracee.registers().rip - 2, 2) == "\x0f\x05") return;
+  const std::vector<Frame> stack = StackOf(thread);
+  // Go's runtime works on stacks of its own, which do not lead to the cause.
+  const bool is_go_runtime = std::ranges::all_of(stack, [](const Frame& frame) {
+    return frame.function.starts_with("runtime.");
+  });
+  if (is_go_runtime) {
+    fallback_ = guest::Describe(thread, stack);
+    return;
+  }
+  samples_.push_back(
+      {absl::StrCat(
+           NodeOf(thread), " ", thread.process.id, " ",
+           stack[stack.size() - std::min<std::size_t>(stack.size(), 2)].Name()),
+       guest::Describe(thread, stack)});
+}
+
+bool BusySampler::done() const {
+  return samples_.size() >= kSamples || looks_ >= kMaxLooks;
+}
+
+std::string BusySampler::Describe() const {
+  const auto typical =
+      std::ranges::max_element(samples_, {}, [this](const Sample& sample) {
+        return std::ranges::count(samples_, sample.activity, &Sample::activity);
+      });
+  return typical == samples_.end() ? fallback_ : typical->text;
+}
+
+}  // namespace wringer::sim::guest

@@ -1,0 +1,288 @@
+// What the supervisor finds out about guests: stacks, core files, coverage,
+// function entries, busy threads and CPU time.
+#include <gtest/gtest.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "sim/linux/tracer/host_io.h"
+#include "tests/sim/linux/guest_cluster.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+// The debuggee as the server of n1.
+class Debuggee : public GuestCluster {
+ public:
+  Debuggee(const std::string& arguments, GuestOptions options)
+      : GuestCluster(1,
+                     {{.command = absl::StrCat("exec '", kBuiltDebuggee, "' ",
+                                               arguments)}},
+                     WithFolder(std::move(options))) {}
+
+  std::string Output() { return Finish(guests().MainCommand(kN1)); }
+
+ private:
+  static GuestOptions WithFolder(GuestOptions options) {
+    options.host_folders = {
+        std::filesystem::path(kBuiltDebuggee).parent_path()};
+    return options;
+  }
+};
+
+std::string ScratchDirectory() {
+  return absl::StrCat(testing::TempDir(), "wringer-debugging-", ::getpid());
+}
+
+// ------------------------------------------------------------------ crashes
+
+std::vector<ProcessCrash> CrashesOf(const std::string& how,
+                                    const std::string& directory = "") {
+  std::vector<ProcessCrash> crashes;
+  Debuggee("crash " + how,
+           {.on_crash = [&](const auto& crash) { crashes.push_back(crash); },
+            .crash_directory = directory})
+      .Output();
+  return crashes;
+}
+
+TEST(Crashes, TheStackBeginsAtTheBug) {
+  for (const auto& [how, top] :
+       {std::pair("plain", "crash::Dereference crash::HandleRequest main"),
+        {"handler", "crash::Dereference crash::HandleRequest main"},
+        {"abort", "abort crash::GiveUp crash::HandleRequest main"},
+        {"overflow", "crash::Recurse crash::Recurse"},
+        {"call", "0x0 crash::CallNull crash::HandleRequest main"}}) {
+    const std::vector<ProcessCrash> crashes = CrashesOf(how);
+    ASSERT_EQ(crashes.size(), 1u) << how;
+    const std::string stack = absl::StrJoin(crashes[0].stack, " ");
+    EXPECT_TRUE(absl::StartsWith(stack, top)) << how << ": " << stack;
+    EXPECT_FALSE(crashes[0].dump.has_value());
+  }
+}
+
+TEST(Crashes, ACaughtSignalIsNotDumped) {
+  EXPECT_TRUE(CrashesOf("caught", ScratchDirectory()).empty());
+  EXPECT_FALSE(std::filesystem::exists(ScratchDirectory()));
+}
+
+TEST(Crashes, TheDumpHasAllThreads) {
+  const ProcessDump dump =
+      CrashesOf("handler", ScratchDirectory()).at(0).dump.value().value();
+  const std::string stacks = ReadText(dump.stacks_file);
+  for (const char* part : {"crashed: Segmentation fault", "crash::RaiseAgain",
+                           "<signal handler called>",
+                           "blocked in clock_nanosleep", "crash::Sleeper"}) {
+    EXPECT_TRUE(absl::StrContains(stacks, part)) << part << "\n" << stacks;
+  }
+  EXPECT_TRUE(std::filesystem::equivalent(dump.executable, kBuiltDebuggee));
+  EXPECT_TRUE(ReadText(dump.core_file).starts_with("\177ELF"));
+  std::filesystem::remove_all(ScratchDirectory());
+}
+
+TEST(Crashes, ADumpThatCannotBeWrittenIsAnError) {
+  EXPECT_FALSE(CrashesOf("plain", "/proc/none").at(0).dump.value().ok());
+}
+
+TEST(Dumps, TheRunGoesOnUnchanged) {
+  std::vector<std::uint64_t> digests;
+  for (const bool dumps : {false, true}) {
+    Debuggee cluster("race", {.audit = true});
+    cluster.RunFor(5 * kMillisecond);
+    if (dumps) {
+      EXPECT_EQ(cluster.guests().Dump(kN1, ScratchDirectory())->size(), 1u);
+    }
+    EXPECT_EQ(cluster.Output(), "steps: 10\nsteps: 10\ndone\n");
+    digests.push_back(cluster.guests().audit().full_digest());
+  }
+  EXPECT_EQ(digests[0], digests[1]);
+  std::filesystem::remove_all(ScratchDirectory());
+}
+
+// -------------------------------------------------------------- breakpoints
+
+TEST(Breakpoints, GuestsCannotNoticeThem) {
+  const std::string expected =
+      "all blocked: blocked, default\n"
+      "ignored: unblocked, ignored\n"
+      "handler: blocked, handled\n"
+      "in the handler: blocked, handled\n"
+      "in the handler: blocked, handled\n"
+      "at the end: unblocked, handled\n"
+      "done\n";
+  FunctionCoverage coverage;
+  int entries = 0;
+  const GuestOptions variants[] = {
+      {},
+      {.coverage = &coverage},
+      {.watches_function =
+           [](Slice name) { return absl::StrContains(name, "FirstEntry"); },
+       .on_function = [&](const FunctionEntry&) { return ++entries == 0; }}};
+  std::vector<std::uint64_t> digests;
+  for (const GuestOptions& options : variants) {
+    Debuggee cluster("traps", options);
+    EXPECT_EQ(cluster.Output(), expected);
+    digests.push_back(cluster.guests().audit().digest());
+    EXPECT_EQ(digests.back(), digests.front());
+  }
+  EXPECT_EQ(entries, 3);
+  EXPECT_EQ(coverage.size(), 1u);
+}
+
+TEST(Coverage, LaterRunsAddOnlyWhatIsNew) {
+  FunctionCoverage coverage;
+  const auto run = [&](const char* mode, const char* output) {
+    EXPECT_EQ(Debuggee(mode, {.coverage = &coverage}).Output(), output);
+    EXPECT_EQ(coverage.size(), 1u);  // the shell does not count
+    return coverage.begin()->second.TakeNew();
+  };
+  auto first = run("", "done\n");
+  EXPECT_GE(first["work"].functions, 6u);
+  EXPECT_TRUE(first["work"].reached.empty());
+  EXPECT_FALSE(first[""].reached.empty());
+  // Fork, and InChild in another process.
+  auto second = run("fork", "child: 7\nchild: 7\ndone\n");
+  EXPECT_EQ(second["work"].reached.size(), 2u);
+  EXPECT_FALSE(second.contains("crash"));
+  EXPECT_TRUE(run("fork", "child: 7\nchild: 7\ndone\n").empty());
+}
+
+TEST(Coverage, AProgramHasTheNameOfItsSymbolicLink) {
+  FunctionCoverage coverage;
+  const std::filesystem::path program = kBuiltDebuggee;
+  GuestCluster cluster(
+      1, {{.command = "ln -s '" + program.string() + "' server; ./server"}},
+      {.host_folders = {program.parent_path()}, .coverage = &coverage});
+  cluster.RunFor(kSecond);
+  ASSERT_EQ(coverage.size(), 1u);
+  EXPECT_TRUE(coverage.begin()->first.ends_with("/server"));
+}
+
+TEST(Coverage, OnlyServersCount) {
+  FunctionCoverage coverage;
+  Debuggee cluster("", {.coverage = &coverage});
+  cluster.Output();
+  coverage.begin()->second.TakeNew();
+  cluster.Shell(kN1, absl::StrCat("'", kBuiltDebuggee, "' fork"));
+  EXPECT_TRUE(coverage.begin()->second.TakeNew().empty());
+}
+
+TEST(FunctionEntries, AThreadIsHeldInsideAComputation) {
+  int entries = 0;
+  std::uint64_t ticket = 0;
+  Debuggee cluster("race", {.watches_function =
+                                [](Slice name) { return name == "work::Step"; },
+                            .on_function =
+                                [&](const FunctionEntry& entry) {
+                                  if (++entries == 4) ticket = entry.ticket;
+                                  return entries == 4;
+                                }});
+  cluster.RunFor(kSecond);
+  cluster.guests().Release(kN1, ticket);
+  EXPECT_EQ(cluster.Output(), "steps: 3\nsteps: 10\ndone\n");
+  EXPECT_EQ(entries, 10);
+}
+
+TEST(FunctionEntries, LibrariesAndAliasesAreWatched) {
+  std::vector<std::string> names;
+  Debuggee cluster(
+      "fork", {.watches_function = [](Slice name) { return name == "__fork"; },
+               .on_function =
+                   [&](const FunctionEntry& entry) {
+                     names.emplace_back(entry.function);
+                     return false;
+                   }});
+  EXPECT_EQ(cluster.Output(), "child: 7\nchild: 7\ndone\n");
+  EXPECT_EQ(names, std::vector<std::string>(2, "__fork"));
+}
+
+TEST(FunctionEntries, AWaitingLoopThroughAWatchedFunctionLetsOthersRun) {
+  Debuggee cluster("poll",
+                   {.watches_function =
+                        [](Slice name) { return name == "work::IsFinished"; },
+                    .on_function = [](const FunctionEntry&) { return false; }});
+  EXPECT_EQ(cluster.Output(), "done\n");
+}
+
+TEST(Sites, EverySyscallOfTheTableIsReportedWithItsFile) {
+  // An invalid last argument does not matter, because sites precede the call.
+  constexpr char kScript[] = R"(exec python3 -S -c '
+import ctypes, os
+call = ctypes.CDLL(None).syscall
+os.mkdir("d")
+file, directory = os.open("d/f", os.O_CREAT | os.O_RDWR), os.open("d", 0)
+for number in 1, 20, 18, 296, 328, 44, 46, 74, 75, 77, 285:
+    call(number, file, 0, 0, 0, 0, 0)
+for number in 76, 2, 85, 82, 86, 87, 83, 84:
+    call(number, b"d/f", os.O_TRUNC, 0)
+for number in 264, 316, 265, 263, 258:
+    call(number, directory, b"f", 0, 0, 0)
+os.open("d", os.O_RDONLY)
+os.mkdir("/tmp/elsewhere")
+')";
+  StringSet expected = {"mkdir d"}, seen;
+  for (const SiteSyscall& site : kSiteCalls) {
+    expected.insert(absl::StrCat(site.name, " d/f"));
+  }
+  GuestCluster cluster(1, {{.command = kScript}},
+                       {.on_site = [&](const SiteCall& site) {
+                         seen.insert(absl::StrCat(site.call, " ", site.file));
+                         return false;
+                       }});
+  EXPECT_EQ(cluster.Finish(cluster.guests().MainCommand(kN1)), "");
+  EXPECT_EQ(seen, expected);
+}
+
+// ---------------------------------------------------------------- real time
+
+TEST(BusyThreads, AreNamedWhenTheTimeRunsOut) {
+  for (const auto& [mode, caller] :
+       {std::pair("compute", "main"), {"retry", "work::RetryForever < main"}}) {
+    bool is_late = false;
+    int stops = 0;
+    Debuggee cluster(mode, {.out_of_time = [&] { return is_late; },
+                            .on_out_of_time = [&] { ++stops; }});
+    is_late = true;
+    cluster.RunFor(kSecond);
+    EXPECT_EQ(stops, 1);
+    const std::string text = cluster.guests().DescribeBusyThread();
+    EXPECT_TRUE(absl::StartsWith(
+        text, "n1, thread 2 \"guest_debuggee\", function work::Compute in "))
+        << text;
+    EXPECT_TRUE(absl::StrContains(text, absl::StrCat("called from ", caller)))
+        << text;
+  }
+}
+
+Nanos CpuTimeOfChildren() {
+  rusage usage{};
+  ::getrusage(RUSAGE_CHILDREN, &usage);
+  return usage.ru_utime.tv_sec * kSecond +
+         usage.ru_utime.tv_usec * kMicrosecond;
+}
+
+// The compute limit is CPU time, so the load of the machine does not matter.
+TEST(CpuTime, GuestsCountAsChildren) {
+  constexpr Nanos kLimit = 300 * kMillisecond;
+  const Nanos before = CpuTimeOfChildren();
+  EXPECT_EQ(Debuggee("compute", {.compute_limit = kLimit}).Output(),
+            "exit 137\n");
+  EXPECT_GE(CpuTimeOfChildren() - before, kLimit);
+}
+
+// Process 1 must wait for them, because ignoring SIGCHLD would lose their time.
+TEST(CpuTime, OrphansDoNotStayZombies) {
+  GuestCluster cluster(1, {{}});
+  EXPECT_EQ(cluster.Shell(kN1,
+                          "sh -c 'sleep 1 & echo $! > pid'; "
+                          "kill -0 $(cat pid) && echo alive; sleep 2; "
+                          "kill -0 $(cat pid) 2>/dev/null || echo gone"),
+            "alive\ngone\n");
+}
+
+}  // namespace
+}  // namespace wringer::sim::guest
