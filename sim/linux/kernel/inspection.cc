@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -180,7 +181,9 @@ bool BusySampler::done() const {
 std::string BusySampler::Describe() const {
   const auto typical =
       std::ranges::max_element(samples_, {}, [this](const Sample& sample) {
-        return std::ranges::count(samples_, sample.activity, &Sample::activity);
+        return std::pair(
+            std::ranges::count(samples_, sample.activity, &Sample::activity),
+            std::ranges::count(samples_, sample.text, &Sample::text));
       });
   return typical == samples_.end() ? fallback_ : typical->text;
 }

@@ -244,9 +244,18 @@ TEST(BusyThreads, AreNamedWhenTheTimeRunsOut) {
        {std::pair("compute", "main"), {"retry", "work::RetryForever < main"}}) {
     bool is_late = false;
     int stops = 0;
-    Debuggee cluster(mode, {.out_of_time = [&] { return is_late; },
+    // The time runs out in the loop, so that no sample is of the start-up.
+    Debuggee cluster(mode, {.watches_function =
+                                [&](Slice name) {
+                                  return !is_late && name == "work::Compute";
+                                },
+                            .on_function =
+                                [&](const FunctionEntry&) {
+                                  is_late = true;
+                                  return false;
+                                },
+                            .out_of_time = [&] { return is_late; },
                             .on_out_of_time = [&] { ++stops; }});
-    is_late = true;
     cluster.RunFor(kSecond);
     EXPECT_EQ(stops, 1);
     const std::string text = cluster.guests().DescribeBusyThread();
