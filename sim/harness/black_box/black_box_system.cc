@@ -32,15 +32,18 @@ void RefuseCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                          "this mark belongs to Wringer's own database",
                          "name one of your own `sometimes` assertions");
     }
-    const bool waits_for_call = fault.trigger.kind == FaultTrigger::Kind::kCall;
-    const NemesisFacts facts = SystemOf(scenario).NemesisFactsOf(scenario);
-    if (InfoOf(fault.kind).needs_guests && !facts.has_guests &&
-        fault.kind != FaultKind::kStall) {
+    const bool holds_thread = HoldsThread(fault.trigger);
+    const bool needs_guests =
+        fault.trigger.kind == FaultTrigger::Kind::kFunction ||
+        (InfoOf(fault.kind).needs_guests && fault.kind != FaultKind::kStall);
+    if (needs_guests &&
+        !SystemOf(scenario).NemesisFactsOf(scenario).has_guests) {
       diagnostics->Error(
-          path, "only unmodified programs have signals and connections",
-          "use another kind of fault");
+          path,
+          "only unmodified programs have symbols, signals and connections",
+          "use another trigger or kind of fault");
     } else if (fault.kind == FaultKind::kStall &&
-               (!waits_for_call ||
+               (!holds_thread ||
                 fault.nodes != std::vector{Target::Of(Role::kSame)})) {
       diagnostics->Error(path,
                          "a stall holds the thread that sets off its trigger",
