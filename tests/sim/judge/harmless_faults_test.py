@@ -17,11 +17,11 @@ import tempfile
 import tomllib
 
 HARMLESS = {
-    "drift": 'at = "1ms", do = "clock-drift", node = "n1", rate = "10ppm", for = "{length}"',
-    "clock steps": 'at = "1ms", do = "clock-step", node = "n1", by = "1ms", every = "1s"',
-    "slow disk": 'at = "1ms", do = "slow-disk", node = "n1", factor = 2, for = "{length}"',
-    "slow links": 'at = "1ms", do = "link", from = "n1", to = "c1", delay = "20us", for = "{length}"',
-    "short pauses": 'at = "1ms", do = "pause", node = "c1", for = "1ms", every = "1s"',
+    "drift": 'at = "0s", do = "clock-drift", node = "n1", rate = "10ppm", for = "{length}"',
+    "clock steps": 'at = "0s", do = "clock-step", node = "n1", by = "1ms", every = "1s"',
+    "slow disk": 'at = "0s", do = "slow-disk", node = "n1", factor = 2, for = "{length}"',
+    "slow links": 'at = "0s", do = "link", from = "n1", to = "c1", delay = "20us", for = "{length}"',
+    "short pauses": 'at = "0s", do = "pause", node = "c1", for = "1ms", every = "1s"',
 }
 # These rules judge the same outage, depending on when it ends.
 OUTAGE = {"liveness/unserved", "liveness/metastable", "liveness/slow-recovery", "liveness/unavailable"}
