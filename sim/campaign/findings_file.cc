@@ -31,6 +31,8 @@ FailureKind ReadKind(const Json& object) {
   kind.rule = Text(object, "rule");
   kind.role = Text(object, "role");
   kind.phase = Text(object, "phase");
+  kind.message = Text(object, "message");
+  kind.circumstance = Text(object, "circumstance");
   kind.scenario = Text(object, "scenario");
   kind.summary = Text(object, "summary");
   const std::string seed = Text(object, "seed");
@@ -54,16 +56,8 @@ FailureKind ReadKind(const Json& object) {
 
 // Merges per-scenario entries of one kind into a single FailureKind.
 FailureKind In(std::vector<FailureKind> places) {
-  FailureKind part =
-      *std::min_element(places.begin(), places.end(),
-                        [](const FailureKind& a, const FailureKind& b) {
-                          return a.events < b.events;
-                        });
-  part.count = 0;
-  for (const FailureKind& place : places) {
-    part.count += place.count;
-    part.also.insert(place.also.begin(), place.also.end());
-  }
+  FailureKind part;
+  for (const FailureKind& place : places) part.Merge(place);
   part.places = std::move(places);
   return part;
 }
@@ -74,6 +68,13 @@ bool Shows(const FailureKind& kind, const std::string& scenario) {
       [&](const FailureKind& place) { return place.scenario == scenario; });
 }
 
+// How RunRecord::also names the failure.
+std::string Label(const FailureKind& kind) {
+  return kind.message.empty()
+             ? kind.violation
+             : absl::StrCat(kind.violation, ": ", kind.message);
+}
+
 // A run is filed under its first violation. So a known failure could hide a new
 // violation of the same run. Returns a text about that violation, or "".
 std::string NewViolation(const FailureKind& place,
@@ -82,9 +83,9 @@ std::string NewViolation(const FailureKind& place,
     const std::string& id = violation.first;
     const bool known = std::ranges::any_of(before, [&](const auto& entry) {
       const FailureKind& kind = entry.second;
-      return !kind.lists_also ||
-             (Shows(kind, place.scenario) &&
-              (kind.violation == id || kind.also.contains(id)));
+      return !kind.lists_also || (Shows(kind, place.scenario) &&
+                                  (kind.violation == id || Label(kind) == id ||
+                                   kind.also.contains(id)));
     });
     if (known) continue;
     return absl::StrCat("now also ", id, " (seed ", SeedName(violation.second),
@@ -144,7 +145,7 @@ std::vector<ComparedKind> CompareKinds(
   }
   fresh.insert(fresh.end(), ongoing.begin(), ongoing.end());
   for (const auto& [name, kind] : before) {
-    const auto hides = [&id = kind.violation](const auto& entry) {
+    const auto hides = [id = Label(kind)](const auto& entry) {
       return entry.second.also.contains(id);
     };
     if (now.contains(name) || std::ranges::any_of(now, hides)) continue;
@@ -165,7 +166,8 @@ std::string FindingsJson(const std::vector<ComparedKind>& kinds,
     json.Field("violation", kind.violation);
     json.Field("fingerprint", kind.fingerprint);
     json.Field("rule", kind.rule).Field("role", kind.role);
-    json.Field("phase", kind.phase).Field("count", kind.count);
+    json.Field("phase", kind.phase).Field("message", kind.message);
+    json.Field("circumstance", kind.circumstance).Field("count", kind.count);
     json.Field("scenario", kind.scenario).Key("scenarios").Array();
     for (const FailureKind& place : kind.places) json.String(place.scenario);
     json.End().Key("also").Array();

@@ -28,8 +28,12 @@ std::string CauseOfDeath(const JobResult& result) {
 }  // namespace
 
 std::string FingerprintOf(const FailureSignature& s) {
-  const std::string text =
-      absl::StrCat(s.violation, "|", s.rule, "|", s.role, "|", s.phase);
+  // Several checks can prove the same anomaly, and any node can print the same
+  // message.
+  const Slice rule = s.rule.starts_with("check ") ? "check" : Slice(s.rule);
+  std::string text = absl::StrCat(s.violation, "|", rule, "|");
+  if (s.message.empty()) absl::StrAppend(&text, s.role, "|", s.phase);
+  absl::StrAppend(&text, s.message, s.circumstance);
   return absl::StrFormat("%06x", Hash64(text) & 0xffffff);
 }
 

@@ -2,9 +2,9 @@
 // equal for all runs that show the same bug and differs between bugs.
 //
 // The fingerprint is made of the violation, the rule that was broken first, and
-// the role and phase (recovering or serving) of the node that broke it. It
-// never contains times, node numbers, keys, seeds or line numbers, because
-// these differ between runs and between builds.
+// what sim/verdict/signature.h knows about the cause. It never contains times,
+// node numbers, keys, seeds or line numbers, because these differ between runs
+// and between builds.
 #ifndef WR_SIM_CAMPAIGN_FINGERPRINT_H_
 #define WR_SIM_CAMPAIGN_FINGERPRINT_H_
 
@@ -16,10 +16,12 @@
 namespace wringer::sim {
 
 struct FailureSignature {
-  std::string violation;  // "safety/lost-ack"
-  std::string rule;       // "oracle promise", "check linearizable"
-  std::string role;       // empty if no node is to blame
-  std::string phase;      // empty if the phase does not matter
+  std::string violation;       // "safety/lost-ack"
+  std::string rule;            // "oracle promise", "check linearizable"
+  std::string role;            // empty if no node is to blame
+  std::string phase;           // empty if the phase does not matter
+  std::string message{};       // "panic: nil map"; may be empty
+  std::string circumstance{};  // "struck at file wal/#.log"; may be empty
 };
 
 // Six hex digits.

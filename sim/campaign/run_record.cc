@@ -37,6 +37,13 @@ NamedCounts ReadCounts(const Json* object) {
   return counts;
 }
 
+std::vector<std::string> ReadTexts(const Json* array) {
+  std::vector<std::string> texts;
+  if (array == nullptr) return texts;
+  for (const Json& item : array->items) texts.push_back(item.text);
+  return texts;
+}
+
 void WriteFaults(const RunRecord& record, JsonWriter* json) {
   json->Object();
   for (const auto& [kind, n] : record.faults) {
@@ -152,6 +159,9 @@ std::string EncodeRecord(const RunRecord& r) {
   if (!r.also.empty()) json.Field("also", r.also);
   json.Field("fingerprint", r.fingerprint).Field("rule", r.rule);
   json.Field("role", r.role).Field("phase", r.phase);
+  if (!r.message.empty()) json.Field("message", r.message);
+  if (!r.circumstance.empty()) json.Field("circumstance", r.circumstance);
+  if (r.severity > 0) json.Field("severity", r.severity);
   json.Field("summary", r.summary).Field("model", r.model);
   json.Key("coverage").Array().Uint(r.coverage.answers);
   json.Uint(r.coverage.judged).End().Key("digest").Hex(r.digest);
@@ -162,6 +172,11 @@ std::string EncodeRecord(const RunRecord& r) {
   if (!r.untested.empty()) json.Field("untested", r.untested);
   json.Key("checks");
   WriteCounts(r.checks, &json);
+  if (!r.assertions.empty()) {
+    json.Key("assertions");
+    WriteCounts(r.assertions, &json);
+  }
+  if (!r.violated.empty()) json.Field("violated", r.violated);
   json.Key("waivers");
   WriteCounts(r.waivers, &json);
   if (!r.unfired.empty()) json.Field("unfired", r.unfired);
@@ -203,13 +218,16 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
                      FindVerdict(in.Text("verdict"), &r.verdict);
   r.build = in.Text("build");
   r.violation = in.Text("violation");
-  if (const Json* also = json->Find("also")) {
-    for (const Json& id : also->items) r.also.push_back(id.text);
-  }
+  r.also = ReadTexts(json->Find("also"));
   r.fingerprint = in.Text("fingerprint");
   r.rule = in.Text("rule");
   r.role = in.Text("role");
   r.phase = in.Text("phase");
+  if (json->Find("message") != nullptr) r.message = in.Text("message");
+  if (json->Find("circumstance") != nullptr) {
+    r.circumstance = in.Text("circumstance");
+  }
+  if (json->Find("severity") != nullptr) r.severity = in.Count("severity");
   r.summary = in.Text("summary");
   r.model = in.Text("model");
   ReadCoverage(json->Find("coverage"), &r.coverage);
@@ -222,9 +240,9 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   if (json->Find("untested") != nullptr) r.untested = in.Text("untested");
   r.checks = ReadCounts(json->Find("checks"));
   r.waivers = ReadCounts(json->Find("waivers"));
-  if (const Json* unfired = json->Find("unfired")) {
-    for (const Json& id : unfired->items) r.unfired.push_back(id.text);
-  }
+  r.assertions = ReadCounts(json->Find("assertions"));
+  r.violated = ReadTexts(json->Find("violated"));
+  r.unfired = ReadTexts(json->Find("unfired"));
   r.sites = ReadCounts(json->Find("sites"));
   r.marks = ReadCounts(json->Find("marks"));
   r.mutants = ReadCounts(json->Find("mutants"));

@@ -59,16 +59,21 @@ struct RunRecord {
   std::string build;  // "0.1.0 1a2b3c4"
 
   RunVerdict verdict = RunVerdict::kPassed;
-  std::string violation;          // "safety/lost-ack"; empty unless failed
-  std::vector<std::string> also;  // further violations that fail the run
-  std::string fingerprint;        // six hex digits; empty unless failed
-  // The fingerprint is a hash of `violation` and the next three fields. `rule`
+  std::string violation;  // "safety/lost-ack"; empty unless failed
+  // Further violations that fail the run: "ID", and "ID: MESSAGE" for each
+  // other crash or assertion.
+  std::vector<std::string> also;
+  std::string fingerprint;  // six hex digits; empty unless failed
+  // The fingerprint is a hash of `violation` and the next five fields. `rule`
   // names what was broken first. If an oracle blames a node, `role` (such as
   // "leader") and `phase` ("recovering" or "serving") say what that node was
   // doing then.
   std::string rule;
   std::string role;
   std::string phase;
+  std::string message;  // see sim/verdict/signature.h
+  std::string circumstance;
+  std::uint64_t severity = 0;  // SeverityOf; 0 unless failed
   std::string summary;
 
   // Why the run tested nothing although it did not fail, for example "none of 2
@@ -78,6 +83,8 @@ struct RunRecord {
   // The rules that applied to the run, by id (sim/verdict/rules). The count is
   // 1 if the run really tested the rule, and 0 otherwise.
   NamedCounts checks;
+  NamedCounts assertions;  // the same for the system's other assertions
+  std::vector<std::string> violated;  // those of both lists that failed the run
   NamedCounts waivers;  // those that the verdict used, each with the count 1
 
   std::string model;  // replication model: "raft"

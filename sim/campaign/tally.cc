@@ -1,40 +1,65 @@
 #include "sim/campaign/tally.h"
 
 #include <algorithm>
+#include <tuple>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "sim/verdict/rules/rules.h"
 
 namespace wringer::sim {
 namespace {
 
 constexpr std::size_t kUndecidedKept = 3;
 
-void AddToOne(const RunRecord& record, FailureKind* kind) {
-  ++kind->count;
-  for (const std::string& id : record.also) {
-    std::uint64_t& seed = kind->also.try_emplace(id, record.seed).first->second;
-    seed = std::min(seed, record.seed);
+constexpr std::size_t kExamplesKept = 3;
+
+FailureKind KindOfOneRun(const RunRecord& record) {
+  FailureKind kind;
+  kind.violation = record.violation;
+  kind.fingerprint = record.fingerprint;
+  kind.rule = record.rule;
+  kind.role = record.role;
+  kind.phase = record.phase;
+  kind.message = record.message;
+  kind.circumstance = record.circumstance;
+  kind.count = 1;
+  kind.examples = {{record.scenario, record.seed, record.severity,
+                    record.events, record.summary}};
+  kind.scenario = record.scenario;
+  kind.seed = record.seed;
+  kind.digest = record.digest;
+  kind.events = record.events;
+  kind.summary = record.summary;
+  for (const std::string& id : record.also) kind.also[id] = record.seed;
+  for (const auto& [site, faults] : record.sites) {
+    if (faults > 0) kind.sites[site] = 1;
   }
-  if (kind->count > 1 && record.events >= kind->events) return;
-  kind->violation = record.violation;
-  kind->fingerprint = record.fingerprint;
-  kind->rule = record.rule;
-  kind->role = record.role;
-  kind->phase = record.phase;
-  kind->scenario = record.scenario;
-  kind->seed = record.seed;
-  kind->digest = record.digest;
-  kind->events = record.events;
-  kind->summary = record.summary;
+  return kind;
 }
 
 void AddFailure(const RunRecord& record, FailureKind* kind) {
-  AddToOne(record, kind);
+  const FailureKind run = KindOfOneRun(record);
+  kind->Merge(run);
   const auto place = std::find_if(
       kind->places.begin(), kind->places.end(),
       [&](const FailureKind& p) { return p.scenario == record.scenario; });
-  AddToOne(record, place == kind->places.end() ? &kind->places.emplace_back()
-                                               : &*place);
+  (place == kind->places.end() ? kind->places.emplace_back() : *place)
+      .Merge(run);
+}
+
+// Each assertion is a property, so the rules that stand for all are left out.
+NamedCounts PropertiesOf(const RunRecord& record) {
+  NamedCounts all = record.assertions;
+  for (const auto& check : record.checks) {
+    const auto is_it = [&](Rule rule) { return Info(rule).id == check.first; };
+    if (is_it(Rule::kAlways) || is_it(Rule::kSometimes) ||
+        is_it(Rule::kInTheEnd) || is_it(Rule::kNoException)) {
+      continue;
+    }
+    all.push_back(check);
+  }
+  return all;
 }
 
 void Keep(UndecidedRun run, std::vector<UndecidedRun>* runs) {
@@ -53,7 +78,79 @@ std::string NameOf(const std::string& violation,
 
 std::string FailureKind::Name() const { return NameOf(violation, fingerprint); }
 
+bool FailureExample::IsBetterThan(const FailureExample& other) const {
+  return std::tie(other.severity, events, seed, scenario) <
+         std::tie(severity, other.events, other.seed, other.scenario);
+}
+
+void FailureKind::Merge(const FailureKind& other) {
+  const bool better =
+      count == 0 || (!examples.empty() && !other.examples.empty() &&
+                     other.examples[0].IsBetterThan(examples[0]));
+  FailureKind rest = other;
+  if (better) {
+    std::swap(*this, rest);
+    places = std::move(rest.places);
+  }
+  count += rest.count;
+  for (const auto& [site, runs] : rest.sites) sites[site] += runs;
+  for (const auto& [id, lowest] : rest.also) {
+    std::uint64_t& known = also.try_emplace(id, lowest).first->second;
+    known = std::min(known, lowest);
+  }
+  examples.insert(examples.end(), rest.examples.begin(), rest.examples.end());
+  std::ranges::sort(examples, &FailureExample::IsBetterThan);
+  if (examples.size() > kExamplesKept) examples.resize(kExamplesKept);
+}
+
+void Tally::AddProperties(const RunRecord& record) {
+  for (const auto& [name, tested] : PropertiesOf(record)) {
+    PropertyTally& property = properties[name];
+    const bool violated = absl::c_linear_search(record.violated, name);
+    if (tested == 0 && !violated) continue;
+    ++(violated ? property.failed : property.passed);
+    auto& first = violated ? property.first_failed : property.first_passed;
+    const RunName run(record.seed, record.scenario);
+    if (!first || run < *first) first = run;
+  }
+}
+
+void Tally::AddCoverage(const RunRecord& record) {
+  seeds_.push_back(record.seed);
+  const auto reach = [&](const char* curve, const NamedCounts& items) {
+    for (const auto& [item, count] : items) {
+      if (count == 0) continue;
+      std::uint64_t& seed =
+          first_seeds_[curve].try_emplace(item, record.seed).first->second;
+      seed = std::min(seed, record.seed);
+    }
+  };
+  reach("properties tested", PropertiesOf(record));
+  reach("coverage probes reached", record.marks);
+  reach("fault sites struck", record.sites);
+  if (record.verdict != RunVerdict::kFailed) return;
+  reach("failure buckets", {{NameOf(record.violation, record.fingerprint), 1}});
+}
+
+std::vector<CoverageCurve> Tally::CoverageOverTime() const {
+  std::vector<std::uint64_t> seeds = seeds_;
+  absl::c_sort(seeds);
+  std::vector<CoverageCurve> curves;
+  for (const auto& [name, items] : first_seeds_) {
+    CoverageCurve& curve = curves.emplace_back();
+    curve.name = name;
+    for (const auto& [item, seed] : items) {
+      curve.runs.push_back(
+          std::uint64_t(absl::c_upper_bound(seeds, seed) - seeds.begin()));
+    }
+    absl::c_sort(curve.runs);
+  }
+  return curves;
+}
+
 bool Tally::Add(const RunRecord& record) {
+  AddProperties(record);
+  AddCoverage(record);
   ++runs;
   events += record.events;
   operations += record.operations;

@@ -2,29 +2,48 @@
 // and reached marks.
 //
 // The totals do not depend on the order of the run records, so resuming a
-// campaign does not change them. Only the example run of a FailureKind may
-// differ, if several runs have the same number of events.
+// campaign does not change them.
 #ifndef WR_SIM_CAMPAIGN_TALLY_H_
 #define WR_SIM_CAMPAIGN_TALLY_H_
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/campaign/run_record.h"
 
 namespace wringer::sim {
 
-// Failures of one kind: they have the same violation, rule, role and phase.
+// One run of a failure bucket.
+struct FailureExample {
+  std::string scenario;
+  std::uint64_t seed = 0;
+  std::uint64_t severity = 0;
+  std::uint64_t events = 0;
+  std::string summary;
+
+  // True if this run is more severe, or else smaller.
+  bool IsBetterThan(const FailureExample& other) const;
+};
+
+// A failure bucket: the failures that have the same fingerprint.
 struct FailureKind {
   std::string violation;
   std::string fingerprint;
   std::string rule;
   std::string role;
   std::string phase;
+  std::string message;
+  std::string circumstance;
   std::uint64_t count = 0;
-  // The run with the fewest events that shows the failure.
+  std::vector<FailureExample> examples;  // a few, the best one first
+  // For each site, the number of these runs in which a fault struck there.
+  std::map<std::string, std::uint64_t> sites;
+
+  // The best example.
   std::string scenario;
   std::uint64_t seed = 0;
   std::uint64_t digest = 0;
@@ -39,6 +58,10 @@ struct FailureKind {
 
   // A name for people and for files: "lost-ack-7f3a9c".
   std::string Name() const;
+
+  // Adds the runs of `other`, which has the same fingerprint, but not its
+  // `places`.
+  void Merge(const FailureKind& other);
 };
 
 // A run that neither passed nor failed.
@@ -69,6 +92,25 @@ struct ScenarioTally {
 struct CheckTally {
   std::uint64_t runs = 0;
   std::uint64_t tested = 0;
+};
+
+// A run, by its seed and the path of its scenario.
+using RunName = std::pair<std::uint64_t, std::string>;
+
+// The results of one rule or assertion. The other runs did not test it.
+struct PropertyTally {
+  std::uint64_t passed = 0;
+  std::uint64_t failed = 0;
+  // Examples: the runs with the lowest seeds.
+  std::optional<RunName> first_passed;
+  std::optional<RunName> first_failed;
+};
+
+// How one kind of coverage grew, if the runs are ordered by seed.
+struct CoverageCurve {
+  std::string name;  // "fault sites"
+  // Ascending. For each item, the number of runs until it was first reached.
+  std::vector<std::uint64_t> runs;
 };
 
 // How many of the answers were checked in the runs of one model.
@@ -110,6 +152,12 @@ class Tally {
   // Number of runs whose verdict used the waiver.
   std::map<std::string, std::uint64_t> waivers;
 
+  // By the id of the rule, or by "always: NAME" and the like for an assertion.
+  std::map<std::string, PropertyTally> properties;
+
+  // Only curves that have items.
+  std::vector<CoverageCurve> CoverageOverTime() const;
+
   std::uint64_t passed() const {
     return runs - failed - inconclusive - untested;
   }
@@ -125,6 +173,14 @@ class Tally {
   // Lists, as "PATH: id", the timeline faults that fired in no run of their
   // scenario.
   std::vector<std::string> NeverFired() const;
+
+ private:
+  void AddProperties(const RunRecord& record);
+  void AddCoverage(const RunRecord& record);
+
+  std::vector<std::uint64_t> seeds_;  // of all runs
+  // For each curve and item, the lowest seed that reached it.
+  std::map<std::string, std::map<std::string, std::uint64_t>> first_seeds_;
 };
 
 }  // namespace wringer::sim

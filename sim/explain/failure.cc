@@ -34,11 +34,16 @@ Failure FailureOf(const Verdict& verdict) {
       !verdict.undecided()) {
     failure.id = std::string(kNotSeen);
     failure.fingerprint = FingerprintOf({failure.id, verdict.expected, "", ""});
+    failure.symptom = failure.fingerprint;
     return failure;
   }
   if (verdict.violations.empty()) return failure;
-  failure.fingerprint =
-      FingerprintOf({verdict.id(), verdict.rule, verdict.role, verdict.phase});
+  FailureSignature signature{verdict.id(),    verdict.rule,
+                             verdict.role,    verdict.phase,
+                             verdict.message, verdict.circumstance};
+  failure.fingerprint = FingerprintOf(signature);
+  signature.circumstance.clear();
+  failure.symptom = FingerprintOf(signature);
   failure.stuck = verdict.Shows(Info(Rule::kSettles).id);
   failure.id = verdict.violations[0].id;
   // If an unexpected violation fails the run, it is the first one in the list.
@@ -62,7 +67,8 @@ Failure FailureOf(const JudgedRun& run) {
 Failure FailureOf(const JobResult& death) {
   if (death.fate == JobFate::kAnswered) return {};
   const auto [signature, summary] = DeathOf(death);
-  return {signature.violation, FingerprintOf(signature), summary};
+  const std::string fingerprint = FingerprintOf(signature);
+  return {signature.violation, fingerprint, summary, fingerprint};
 }
 
 const reports::Finding* FindingOf(const Verdict& verdict,
@@ -97,7 +103,7 @@ ProbeResult ProbeResultOf(const RunResult& result, const Verdict& verdict,
                           const Failure& wanted) {
   ProbeResult sight;
   const Failure own = FailureOf(verdict);
-  sight.same = own.id == wanted.id && own.fingerprint == wanted.fingerprint;
+  sight.same = own.id == wanted.id && own.symptom == wanted.symptom;
   // If only this run is stuck, the failure counts as different: a stuck cluster
   // may show violations that do not come from the wanted bug.
   if (own.stuck && !wanted.stuck) sight.same = false;

@@ -24,7 +24,10 @@ struct Failure {
   // runs that break the same rule for the same reason.
   std::string fingerprint;
   std::string summary;  // one line
-  bool stuck = false;   // true if the run has the violation liveness/stuck
+  // Like `fingerprint`, but without the circumstances, which shrinking may
+  // change: a shrunk run must keep only this.
+  std::string symptom{};
+  bool stuck = false;  // true if the run has the violation liveness/stuck
   // True if the failure is about progress, not about wrong data: for example,
   // the cluster did not recover or did not serve.
   bool liveness() const { return id.rfind("liveness/", 0) == 0; }

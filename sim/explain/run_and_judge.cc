@@ -2,6 +2,7 @@
 
 #include <map>
 #include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -49,6 +50,57 @@ void Count(const RunResult& result, RunRecord* record) {
   }
 }
 
+// "always: the files match".
+std::string AssertionName(const Invariant& one) {
+  return absl::StrCat(ShortName(one.rule), ": ", one.name);
+}
+
+void AddOnce(std::string text, std::vector<std::string>* list) {
+  if (!absl::c_linear_search(*list, text)) list->push_back(std::move(text));
+}
+
+// The verdict has one violation of each rule. This also lists the other crashes
+// and assertions, so that a known one cannot hide them.
+void ListViolated(const JudgedRun& run, RunRecord* record) {
+  const RunResult& result = run.result;
+  for (const Violation& violation : run.verdict.violations) {
+    if (violation.waived) continue;
+    AddOnce(std::string(Info(violation.result.rule).id), &record->violated);
+    if (violation.id != record->violation) AddOnce(violation.id, &record->also);
+    const Halt* last_halt = nullptr;
+    for (const RuleResult& one : run.verdict.rules) {
+      if (one.status != RuleStatus::kViolated || one.waiver ||
+          one.rule != violation.result.rule) {
+        continue;
+      }
+      if (Info(one.rule).kind == RuleKind::kInvariant) {
+        AddOnce(AssertionName(result.invariants[one.evidence]),
+                &record->violated);
+      } else if (one.rule == Rule::kNoHalt) {
+        // A crash is followed by the exit of the same program.
+        const Halt& halt = result.halts[one.evidence];
+        const Halt* const before = std::exchange(last_halt, &halt);
+        if (before != nullptr && before->node == halt.node &&
+            halt.at - before->at < kMillisecond) {
+          continue;
+        }
+      } else {
+        continue;
+      }
+      const std::string message = MessageOf(result, one);
+      if (message == record->message) continue;
+      AddOnce(absl::StrCat(violation.id, ": ", message), &record->also);
+    }
+  }
+  // Two checks can find the same violation, which is listed only once.
+  for (const RuleResult& one : run.verdict.rules) {
+    if (Info(one.rule).kind == RuleKind::kChecker && !one.waiver &&
+        one.status == RuleStatus::kViolated) {
+      AddOnce(std::string(Info(one.rule).id), &record->violated);
+    }
+  }
+}
+
 void ListRules(const RunResult& result, const Verdict& verdict,
                RunRecord* record) {
   std::map<Rule, bool> tested;
@@ -65,7 +117,11 @@ void ListRules(const RunResult& result, const Verdict& verdict,
     record->checks.emplace_back(Info(rule).id, was ? 1 : 0);
   }
   for (const Invariant& one : result.invariants) {
-    if (one.rule != Rule::kSometimes) continue;
+    if (one.rule != Rule::kSometimes) {
+      record->assertions.emplace_back(AssertionName(one),
+                                      one.held > 0 || one.failure ? 1 : 0);
+      continue;
+    }
     record->checks.emplace_back(absl::StrCat(kSometimesPrefix, one.name),
                                 one.held > 0 ? 1 : 0);
   }
@@ -96,14 +152,13 @@ void Conclude(const JudgedRun& run, RunRecord* record) {
     return;
   }
   record->violation = failing->id;
-  for (const Violation& other : verdict.violations) {
-    if (other.waived || other.id == failing->id) continue;
-    if (!absl::c_linear_search(record->also, other.id))
-      record->also.push_back(other.id);
-  }
   record->rule = verdict.rule;
   record->role = verdict.role;
   record->phase = verdict.phase;
+  record->message = verdict.message;
+  record->circumstance = verdict.circumstance;
+  record->severity = SeverityOf(run.result, verdict);
+  ListViolated(run, record);
 }
 
 }  // namespace
@@ -134,7 +189,8 @@ RunRecord RunAndJudge(const OneRun& run) {
     std::erase_if(verdict.violations, [](const Violation& v) {
       return v.result.rule == Rule::kExpectMarks;
     });
-    Sign(*result, &verdict);  // another violation may be the first one now
+    // Another violation may be the first one now.
+    Sign(run.scenario, *result, &verdict);
     // A run that tested nothing is only noted, not inconclusive, because other
     // runs of the campaign may test something.
     if (verdict.undecided() && !verdict.inconclusive) {

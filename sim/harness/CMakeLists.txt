@@ -5,6 +5,8 @@ wringer_library(
     deployment.cc
     experiments.cc
     liveness.cc
+    logs/crash_message.cc
+    logs/log_summary.cc
     run_loop.cc
     runner.cc
     service_periods.cc

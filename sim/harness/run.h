@@ -23,6 +23,7 @@
 #include "sim/harness/inside_facts.h"
 #include "sim/harness/invariant.h"
 #include "sim/harness/liveness_facts.h"
+#include "sim/harness/logs/log_summary.h"
 #include "sim/harness/node_curves.h"
 #include "sim/harness/run_observer.h"
 #include "sim/harness/shard_map.h"
@@ -168,6 +169,7 @@ struct RunResult {
   std::vector<std::pair<Mutant, std::uint64_t>> mutants;
   std::vector<std::string> defects;  // calls by code of a node that was down
   std::vector<Halt> halts;
+  LogSummary log;  // empty unless the nodes are black boxes
 };
 
 // Makes the run, and the reruns that its verdict needs (experiments.h). Fails

@@ -52,7 +52,7 @@ class Judgement {
     }
     absl::c_stable_partition(verdict_.violations,
                              [](const Violation& v) { return !v.waived; });
-    Sign(result_, &verdict_);
+    Sign(scenario_, result_, &verdict_);
     return std::move(verdict_);
   }
 

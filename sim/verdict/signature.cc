@@ -1,10 +1,19 @@
 #include "sim/verdict/signature.h"
 
+#include <algorithm>
+#include <set>
 #include <string>
+#include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "engine/base/types.h"
+#include "reports/report/from_history.h"
+#include "sim/harness/system/system.h"
 
 namespace wringer::sim {
 namespace {
@@ -52,7 +61,234 @@ bool FromCheck(const Verdict& verdict, const reports::CheckResult& check) {
   return absl::StrCat("safety/", check.id) == verdict.id();
 }
 
+// ---- messages ----
+
+// The top frames among the lines "  at FUNCTION", without those that every
+// abort has.
+std::string TopFrames(Slice text) {
+  constexpr std::size_t kFrames = 3;
+  constexpr Slice kAbortFrames[] = {"raise", "abort", "pthread_kill",
+                                    "assert_fail", "??"};
+  std::vector<Slice> frames;
+  for (Slice line : absl::StrSplit(text, '\n')) {
+    if (!absl::ConsumePrefix(&line, "  at ")) continue;
+    const auto names = [line](Slice part) {
+      return absl::StrContains(line, part);
+    };
+    if (absl::c_any_of(kAbortFrames, names)) continue;
+    if (frames.size() < kFrames) frames.push_back(line);
+  }
+  return absl::StrJoin(frames, " < ");
+}
+
+std::string HaltMessage(const Halt& halt) {
+  const Slice first_line = Slice(halt.why).substr(0, halt.why.find('\n'));
+  const std::pair<Slice, Slice> parts =
+      absl::StrSplit(first_line, absl::MaxSplits(" after: ", 1));
+  const auto& [death, last_words] = parts;
+  // What follows a semicolon is advice, which depends on the design.
+  const std::string how = LogTemplate(death.substr(0, death.find(';')));
+  const std::string frames = TopFrames(halt.why);
+  if (!frames.empty()) return absl::StrCat(how, " in ", frames);
+  if (last_words.empty()) {
+    return absl::StrContains(death, "exited") ? std::string(death) : how;
+  }
+  // A signal comes unannounced, so the last line may be about anything.
+  if (halt.faulted && LevelOf(last_words) != LogLevel::kError) return how;
+  return LogTemplate(last_words);
+}
+
+// ---- circumstances ----
+
+// The time since the boot at which the node last started.
+Nanos LastStart(const RunResult& result, NodeId node) {
+  Nanos at = 0;
+  for (const NodeEvent& event : result.history.node_events()) {
+    if (event.kind == NodeEventKind::kUp && event.ns > 0 &&
+        result.history.name(event.node) == Slice(NodeName(node))) {
+      at = result.load_began + event.ns;
+    }
+  }
+  return at;
+}
+
+// The first and worst complaint that no node made before the faults, and that
+// a node has made since its last start.
+std::string NewLogError(const RunResult& result) {
+  Nanos first_fault = kNever;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    if (entry.fired) first_fault = std::min(first_fault, entry.fired_at);
+  }
+  const Nanos since =
+      result.load_began + (first_fault == kNever ? 0 : first_fault);
+  std::set<Slice> usual;
+  std::string worst;
+  LogLevel worst_level = LogLevel::kInfo;
+  for (const LogEntry& entry : result.log.entries()) {
+    if (entry.first_at < since) usual.insert(entry.pattern);
+    const LogLevel level = LevelOf(entry.text);
+    if (level <= worst_level || usual.contains(entry.pattern) ||
+        IsClient(entry.node) || IsAboutConnectivity(entry.text) ||
+        entry.last_at < LastStart(result, entry.node)) {
+      continue;
+    }
+    worst = entry.pattern;
+    worst_level = level;
+  }
+  return worst;
+}
+
+// The file of the last fault that waited for a syscall. Sockets are left out,
+// because a strike there is a strike at an arbitrary time.
+std::string StruckFile(const Ledger& ledger) {
+  const LedgerEntry* last = nullptr;
+  for (const LedgerEntry& entry : ledger.entries()) {
+    if (!entry.fired || entry.interrupted.empty() ||
+        entry.interrupted.ends_with(" socket")) {
+      continue;
+    }
+    if (last == nullptr || entry.fired_at > last->fired_at) last = &entry;
+  }
+  if (last == nullptr) return "";
+  const Slice site = last->interrupted;
+  return LogTemplate(
+      absl::StrCat("struck at file", site.substr(site.find(' '))));
+}
+
+std::string LossCircumstance(const RunResult& result,
+                             const reports::Finding& finding) {
+  const Nanos from = finding.victim_op == reports::kNoOp
+                         ? 0
+                         : result.history.op(finding.victim_op).call_ns;
+  const auto dropped = [&](const LedgerEntry& entry) {
+    return entry.effect.lost_on_disk > 0 && entry.fired_at >= from;
+  };
+  return absl::c_any_of(result.ledger.entries(), dropped)
+             ? "a crash dropped unsynced data"
+             : "";
+}
+
+// The first error of an unanswered request that is more than a timeout.
+std::string SpecificError(const LivenessFacts& facts) {
+  for (const Unanswered& one : facts.unanswered) {
+    if (one.waived || one.error.empty() || IsAboutConnectivity(one.error)) {
+      continue;
+    }
+    return LogTemplate("error: " + one.error);
+  }
+  return "";
+}
+
+// "raft, reads fail, a node leads".
+std::string DesignOutage(const Scenario& scenario, const RunResult& result,
+                         Rule rule) {
+  std::vector<std::string> parts = {
+      SystemOf(scenario).WordsFor(scenario).model};
+  if (rule == Rule::kSettles) {
+    const Slice stuck = result.stuck_on;
+    const Slice first = stuck.substr(0, stuck.find_first_of(":;,"));
+    // Without the count, and without the plural that depends on it.
+    const bool counted = !first.empty() && first[0] >= '0' && first[0] <= '9';
+    parts.push_back(counted ? "requests wait" : LogTemplate(first));
+    return absl::StrJoin(parts, ", ");
+  }
+  const LivenessFacts& facts = result.liveness;
+  bool reads = false;
+  bool writes = false;
+  const auto note = [&](const Stream& stream) {
+    const Request kind = stream.request;
+    (kind == Request::kGet || kind == Request::kScan ? reads : writes) = true;
+  };
+  for (const Unanswered& one : facts.unanswered) {
+    if (!one.waived) note(one.stream);
+  }
+  std::optional<Nanos> middle;
+  for (const Outage& outage : facts.outages) {
+    if (outage.waiver) continue;
+    note(outage.stream);
+    if (!middle) middle = outage.time.from_ns + outage.time.length() / 2;
+  }
+  // Clients that wait for a write make no reads, so the reverse means little.
+  if (reads && !writes) parts.push_back("only reads fail");
+  const Nanos end = result.ended - result.load_began;
+  const auto leaders = reports::LeadersOf(result.history, end);
+  const Nanos at = middle.value_or(end);
+  const auto leads = [at](const reports::ReportLeader& leader) {
+    return leader.from_ns <= at && at <= leader.to_ns;
+  };
+  if (!leaders.empty() && absl::c_none_of(leaders, leads)) {
+    parts.push_back("no node leads");
+  }
+  parts.push_back(SpecificError(facts));
+  std::erase(parts, "");
+  return absl::StrJoin(parts, ", ");
+}
+
+std::string CircumstanceOf(const Scenario& scenario, const RunResult& result,
+                           const Verdict& verdict) {
+  const Violation& first = verdict.violations[0];
+  const Rule rule = first.result.rule;
+  const bool outage = rule >= Rule::kAnswers && rule <= Rule::kAvailable;
+  if (TraitsOf(scenario).transparent) {
+    return outage ? DesignOutage(scenario, result, rule) : "";
+  }
+  if (first.id == "safety/lost-ack" && first.finding) {
+    return LossCircumstance(
+        result, verdict.checks[first.result.evidence].findings[*first.finding]);
+  }
+  if (Info(rule).kind == RuleKind::kInvariant) return StruckFile(result.ledger);
+  if (!outage) return "";
+  if (const std::string line = NewLogError(result); !line.empty()) {
+    return "log: " + line;
+  }
+  const std::string error = SpecificError(result.liveness);
+  return error.empty() ? StruckFile(result.ledger) : error;
+}
+
+std::uint64_t Digits(std::uint64_t number) {
+  return number == 0 ? 0 : 1 + Digits(number / 10);
+}
+
 }  // namespace
+
+std::string MessageOf(const RunResult& result, const RuleResult& violated) {
+  const RuleKind kind = Info(violated.rule).kind;
+  if (violated.rule == Rule::kNoHalt) {
+    return HaltMessage(result.halts[violated.evidence]);
+  }
+  if (kind == RuleKind::kInvariant) {
+    return result.invariants[violated.evidence].name;
+  }
+  if (violated.rule != Rule::kDamage && violated.rule != Rule::kSnapshot) {
+    return "";
+  }
+  // These findings end with the error of the node: "...: WHERE: WHAT".
+  const Slice text = result.findings[violated.evidence].text;
+  const std::size_t error = text.find(": ");
+  return error == Slice::npos ? "" : LogTemplate(text.substr(error + 2));
+}
+
+std::uint64_t SeverityOf(const RunResult& result, const Verdict& verdict) {
+  constexpr std::uint64_t kTier = 100;
+  std::uint64_t severity = 0;
+  for (const Violation& violation : verdict.violations) {
+    if (violation.waived) continue;
+    const RuleResult& broken = violation.result;
+    if (violation.finding) {
+      const std::uint64_t count = verdict.checks[broken.evidence].violations;
+      severity = std::max(severity, 2 * kTier + Digits(count));
+    } else if (broken.rule >= Rule::kAnswers &&
+               broken.rule <= Rule::kNodesRecover) {
+      severity = std::max(severity, kTier);
+    }
+  }
+  for (const Outage& outage : result.liveness.outages) {
+    if (outage.waiver) continue;
+    severity = std::max(severity,
+                        Digits(std::uint64_t(outage.time.length() / kSecond)));
+  }
+  return severity;
+}
 
 const Invariant* BrokenInvariant(const RunResult& result,
                                  const Verdict& verdict) {
@@ -62,8 +298,10 @@ const Invariant* BrokenInvariant(const RunResult& result,
   return &result.invariants[first.evidence];
 }
 
-void Sign(const RunResult& result, Verdict* verdict) {
+void Sign(const Scenario& scenario, const RunResult& result, Verdict* verdict) {
   if (verdict->violations.empty()) return;
+  verdict->message = MessageOf(result, verdict->violations[0].result);
+  verdict->circumstance = CircumstanceOf(scenario, result, *verdict);
   const std::string id = verdict->id();
   if (const Invariant* const invariant = BrokenInvariant(result, *verdict)) {
     // The text of an exception may differ from run to run.

@@ -1,7 +1,10 @@
-// The inputs of a verdict's fingerprint: the rule that was broken, and the role
-// and phase of the node that broke it.
+// The inputs of a verdict's fingerprint, which decide its failure bucket. They
+// depend on this run only, so a bucket has the same name in every sweep.
 #ifndef WR_SIM_VERDICT_SIGNATURE_H_
 #define WR_SIM_VERDICT_SIGNATURE_H_
+
+#include <cstdint>
+#include <string>
 
 #include "sim/harness/run.h"
 #include "sim/verdict/verdict.h"
@@ -12,7 +15,24 @@ namespace wringer::sim {
 // first finding of the oracles, also sets the role and the phase ("recovering"
 // or "serving") of its node. Checkers see only the answers that clients got,
 // so they blame no node.
-void Sign(const RunResult& result, Verdict* verdict);
+//
+// Also sets `message` to MessageOf the violation. If that is not specific,
+// `circumstance` is the first of these that exists:
+//   - for a lost write of a black box: that a power loss dropped data;
+//   - for an outage: a new error in the log of a node, or else the design, the
+//     operations that failed, their error, and whether a node led;
+//   - the file at which a fault struck.
+void Sign(const Scenario& scenario, const RunResult& result, Verdict* verdict);
+
+// The template (see LogTemplate) of what the system itself said about a
+// violated rule: a panic message or the top stack frames, the error behind the
+// finding of an oracle, or the name of an assertion. May be empty.
+std::string MessageOf(const RunResult& result, const RuleResult& violated);
+
+// Ranks the failures of one bucket; the highest is the best example. Wrong or
+// lost data outranks a permanent outage, which outranks everything else. Among
+// these, the order of magnitude of the damage decides.
+std::uint64_t SeverityOf(const RunResult& result, const Verdict& verdict);
 
 // The invariant of the first violation; null if that is of another kind.
 const Invariant* BrokenInvariant(const RunResult& result,

@@ -106,6 +106,9 @@ struct Verdict {
   std::string rule;
   std::string role;
   std::string phase;
+  // What tells bugs apart that break the same rule; see signature.h.
+  std::string message;
+  std::string circumstance;
 
   // The first violation that fails the run; null if none does.
   const Violation* failing() const;

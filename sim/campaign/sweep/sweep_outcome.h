@@ -3,6 +3,7 @@
 #define WR_SIM_CAMPAIGN_SWEEP_SWEEP_OUTCOME_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -42,6 +43,8 @@ struct SweepOutcome {
   // Replay commands, by ComparedKind::Id(). If further scenarios fail in the
   // same way, their key is that id, a space and the scenario's path.
   std::map<std::string, std::string> replays;
+  // Returns the command that repeats any run of the sweep; may be unset.
+  std::function<std::string(const RunName&)> replay_of;
   // Replay commands for Tally::undecided, in the same order.
   std::vector<std::string> undecided_replays;
 

@@ -167,6 +167,9 @@ absl::Status KeepFindings(const SweepOptions& options,
                           const sim::ResultsDir& results,
                           sim::SweepOutcome* outcome) {
   outcome->command = RepeatLine(options, *outcome);
+  outcome->replay_of = [options](const sim::RunName& run) {
+    return ReplayBySeed(options, run.second, run.first);
+  };
   for (const sim::UndecidedRun& run : outcome->tally->undecided) {
     outcome->undecided_replays.push_back(
         ReplayBySeed(options, run.scenario, run.seed));

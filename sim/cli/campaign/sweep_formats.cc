@@ -38,7 +38,15 @@ void WriteKinds(const sim::SweepOutcome& o, JsonWriter* json) {
     json->Field("scenario", kind.scenario);
     json->Field("seed", sim::SeedText(kind.seed));
     json->Key("digest").Hex(kind.digest);
-    json->Field("summary", kind.summary);
+    json->Field("summary", kind.summary).Field("message", kind.message);
+    json->Field("circumstance", kind.circumstance).Key("examples").Array();
+    for (const sim::FailureExample& example : kind.examples) {
+      json->Object().Field("scenario", example.scenario);
+      json->Field("seed", sim::SeedText(example.seed));
+      json->Field("severity", example.severity);
+      json->Field("summary", example.summary).End();
+    }
+    json->End();
     const auto replay = o.replays.find(listed.Id());
     if (replay != o.replays.end()) {
       json->Field("repro", replay->second);

@@ -105,6 +105,18 @@ std::string KindRow(const sim::SweepOutcome& o, const ComparedKind& listed,
   if (replay != o.replays.end()) {
     absl::StrAppend(&out, "<br>", InTag("code", replay->second));
   }
+  for (const std::string& line : BucketTraits(kind)) {
+    absl::StrAppend(&out, "<br>", HtmlEscaped(line));
+  }
+  if (kind.examples.size() > 1) {
+    out += "<details><summary>Examples, the most severe first</summary><ol>";
+    for (const sim::FailureExample& one : kind.examples) {
+      absl::StrAppend(&out, "<li>", HtmlEscaped(one.summary), "<br>",
+                      InTag("code", ReplayOf(o, {one.seed, one.scenario})),
+                      "</li>");
+    }
+    out += "</ol></details>";
+  }
   return absl::StrCat(
       out, "</td>",
       listed.status == KindStatus::kGone

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "reports/history/utf8.h"
 #include "reports/report/figures.h"
 #include "sim/cli/terminal.h"
 
@@ -195,6 +196,9 @@ std::string KindText(const sim::SweepOutcome& o, const ComparedKind& listed,
       sim::CountText(kind.count), "x\n      ", kind.summary, "\n");
   if (!kind.rule.empty() && kind.rule != kind.violation) {
     absl::StrAppend(&text, "      ", SignatureText(kind));
+  }
+  for (const std::string& line : BucketTraits(kind)) {
+    absl::StrAppend(&text, "      ", line, "\n");
   }
   const auto replay = o.replays.find(listed.Id());
   if (replay != o.replays.end()) {
@@ -401,13 +405,36 @@ std::string SweepText(const sim::SweepOutcome& o, const Style& style,
   return absl::StrCat(text, style.Paint(color, verdict), "\n");
 }
 
+std::vector<std::string> BucketTraits(const sim::FailureKind& kind) {
+  std::vector<std::string> lines;
+  if (!kind.message.empty() && !kind.rule.ends_with(kind.message)) {
+    lines.push_back("message: " + kind.message);
+  }
+  if (!kind.circumstance.empty()) {
+    lines.push_back("in all runs: " +
+                    reports::PrintableText(kind.circumstance));
+  }
+  sim::NamedCounts sites(kind.sites.begin(), kind.sites.end());
+  std::ranges::stable_sort(sites, std::greater<>(),
+                           [](const auto& one) { return one.second; });
+  if (!sites.empty())
+    lines.push_back("runs by struck site: " + CountsText(sites));
+  return lines;
+}
+
+std::string ReplayOf(const sim::SweepOutcome& o, const sim::RunName& run) {
+  return o.replay_of ? o.replay_of(run) : "";
+}
+
 std::string KindStory(const sim::SweepOutcome& o, const ComparedKind& listed) {
   const sim::FailureKind& kind = listed.kind;
-  std::string text = absl::StrCat(
-      kind.violation, "   ", kind.Name(), " (",
-      sim::KindStatusName(listed.status), ", seen ", sim::CountText(kind.count),
-      "x)\n\n", kind.summary, "\n", SignatureText(kind), "\nScenario  ",
-      kind.scenario, "\nSeed      ", sim::SeedText(kind.seed), "\n");
+  std::string text = absl::StrCat(kind.violation, "   ", kind.Name(), " (",
+                                  sim::KindStatusName(listed.status), ", seen ",
+                                  sim::CountText(kind.count), "x)\n\n",
+                                  kind.summary, "\n", SignatureText(kind));
+  for (const std::string& line : BucketTraits(kind)) text += line + "\n";
+  absl::StrAppend(&text, "\nScenario  ", kind.scenario, "\nSeed      ",
+                  sim::SeedText(kind.seed), "\n");
   if (kind.digest != 0) {
     absl::StrAppend(&text, "Digest    ", absl::StrFormat("%016x", kind.digest),
                     "\n");
@@ -416,6 +443,12 @@ std::string KindStory(const sim::SweepOutcome& o, const ComparedKind& listed) {
   if (replay == o.replays.end()) replay = o.replays.find(listed.Id());
   if (replay != o.replays.end()) {
     absl::StrAppend(&text, "\nTo see it again:\n  ", replay->second, "\n");
+  }
+  for (std::size_t i = 1; i < kind.examples.size(); ++i) {
+    const sim::FailureExample& example = kind.examples[i];
+    if (example.scenario != kind.scenario) continue;
+    absl::StrAppend(&text, "\nAnother example: ", example.summary, "\n  ",
+                    ReplayOf(o, {example.seed, example.scenario}), "\n");
   }
   return text;
 }

@@ -41,6 +41,13 @@ std::vector<std::string> NotTested(const sim::SweepOutcome& outcome);
 
 // "FAIL   2 failure buckets, 1 new".
 std::string SweepVerdict(const sim::SweepOutcome& outcome);
+// What the runs of a bucket have in common beyond their violation, and where
+// faults struck them. One line each.
+std::vector<std::string> BucketTraits(const sim::FailureKind& kind);
+
+// The command that repeats a run; empty if the outcome cannot tell.
+std::string ReplayOf(const sim::SweepOutcome& outcome, const sim::RunName& run);
+
 // A full description of one kind, for its KIND.txt, JUnit and annotations.
 std::string KindStory(const sim::SweepOutcome& outcome,
                       const sim::ComparedKind& kind);

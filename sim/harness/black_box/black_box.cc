@@ -175,6 +175,7 @@ void BlackBox::Trace(NodeId node, Slice word, Slice detail) {
 
 void BlackBox::Log(NodeId node, Slice text) {
   Trace(node, kLogWord, text);
+  testbed_.result.log.Add(node, world().now(), text);
   if (testbed_.driver != nullptr)
     testbed_.driver->OnText(FaultTrigger::Kind::kLog, text, node);
 }

@@ -29,8 +29,8 @@ std::string SignalName(int signal) {
   }
 }
 
-std::string LastWords(const NodeOutput& output) {
-  const std::string line = output.LastLine();
+std::string LastWords(const NodeOutput& output, Nanos now) {
+  const std::string line = output.LastWords(now);
   return line.empty() ? "" : " after: " + reports::PrintableText(line);
 }
 
@@ -78,6 +78,7 @@ bool GuestDeployment::Paused(NodeId node) const {
 }
 
 void GuestDeployment::StartServer(Machine* host) {
+  output_[host->id()].ForgetCrash();
   Abort(guests_->Start(host->id()));
 }
 
@@ -151,7 +152,7 @@ void GuestDeployment::OnExit(const guest::CommandExit& exit) {
                 .at = world().scenario_now(),
                 .why = absl::StrCat(setup ? "`setup`" : "the program",
                                     " exited with code ", exit.code,
-                                    LastWords(output_[node]))};
+                                    LastWords(output_[node], world().now()))};
   AddHalt(*last_exit_);
   Kill(node, Death::kProcess, {});
 }
@@ -159,7 +160,7 @@ void GuestDeployment::OnExit(const guest::CommandExit& exit) {
 void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
   const std::string what =
       absl::StrCat(crash.program, " died of ", SignalName(crash.signal));
-  const std::string last_words = LastWords(output_[crash.node]);
+  const std::string last_words = LastWords(output_[crash.node], world().now());
   Log(crash.node, absl::StrCat("[wringer] ", what));
   const std::vector<std::string>& allowed = scenario().expect.crashes;
   if (absl::c_linear_search(allowed, crash.program) ||

@@ -10,8 +10,14 @@ void NodeOutput::Add(Nanos at, Slice line, bool keep) {
   constexpr std::size_t kLastLineBytes = 300;
   if (keep) kept_.emplace_back(at, line);
   if (line.empty()) return;
+  crash_.Add(at, line);
   if (last_.size() == kLastLines) last_.pop_front();
   last_.emplace_back(line.substr(0, kLastLineBytes));
+}
+
+std::string NodeOutput::LastWords(Nanos now) const {
+  const std::string message = crash_.Text(now);
+  return message.empty() ? LastLine() : message;
 }
 
 std::string NodeOutput::Tail() const {

@@ -9,6 +9,7 @@
 
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
+#include "sim/harness/logs/crash_message.h"
 
 namespace wringer::sim {
 
@@ -19,12 +20,17 @@ class NodeOutput {
 
   // The last line that is not empty; "" if there is none.
   std::string LastLine() const { return last_.empty() ? "" : last_.back(); }
+  // Why the program died at `now`: its panic message, or else LastLine().
+  std::string LastWords(Nanos now) const;
+  // A new process starts, so an earlier panic does not explain its death.
+  void ForgetCrash() { crash_ = {}; }
   // A few of the last lines, each indented and after a newline.
   std::string Tail() const;
   // Each line begins with its time, counted from `zero`.
   std::string Text(Nanos zero) const;
 
  private:
+  CrashMessage crash_;
   std::deque<std::string> last_;
   std::vector<std::pair<Nanos, std::string>> kept_;
 };

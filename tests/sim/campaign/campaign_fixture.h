@@ -28,6 +28,11 @@ inline RunRecord SampleRecord(std::uint64_t seed) {
   record.rule = "oracle promise";
   record.role = "leader";
   record.phase = "serving";
+  record.message = "panic: a";
+  record.circumstance = "log: b";
+  record.severity = 3;
+  record.assertions = {{"always: c", 1}};
+  record.violated = {"always: c"};
   record.summary = "line one\nline two";
   record.model = "raft";
   record.coverage = {2800, 2700};

@@ -8,6 +8,47 @@
 namespace wringer::sim {
 namespace {
 
+TEST(Fingerprint, FollowsTheCauseAndNotTheCheck) {
+  EXPECT_EQ(FingerprintOf({"safety/lost-ack", "check linearizable", "", ""}),
+            FingerprintOf({"safety/lost-ack", "check lost-acks", "", ""}));
+  EXPECT_NE(FingerprintOf({"liveness/halt", "", "", "", "panic: a"}),
+            FingerprintOf({"liveness/halt", "", "", "", "panic: b"}));
+  EXPECT_NE(FingerprintOf({"liveness/stuck", "", "", "", "", "raft"}),
+            FingerprintOf({"liveness/stuck", "", "", "", "", "quorum"}));
+}
+
+TEST(Tally, KeepsTheMostSevereExamplesInAnyOrder) {
+  for (const auto& seeds : {std::vector<std::uint64_t>{1, 2, 3, 4, 5},
+                            std::vector<std::uint64_t>{5, 3, 1, 4, 2}}) {
+    Tally tally;
+    for (const std::uint64_t seed : seeds) {
+      RunRecord record = SampleRecord(seed);
+      record.severity = seed == 4 ? 200 : 0;
+      record.events = 10 * seed;
+      tally.Add(record);
+    }
+    const FailureKind& kind = tally.kinds.begin()->second;
+    EXPECT_EQ(kind.count, 5u);
+    EXPECT_EQ(kind.seed, 4u);
+    ASSERT_EQ(kind.examples.size(), 3u);
+    EXPECT_EQ(kind.examples[1].seed, 1u);
+    EXPECT_EQ(kind.examples[2].seed, 2u);
+  }
+}
+
+TEST(Tally, OrdersCoverageBySeed) {
+  Tally tally;
+  for (const std::uint64_t seed : {30u, 10u, 20u}) {
+    RunRecord record;
+    record.seed = seed;
+    record.sites = {{"fsync wal", 1}, {"rename meta", seed >= 20}};
+    tally.Add(record);
+  }
+  const std::vector<CoverageCurve> curves = tally.CoverageOverTime();
+  ASSERT_EQ(curves.size(), 1u);
+  EXPECT_EQ(curves[0].runs, (std::vector<std::uint64_t>{1, 2}));
+}
+
 TEST(Fingerprint, OfACrashIgnoresLinesAndFigures) {
   const std::string rule = CrashRule(
       "engine/wal/writer.cc:88: check failed: std::size_t(a) <= b: 7 > 5 at 3");

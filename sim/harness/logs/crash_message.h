@@ -1,0 +1,36 @@
+// Finds the line that says why a program died. It is rarely the last one,
+// because runtimes print a stack trace after it.
+#ifndef WR_SIM_HARNESS_LOGS_CRASH_MESSAGE_H_
+#define WR_SIM_HARNESS_LOGS_CRASH_MESSAGE_H_
+
+#include <string>
+
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+
+namespace wringer::sim {
+
+// Knows the panics, failed assertions and uncaught exceptions of C, C++, Go,
+// Rust, Python and Java, and log lines of the level "fatal".
+class CrashMessage {
+ public:
+  // Call it with each line that the program prints.
+  void Add(Nanos at, Slice line);
+
+  // The message, followed by "(in FUNCTION)" if a stack trace was printed.
+  // Empty if there was none shortly before `now`.
+  std::string Text(Nanos now) const;
+
+ private:
+  void Begin(Nanos at, Slice message);
+
+  std::string message_;
+  std::string function_;
+  Nanos at_ = 0;
+  bool continues_ = false;     // the next line belongs to the message
+  bool in_traceback_ = false;  // of Python, which prints the message last
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_LOGS_CRASH_MESSAGE_H_

@@ -1,0 +1,102 @@
+#include "sim/harness/logs/log_summary.h"
+
+#include <initializer_list>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr std::size_t kMaxLineBytes = 400;
+constexpr std::size_t kMaxEntries = 4'000;
+
+bool IsWordByte(unsigned char c) { return absl::ascii_isalnum(c) || c >= 0x80; }
+
+bool IsUnit(Slice word) {
+  constexpr Slice kUnits[] = {"ns", "us", "ms", "s",   "min", "B",
+                              "KB", "MB", "GB", "KiB", "MiB", "GiB"};
+  return absl::c_linear_search(kUnits, word);
+}
+
+// True if a word of `line` starts with one of `stems`, in any case.
+bool HasStem(Slice line, std::initializer_list<Slice> stems) {
+  for (std::size_t i = 0; i < line.size(); ++i) {
+    if (i > 0 && IsWordByte(static_cast<unsigned char>(line[i - 1]))) continue;
+    for (const Slice stem : stems) {
+      if (absl::StartsWithIgnoreCase(line.substr(i), stem)) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+std::string LogTemplate(Slice line) {
+  line = line.substr(0, kMaxLineBytes);
+  std::string pattern;
+  bool after_number = true;  // so that leading numbers are dropped
+  while (!line.empty()) {
+    const auto take = [&line](bool of_word) {
+      const auto end = absl::c_find_if(
+          line, [=](unsigned char c) { return IsWordByte(c) != of_word; });
+      const Slice part = line.substr(0, std::size_t(end - line.begin()));
+      line.remove_prefix(part.size());
+      return part;
+    };
+    Slice gap = take(false);
+    const Slice word = take(true);
+    if (word.find_first_of("0123456789") != Slice::npos ||
+        (after_number && IsUnit(word))) {
+      absl::ConsumeSuffix(&gap, "-");  // a sign, or a part of the id
+      if (!after_number) absl::StrAppend(&pattern, gap, "#");
+      after_number = true;
+      continue;
+    }
+    if (pattern.empty()) gap.remove_prefix(gap.rfind(' ') + 1);
+    absl::StrAppend(&pattern, gap, word);
+    after_number = false;
+  }
+  absl::RemoveExtraAsciiWhitespace(&pattern);  // numbers may be padded
+  return pattern;
+}
+
+LogLevel LevelOf(Slice line) {
+  if (HasStem(line, {"err", "fail", "fatal", "ftl", "panic", "crit", "corrupt",
+                     "exception", "mismatch", "not match", "invalid", "cannot",
+                     "can't", "could not", "unable", "refusing", "E |"})) {
+    return LogLevel::kError;
+  }
+  return HasStem(line, {"warn", "wrn", "W |"}) ? LogLevel::kWarning
+                                               : LogLevel::kInfo;
+}
+
+bool IsAboutConnectivity(Slice line) {
+  return HasStem(
+      line,
+      {"connect", "reconnect", "disconnect", "dial", "socket", "tcp", "timeout",
+       "timed out", "deadline", "unreachable", "peer", "broken pipe", "closed",
+       "eof", "heartbeat", "leader", "elect", "no answer", "took too long"});
+}
+
+void LogSummary::Add(NodeId node, Nanos at, Slice line) {
+  std::pair key(node, LogTemplate(line));
+  if (key.second.empty()) return;
+  auto known = index_.find(key);
+  if (known == index_.end()) {
+    if (entries_.size() == kMaxEntries) return;
+    entries_.push_back({.node = node,
+                        .pattern = key.second,
+                        .text = std::string(line.substr(0, kMaxLineBytes)),
+                        .first_at = at});
+    known = index_.emplace(std::move(key), entries_.size() - 1).first;
+  }
+  LogEntry& entry = entries_[known->second];
+  entry.last_at = at;
+  ++entry.count;
+}
+
+}  // namespace wringer::sim

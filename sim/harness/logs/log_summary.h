@@ -1,0 +1,58 @@
+// Reduces log lines to templates, so that the logs of different runs can be
+// compared. Failure buckets and reports use the templates.
+#ifndef WR_SIM_HARNESS_LOGS_LOG_SUMMARY_H_
+#define WR_SIM_HARNESS_LOGS_LOG_SUMMARY_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/base/slice.h"
+#include "engine/base/types.h"
+
+namespace wringer::sim {
+
+// Removes what differs between two occurrences of one message: the leading
+// timestamp, and every word with a digit, which becomes #. A list of such
+// words, with their units, becomes a single #.
+//   "12:00:01 [WRN] n1, n2 lag by 5 ms" -> "[WRN] # lag by #"
+std::string LogTemplate(Slice line);
+
+enum class LogLevel : std::uint8_t { kInfo, kWarning, kError };
+
+// Estimates the level from keywords, because log formats differ.
+LogLevel LevelOf(Slice line);
+
+// True for a message about connections, timeouts or elections. Correct programs
+// emit these after any fault, so they do not identify a bug.
+bool IsAboutConnectivity(Slice line);
+
+// All lines of one node that have the same template. Times count from the boot.
+struct LogEntry {
+  NodeId node;
+  std::string pattern;
+  std::string text;  // the first line
+  Nanos first_at = 0;
+  Nanos last_at = 0;
+  std::uint64_t count = 0;
+};
+
+// The distinct messages of a run. Its size is bounded: after several thousand
+// entries, further templates are ignored.
+class LogSummary {
+ public:
+  void Add(NodeId node, Nanos at, Slice line);
+
+  // Sorted by `first_at`.
+  const std::vector<LogEntry>& entries() const { return entries_; }
+
+ private:
+  std::vector<LogEntry> entries_;
+  std::map<std::pair<NodeId, std::string>, std::size_t> index_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_HARNESS_LOGS_LOG_SUMMARY_H_
