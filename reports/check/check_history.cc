@@ -5,6 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "reports/check/at_most_once.h"
 #include "reports/check/convergence.h"
+#include "reports/check/facts/classify.h"
 #include "reports/check/facts/index.h"
 #include "reports/check/linearizable.h"
 #include "reports/check/lost_acks.h"
@@ -22,8 +23,10 @@ std::vector<CheckResult> RunOne(const HistoryIndex& index, Check check,
       return {CheckLinearizable(index, {.only_claimed = options.only_claimed,
                                         .search = options.search})};
     case Check::kLostAcks:
-      return {
-          CheckLostAcks(index, options.may_stay_apart, options.weak_quorums)};
+      return {CheckLostAcks(
+          index, options.may_stay_apart, options.weak_quorums,
+          absl::c_linear_search(options.checks, Check::kLinearizable) &&
+              absl::c_linear_search(options.guaranteed, Check::kLinearizable))};
     case Check::kPhantoms:
       return {CheckPhantoms(index, options.effects_may_be_undone)};
     case Check::kConvergence:
@@ -59,6 +62,37 @@ bool HadValues(const History& history) {
          absl::c_any_of(replicas, has);
 }
 
+// A read that missed a write which was then overwritten does not tell a stale
+// replica from a loss. If the history proves other losses, it counts as one
+// more, so that one bug does not look like two.
+void JoinDoubtfulLosses(const HistoryIndex& index,
+                        std::vector<CheckResult>* results) {
+  const auto has_loss = [](const CheckResult& result) {
+    return absl::c_any_of(result.findings, [](const Finding& one) {
+      return one.kind == "lost-ack";
+    });
+  };
+  if (absl::c_none_of(*results, has_loss)) return;
+  for (CheckResult& result : *results) {
+    for (Finding& one : result.findings) {
+      if (one.kind != "stale-read" || one.reason == 0 ||
+          one.proof_op == kNoOp || one.victim_op == kNoOp) {
+        continue;
+      }
+      const auto stale = FindStaleReplica(index, one.proof_op, one.victim_op);
+      std::string& reason = one.explanation[one.reason];
+      if (!stale || stale->write_survives || stale->evidence != reason)
+        continue;
+      one.kind = index.history().op(one.victim_op).WriteAcknowledged()
+                     ? "lost-ack"
+                     : "dirty-read";
+      reason =
+          "Nobody saw this write again, and the history proves that other "
+          "writes were lost.";
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<CheckResult> CheckHistory(const History& history,
@@ -74,6 +108,7 @@ std::vector<CheckResult> CheckHistory(const History& history,
       results.push_back(std::move(result));
     }
   }
+  JoinDoubtfulLosses(index, &results);
   return results;
 }
 

@@ -27,8 +27,11 @@ struct Acked {
 class LostAckChecker {
  public:
   LostAckChecker(const HistoryIndex& index, bool may_stay_apart,
-                 bool weak_quorums)
-      : index_(index), history_(index.history()), weak_quorums_(weak_quorums) {
+                 bool weak_quorums, bool order_checked)
+      : index_(index),
+        history_(index.history()),
+        weak_quorums_(weak_quorums),
+        order_checked_(order_checked) {
     result_.name = "no acknowledged write lost";
     result_.id = "lost-acks";
     result_.method = "final state + later operations";
@@ -213,6 +216,10 @@ class LostAckChecker {
       Acked& write = acked_[at];
       if (write.lost || write.ret >= op.call_seq) continue;
       if (op.Observes() && !ProvesLoss(i, write)) continue;
+      if (op.Observes() && order_checked_ &&
+          FindStaleReplica(index_, i, write.op)) {
+        return;  // one verdict for each read, which keeps the check fast
+      }
       Lose(&write, i);
       losses_.back().noticed = true;
     }
@@ -320,6 +327,13 @@ class LostAckChecker {
     if (proof == kNoOp) ShownAtTheEnd(history_, &finding);
     finding.Say(AnsweredText(history_, write));
     finding.Say(Proof(write, proof));
+    if (proof != kNoOp && history_.op(proof).Observes()) {
+      if (const auto stale = FindStaleReplica(index_, proof, lost)) {
+        finding.kind = "stale-read";
+        finding.reason = finding.explanation.size();
+        finding.Say(stale->evidence);
+      }
+    }
     finding.Say(
         "Rule broken: what was acknowledged stays, until it is overwritten.");
     return finding;
@@ -363,6 +377,7 @@ class LostAckChecker {
   const HistoryIndex& index_;
   const History& history_;
   const bool weak_quorums_;
+  const bool order_checked_;
   const FinalReplica* leader_ = nullptr;
   const FinalReplica* authority_ = nullptr;  // for the current key
   bool judged_end_ = false;                  // authority_ was set for some key
@@ -391,8 +406,9 @@ std::string VerifiedText(const CheckResult& check) {
 }
 
 CheckResult CheckLostAcks(const HistoryIndex& index, bool may_stay_apart,
-                          bool weak_quorums) {
-  return LostAckChecker(index, may_stay_apart, weak_quorums).Run();
+                          bool weak_quorums, bool order_checked) {
+  return LostAckChecker(index, may_stay_apart, weak_quorums, order_checked)
+      .Run();
 }
 
 }  // namespace wringer::reports

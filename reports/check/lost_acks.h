@@ -24,8 +24,11 @@ namespace wringer::reports {
 // `may_stay_apart`: replicas may differ forever, so for keys without a list of
 // owners the final state is used anyway. `weak_quorums`: read and write quorums
 // need not overlap, so a quorum read that misses a write proves no loss.
+// `order_checked`: another check fails on stale reads. If not, a read that may
+// come from a stale replica (see FindStaleReplica) is a finding "stale-read"
+// here.
 CheckResult CheckLostAcks(const HistoryIndex& index, bool may_stay_apart,
-                          bool weak_quorums);
+                          bool weak_quorums, bool order_checked);
 
 // The summary of that check if it holds: "412 of 478 acknowledged writes
 // verified".

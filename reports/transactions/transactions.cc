@@ -171,6 +171,11 @@ class TransactionChecker {
                   &result_);
     }
     Finish(&result_);
+    // Nobody can follow a long cycle, so a simpler anomaly is shown first.
+    constexpr std::size_t kMaxReadableCycle = 6;
+    std::ranges::stable_partition(result_.findings, [](const Finding& one) {
+      return one.picture.rows.size() <= kMaxReadableCycle;
+    });
     return std::move(result_);
   }
 

@@ -1,8 +1,6 @@
 #include "sim/cli/investigate.h"
 
-#include <cstring>
 #include <limits>
-#include <type_traits>
 #include <utility>
 
 #include "sim/campaign/worker_pool.h"
@@ -11,24 +9,18 @@
 namespace wringer::cli {
 namespace {
 
-static_assert(std::is_trivially_copyable_v<sim::Trial>);
-
-std::optional<sim::Trial> InWorker(const std::function<sim::Trial()>& work,
-                                   Nanos limit) {
-  sim::WorkerPool pool({.job_real_ns = limit}, [&work](std::uint64_t) {
-    const sim::Trial trial = work();
-    return std::string(reinterpret_cast<const char*>(&trial), sizeof(trial));
-  });
+std::optional<std::string> InWorker(const std::function<std::string()>& work,
+                                    Nanos limit) {
+  sim::WorkerPool pool({.job_real_ns = limit},
+                       [&work](std::uint64_t) { return work(); });
   std::optional<std::uint64_t> job = 0;
-  std::optional<sim::Trial> trial;
+  std::optional<std::string> output;
   pool.Run([&job] { return std::exchange(job, std::nullopt); },
-           [&trial](const sim::JobResult& result) {
-             if (result.fate != sim::JobFate::kAnswered) return;
-             std::memcpy(&trial.emplace(), result.output.data(),
-                         sizeof(sim::Trial));
+           [&output](const sim::JobResult& result) {
+             if (result.fate == sim::JobFate::kAnswered) output = result.output;
            },
            [] { return true; });
-  return trial;
+  return output;
 }
 
 }  // namespace
@@ -43,7 +35,7 @@ sim::Causes Investigate(const sim::JudgedRun& run,
     options.runs = *runs;
     options.events = std::numeric_limits<std::uint64_t>::max();
   }
-  options.isolate = [&run](const std::function<sim::Trial()>& work) {
+  options.isolate = [&run](const std::function<std::string()>& work) {
     return InWorker(work, run.scenario.run.limits.wall);
   };
   return FindCauses(run, incident, options);

@@ -62,6 +62,9 @@ class FaultSearch {
       causes->faults.push_back({entry->fault.id, proven});
       causes->budget_ended |= !proven;
     }
+    if (!TraitsOf(whole_).transparent && !causes->budget_ended) {
+      causes->timing = ShiftLastCrash(needed);
+    }
   }
 
  private:
@@ -86,6 +89,28 @@ class FaultSearch {
     const auto trial = experiments_->Try(WithOnly(faults));
     if (trial && !trial->shows) harmless_.insert(IdsOf(faults));
     return trial ? std::optional(trial->shows) : std::nullopt;
+  }
+
+  // If the shifted run passes, it is also the best run to compare logs with,
+  // because its nodes restart too.
+  Timing ShiftLastCrash(const Faults& needed) {
+    if (needed.empty() ||
+        InfoOf(needed.back()->fault.kind).causes < NodeState::kCrashed) {
+      return Timing::kNotTested;
+    }
+    const LedgerEntry& crash = *needed.back();
+    for (const Nanos shift : {-kCrashShift, kCrashShift}) {
+      Scenario variant = WithOnly(needed);
+      for (FaultSpec& fault : variant.faults.timeline) {
+        if (fault.id != crash.fault.id) continue;
+        fault.trigger = FaultTrigger();
+        fault.trigger.at = std::max<Nanos>(0, crash.fired_at + shift);
+      }
+      const std::optional<Trial> trial = experiments_->Try(variant);
+      if (trial && trial->passes) return Timing::kMatters;
+      if (!trial || !trial->shows) return Timing::kNotTested;
+    }
+    return Timing::kDoesNotMatter;
   }
 
   static std::set<std::string> IdsOf(const Faults& faults) {
@@ -141,10 +166,13 @@ class SettingSearch {
  public:
   SettingSearch(const JudgedRun& run, Experiments* experiments, Causes* causes)
       : whole_(AsVariant(WithPlannedFaults(run.scenario, run.result.seed))),
+        writes_(PriceOf(run.result).writes),
+        operations_(run.result.metrics.operations.ok),
         experiments_(experiments),
         causes_(causes) {}
 
   void Search(std::uint64_t other_seeds) {
+    other_seeds_ = other_seeds;
     const System& system = SystemOf(whole_);
     if (!whole_.mutants.empty()) {
       Scenario sound = whole_;
@@ -185,14 +213,39 @@ class SettingSearch {
     return trial.value_or(Trial());
   }
 
-  // The price of the change, if it prevents the incident with all seeds.
-  std::optional<Price> Prevents(const std::vector<std::string>& settings,
-                                bool all_checks) {
-    for (std::uint64_t i = 0; i < causes_->seeds; ++i) {
-      const Trial trial = Try(WithSeed(i), settings);
-      if (!trial.passes || (all_checks && !trial.all_checks_hold)) return {};
+  // By which factor the trial did less work than the original run, rounded
+  // down. Below 2, the work is comparable.
+  std::uint64_t Shortfall(const Trial& trial) const {
+    return std::max(writes_ / std::max<std::uint64_t>(1, trial.price.writes),
+                    operations_ / std::max<std::uint64_t>(1, trial.operations));
+  }
+
+  // Returns the price of the change, if it prevents the incident with all seeds
+  // and with comparable work.
+  std::optional<Prevention> Prevents(std::vector<std::string> settings,
+                                     bool all_checks) {
+    constexpr std::uint64_t kMaxClients = 256;
+    const auto passes = [all_checks](const Trial& trial) {
+      return trial.passes && (!all_checks || trial.all_checks_hold);
+    };
+    Trial trial = Try(whole_, settings);
+    // A change that keeps a needed fault from firing has not met it.
+    const auto fired = [&trial](const CausingFault& fault) {
+      return trial.fired.contains(fault.id);
+    };
+    if (!passes(trial) || !absl::c_all_of(causes_->faults, fired)) return {};
+    Prevention prevention{.change = {}, .price = trial.price};
+    if (const std::uint64_t factor = Shortfall(trial); factor >= 2) {
+      prevention.clients = std::min<std::uint64_t>(
+          kMaxClients, whole_.workload.clients * (factor + 1));
+      settings.push_back(absl::StrCat("workload.clients=", prevention.clients));
+      trial = Try(whole_, settings);
+      if (!passes(trial) || Shortfall(trial) >= 2) return {};
     }
-    return Try(whole_, settings).price;
+    for (std::uint64_t i = 1; i <= other_seeds_; ++i) {
+      if (!passes(Try(WithSeed(i), settings))) return {};
+    }
+    return prevention;
   }
 
   // Group testing: if the incident stays although a whole group of settings is
@@ -210,13 +263,13 @@ class SettingSearch {
       if (group.size() > 2 && Try(whole_, settings).shows) return;
       Reset(group.first(group.size() / 2));
       Reset(group.subspan(group.size() / 2));
-    } else if (const auto price = Prevents(settings, /*all_checks=*/false)) {
+    } else if (auto found = Prevents(settings, /*all_checks=*/false)) {
       const ChangedSetting& one = group[0];
-      causes_->preventions.push_back(
-          {{settings, absl::StrCat("Leave ", one.path, " at its default, ",
-                                   one.standard, ".")},
-           absl::StrCat(one.path, " = ", one.value),
-           *price});
+      found->change = {settings,
+                       absl::StrCat("Leave ", one.path, " at its default, ",
+                                    one.standard, ".")};
+      found->needed_setting = absl::StrCat(one.path, " = ", one.value);
+      causes_->preventions.push_back(*std::move(found));
     }
   }
 
@@ -225,14 +278,15 @@ class SettingSearch {
     std::size_t count = 0;
     for (const Alternative& remedy : remedies) {
       if (count == kPreventionsMost || causes_->budget_ended) break;
-      const auto price = Prevents(remedy.settings, /*all_checks=*/true);
-      if (!price) continue;
+      auto prevention = Prevents(remedy.settings, /*all_checks=*/true);
+      if (!prevention) continue;
+      prevention->change = remedy;
       ++count;
       const auto same = absl::c_find_if(found, [&](const Prevention& other) {
         return other.change.settings == remedy.settings;
       });
       if (same == found.end()) {
-        found.push_back({.change = remedy, .price = *price});
+        found.push_back(*std::move(prevention));
       } else {
         same->change = remedy;
       }
@@ -240,6 +294,9 @@ class SettingSearch {
   }
 
   const Scenario whole_;
+  const std::uint64_t writes_;  // of the original run
+  const std::uint64_t operations_;
+  std::uint64_t other_seeds_ = 0;
   Experiments* const experiments_;
   Causes* const causes_;
 };
@@ -274,6 +331,7 @@ Causes FindCauses(const JudgedRun& run, const Incident& incident,
     SettingSearch(run, &experiments, &causes).Search(options.other_seeds);
   }
   causes.runs = experiments.runs();
+  causes.passing_log = experiments.PassingLog();
   return causes;
 }
 

@@ -8,11 +8,15 @@
 //
 // Any change of a setting changes the timing of a run, and may hide a failure
 // by chance. So a setting counts only if the incident appears with several
-// seeds, and the change prevents it with each of them.
+// seeds, and the change prevents it with each of them. A change that only
+// slows the clients down hides it too. So the changed run must complete at
+// least half as much work, with more clients if necessary.
 #ifndef WR_SIM_EXPLAIN_CAUSES_H_
 #define WR_SIM_EXPLAIN_CAUSES_H_
 
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,7 +37,12 @@ struct Prevention {
   // If the change resets one setting to its default: `wal.sync = "none"`.
   std::string needed_setting{};
   Price price{};
+  std::uint64_t clients = 0;  // if it was also tested with more clients
 };
+
+// What happens if the last needed crash comes a little earlier or later.
+enum class Timing : std::uint8_t { kNotTested, kMatters, kDoesNotMatter };
+inline constexpr Nanos kCrashShift = 30 * kMillisecond;
 
 struct Causes {
   std::uint64_t runs = 0;
@@ -47,6 +56,9 @@ struct Causes {
   // The seeds with which the scenario showed the incident, the original one
   // included. Each prevention passed with all of them.
   std::uint64_t seeds = 1;
+  Timing timing = Timing::kNotTested;
+  // The log templates of the experiments that passed; unset if none did.
+  std::optional<std::set<std::string>> passing_log;
   bool depends_on_seed = false;  // another seed did not show it
   bool budget_ended = false;     // before all experiments were made
 

@@ -1,15 +1,45 @@
 #include "sim/explain/experiments.h"
 
 #include <algorithm>
+#include <cstring>
+#include <type_traits>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "engine/base/hash.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/verdict/judge.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::sim {
+namespace {
+
+static_assert(std::is_trivially_copyable_v<TrialFigures>);
+
+// The figures, and then a line for each fault ("f") and log template ("l").
+std::string EncodeTrial(const Trial& trial) {
+  const TrialFigures figures = trial;
+  std::string bytes(reinterpret_cast<const char*>(&figures), sizeof(figures));
+  for (const std::string& id : trial.fired)
+    absl::StrAppend(&bytes, "f", id, "\n");
+  for (const std::string& line : trial.log)
+    absl::StrAppend(&bytes, "l", line, "\n");
+  return bytes;
+}
+
+Trial DecodeTrial(Slice bytes) {
+  TrialFigures figures;
+  std::memcpy(&figures, bytes.data(), sizeof(figures));
+  Trial trial{figures};
+  for (const Slice line :
+       absl::StrSplit(bytes.substr(sizeof(figures)), '\n', absl::SkipEmpty())) {
+    (line[0] == 'f' ? trial.fired : trial.log).emplace(line.substr(1));
+  }
+  return trial;
+}
+
+}  // namespace
 
 Price PriceOf(const RunResult& result) {
   Price price;
@@ -21,6 +51,7 @@ Price PriceOf(const RunResult& result) {
     if (txn.outcome != reports::Outcome::kOk || txn.ReadsOnly()) continue;
     writes.push_back(txn.return_ns - txn.call_ns);
   }
+  price.writes = writes.size();
   if (!writes.empty()) {
     const auto middle =
         writes.begin() + static_cast<std::ptrdiff_t>(writes.size() / 2);
@@ -77,12 +108,31 @@ Trial Experiments::RunOne(const Scenario& scenario) const {
   };
   const Price price = PriceOf(*result);
   const bool shows = Shows(*result, verdict);
-  return {.shows = shows && price.outage >= LeastOutage(run_.result, incident_),
-          .passes = !shows && !verdict.inconclusive &&
-                    absl::c_none_of(verdict.violations, fails),
-          .all_checks_hold = absl::c_none_of(verdict.checks, violated),
-          .events = result->events,
-          .price = price};
+  Trial trial{TrialFigures{
+      .shows = shows && price.outage >= LeastOutage(run_.result, incident_),
+      .passes = !shows && !verdict.inconclusive &&
+                absl::c_none_of(verdict.violations, fails),
+      .all_checks_hold = absl::c_none_of(verdict.checks, violated),
+      .events = result->events,
+      .operations = result->metrics.operations.ok,
+      .price = price}};
+  for (const LedgerEntry& entry : result->ledger.entries()) {
+    if (entry.fired) trial.fired.insert(entry.fault.id);
+  }
+  for (const LogEntry& entry : result->log.entries()) {
+    if (trial.passes) trial.log.insert(entry.pattern);
+  }
+  return trial;
+}
+
+std::optional<std::set<std::string>> Experiments::PassingLog() const {
+  std::optional<std::set<std::string>> log;
+  for (const auto& [hash, trial] : known_) {
+    if (!trial.passes) continue;
+    if (!log) log.emplace();
+    log->insert(trial.log.begin(), trial.log.end());
+  }
+  return log;
 }
 
 std::optional<Trial> Experiments::Try(
@@ -100,10 +150,11 @@ std::optional<Trial> Experiments::Try(
       events_ + run_.result.events > options_.events) {
     return std::nullopt;
   }
-  const auto run = [&] { return RunOne(*parsed.scenario); };
-  const Trial crashed{.events = run_.result.events};
-  const Trial trial =
-      options_.isolate ? options_.isolate(run).value_or(crashed) : run();
+  const auto run = [&] { return EncodeTrial(RunOne(*parsed.scenario)); };
+  const std::optional<std::string> bytes =
+      options_.isolate ? options_.isolate(run) : run();
+  const Trial trial = bytes ? DecodeTrial(*bytes)
+                            : Trial{TrialFigures{.events = run_.result.events}};
   ++runs_;
   events_ += trial.events;
   return known_[hash] = trial;

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,9 @@ namespace wringer::sim {
 
 // What a design costs its clients.
 struct Price {
-  Nanos write = 0;   // median write latency
-  Nanos outage = 0;  // the longest time without a write
+  Nanos write = 0;           // median write latency
+  Nanos outage = 0;          // the longest time without a write
+  std::uint64_t writes = 0;  // acknowledged
 };
 Price PriceOf(const RunResult& result);
 
@@ -26,15 +28,21 @@ Price PriceOf(const RunResult& result);
 // has other causes than a cluster that is dead.
 Nanos LeastOutage(const RunResult& result, const Incident& incident);
 
-// The result of one experiment. It has no pointers, so that a worker process
-// can send its bytes.
-struct Trial {
+// These have no pointers, so that a worker process can send their bytes.
+struct TrialFigures {
   bool shows = false;  // the same rule is broken
   // It does not show the incident, is conclusive, and breaks no other rule.
   bool passes = false;
   bool all_checks_hold = false;  // even those that the design need not pass
   std::uint64_t events = 0;
+  std::uint64_t operations = 0;  // successful
   Price price{};
+};
+
+// The result of one experiment.
+struct Trial : TrialFigures {
+  std::set<std::string> fired{};  // ids of faults
+  std::set<std::string> log{};    // templates; only if it passes
 };
 
 struct ExperimentOptions {
@@ -47,7 +55,8 @@ struct ExperimentOptions {
   std::uint64_t other_seeds = 2;
   // Calls the function where a crash or a hang does no harm, and returns
   // nullopt after one. If empty, experiments run in this process.
-  std::function<std::optional<Trial>(const std::function<Trial()>&)> isolate{};
+  std::function<std::optional<std::string>(const std::function<std::string()>&)>
+      isolate{};
 };
 
 class Experiments {
@@ -63,6 +72,8 @@ class Experiments {
   std::optional<Trial> Try(const Scenario& variant,
                            const std::vector<std::string>& settings = {});
   std::uint64_t runs() const { return runs_; }
+  // The log templates of all variants that passed; unset if none did.
+  std::optional<std::set<std::string>> PassingLog() const;
 
  private:
   Trial RunOne(const Scenario& scenario) const;

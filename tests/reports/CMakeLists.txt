@@ -11,7 +11,7 @@ wringer_test(
     own_transactions_test.cc
     page_test.cc
     scans_test.cc
-    stats_test.cc
+    stale_or_lost_test.cc stats_test.cc
     transactions_test.cc
     what_was_judged_test.cc
   DEPS reports_check reports_compare reports_render reports_stats

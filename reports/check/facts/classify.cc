@@ -1,5 +1,8 @@
 #include "reports/check/facts/classify.h"
 
+#include <algorithm>
+#include <map>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
@@ -82,7 +85,123 @@ bool AnsweredByFollower(const History& history, const Operation& op) {
                              role->kind == NodeEventKind::kLearner);
 }
 
+// A node other than the reader's whose last response showed the write or a
+// successor that the reader missed too, after all faults that began before the
+// read. 0 if there is none.
+NameId NodeThatKeeps(const HistoryIndex& index, const Operation& read,
+                     const Operation& write) {
+  const History& history = index.history();
+  std::int64_t since = write.call_ns;
+  for (const FaultWindow& fault : history.faults()) {
+    if (!fault.effective || fault.start_ns > read.return_ns) continue;
+    since = std::max(since, fault.start_ns);
+  }
+  std::map<NameId, const Operation*> last_reads;
+  for (const OpIndex i : index.OnKey(read.key)) {
+    const Operation& op = history.op(i);
+    if (!op.Observes() || !op.tag_known || op.node == 0) continue;
+    const Operation*& last = last_reads[op.node];
+    if (last == nullptr || last->return_seq < op.return_seq) last = &op;
+  }
+  for (const auto& [node, last] : last_reads) {
+    const OpIndex writer = index.WriterOf(read.key, last->observed_tag);
+    if (node == read.node || last->call_ns < since || writer == kNoOp ||
+        last->observed_tag == read.observed_tag) {
+      continue;
+    }
+    const Operation& shown = history.op(writer);
+    if (shown.op_id == write.op_id || (shown.return_seq > write.call_seq &&
+                                       shown.return_seq < read.call_seq)) {
+      return node;
+    }
+  }
+  return 0;
+}
+
+// A node other than the reader's that acknowledged a write of the key after the
+// read was called. 0 if there is none.
+NameId NodeThatOverwrites(const HistoryIndex& index, const Operation& read) {
+  for (const OpIndex i : index.OnKey(read.key)) {
+    const Operation& op = index.history().op(i);
+    if (op.WriteAcknowledged() && op.node != 0 && op.node != read.node &&
+        op.return_seq > read.call_seq) {
+      return op.node;
+    }
+  }
+  return 0;
+}
+
+// True if nothing suggests that the node which acknowledged the write has lost
+// it: that node stayed up, never returned an older version, and still served
+// after the last fault.
+bool WriterLooksIntact(const HistoryIndex& index, const Operation& write) {
+  const History& history = index.history();
+  for (const NodeEvent& event : history.node_events()) {
+    if (event.node == write.node && event.kind == NodeEventKind::kDown &&
+        event.ns >= write.call_ns) {
+      return false;
+    }
+  }
+  for (const OpIndex i : index.OnKey(write.key)) {
+    const Operation& op = history.op(i);
+    if (op.node != write.node || !op.Observes() ||
+        op.call_seq < write.return_seq) {
+      continue;
+    }
+    const OpIndex writer = index.WriterOf(op.key, op.observed_tag);
+    if (writer == kNoOp || history.op(writer).return_seq < write.call_seq) {
+      return false;
+    }
+  }
+  std::int64_t since = write.call_ns;
+  for (const FaultWindow& fault : history.faults()) {
+    if (fault.effective) since = std::max(since, fault.start_ns);
+  }
+  return std::any_of(history.ops().rbegin(), history.ops().rend(),
+                     [&](const Operation& op) {
+                       return op.node == write.node && op.call_ns >= since &&
+                              op.outcome == Outcome::kOk;
+                     });
+}
+
 }  // namespace
+
+std::optional<StaleReplica> FindStaleReplica(const HistoryIndex& index,
+                                             OpIndex reader, OpIndex victim) {
+  const History& history = index.history();
+  const Operation& read = history.op(reader);
+  const Operation& write = history.op(victim);
+  if (history.final_state().recorded || read.node == 0) return {};
+  const NodeEvent* role = RoleAt(history, read.node, read.return_ns);
+  if (role != nullptr && role->kind == NodeEventKind::kLeader) return {};
+  const auto led = [&read](const NodeEvent& event) {
+    return event.node == read.node && event.kind == NodeEventKind::kLeader &&
+           event.ns <= read.return_ns;
+  };
+  const std::string served = absl::StrCat(
+      history.name(read.node),
+      absl::c_any_of(history.node_events(), led) ? ", a former leader," : "",
+      " served an old version. ");
+  const std::string version = VersionText(write.op_id);
+  if (const NameId keeper = NodeThatKeeps(index, read, write)) {
+    return StaleReplica{
+        absl::StrCat(served, version, " was not lost: ", history.name(keeper),
+                     " still returns it, or a newer version."),
+        /*write_survives=*/true};
+  }
+  if (write.node != 0 && write.node != read.node && write.WriteAcknowledged() &&
+      WriterLooksIntact(index, write)) {
+    return StaleReplica{
+        absl::StrCat(served, "Nothing proves that ", version,
+                     " was lost: ", history.name(write.node),
+                     " acknowledged it, and has not been down since.")};
+  }
+  const NameId writer = NodeThatOverwrites(index, read);
+  if (writer == 0) return {};
+  return StaleReplica{absl::StrCat(served, "Nothing proves that ", version,
+                                   " was lost: a write through ",
+                                   history.name(writer), " replaced it.")};
+}
 
 bool WeakLevel(ReadLevel level) {
   return level == ReadLevel::kLocal || level == ReadLevel::kSession ||
@@ -128,6 +247,9 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {
   if (needs_leader && AnsweredByFollower(history, late)) {
     return {"stale-read", absl::StrCat(history.name(late.node),
                                        " was no leader when it answered.")};
+  }
+  if (const auto stale = FindStaleReplica(index, reader, victim)) {
+    return {"stale-read", stale->evidence};
   }
   if (!write.WriteAcknowledged()) {
     return {"dirty-read",

@@ -5,6 +5,7 @@
 #ifndef WR_REPORTS_CHECK_FACTS_CLASSIFY_H_
 #define WR_REPORTS_CHECK_FACTS_CLASSIFY_H_
 
+#include <optional>
 #include <string>
 
 #include "reports/check/facts/index.h"
@@ -26,6 +27,17 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim);
 // during the read or the write `victim`. With several groups, reads at the
 // levels `lease` and `leader` never count.
 bool ShowsStoreState(const History& history, OpIndex reader, OpIndex victim);
+
+// For a history that has only the clients' view: why the read, which missed the
+// write `victim`, proves no more than a stale replica. That is so if no leader
+// answered it, and another node still has the write, may still have it, or has
+// overwritten it.
+struct StaleReplica {
+  std::string evidence;
+  bool write_survives = false;  // if not, the write may still have been lost
+};
+std::optional<StaleReplica> FindStaleReplica(const HistoryIndex& index,
+                                             OpIndex reader, OpIndex victim);
 
 // True if a read at this level may show an old state.
 bool WeakLevel(ReadLevel level);

@@ -62,6 +62,14 @@ std::string MethodText(const RunResult& result, const Incident& incident,
           ? ""
           : " with an outage of at least " + reports::ShortDuration(outage),
       ".", FaultEvidenceText(causes));
+  const std::string shift = reports::ShortDuration(kCrashShift);
+  if (causes.timing == Timing::kMatters) {
+    absl::StrAppend(&text, " The moment of the last crash matters: the run ",
+                    "passes if it is moved by ", shift, ".");
+  } else if (causes.timing == Timing::kDoesNotMatter) {
+    absl::StrAppend(&text, " It also appears if the last crash comes ", shift,
+                    " earlier or later.");
+  }
   if (causes.depends_on_seed) {
     absl::StrAppend(&text,
                     " It depends on timing: another seed does not show it, so "
@@ -111,11 +119,15 @@ reports::ReportCauses ReportCausesOf(const JudgedRun& run,
   std::vector<std::string> settings;
   for (const Prevention& one : causes.preventions) {
     if (!one.needed_setting.empty()) settings.push_back(one.needed_setting);
-    out.remedies.push_back(
-        {one.change.text,
-         causes.bug ? "This only avoids the failure; it does not fix its cause."
-                    : PriceText(one.price, PriceOf(run.result)),
-         SetFlags(one.change.settings).substr(1)});
+    std::string detail =
+        causes.bug ? "This only avoids the failure; it does not fix its cause."
+                   : PriceText(one.price, PriceOf(run.result));
+    if (one.clients > 0) {
+      absl::StrAppend(&detail, " The clients then complete less work, so it ",
+                      "was also tested with ", one.clients, " clients.");
+    }
+    out.remedies.push_back({one.change.text, std::move(detail),
+                            SetFlags(one.change.settings).substr(1)});
   }
   if (!settings.empty()) {
     const std::string needed = absl::StrCat(
