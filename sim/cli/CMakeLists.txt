@@ -10,6 +10,7 @@ wringer_library(
     campaign/sweep_formats.cc
     campaign/sweep_page.cc
     campaign/sweep_plan.cc
+    campaign/sweep_properties.cc
     campaign/sweep_report.cc
     campaign/sweep_screen.cc
     divergence_report.cc

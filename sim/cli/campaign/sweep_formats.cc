@@ -11,6 +11,7 @@
 #include "reports/render/annotations.h"
 #include "reports/render/junit.h"
 #include "sim/campaign/sweep/build_id.h"
+#include "sim/cli/campaign/sweep_properties.h"
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/report/program.h"
@@ -206,6 +207,7 @@ std::string SweepJson(const sim::SweepOutcome& o) {
   json.Field("simulated_ns", t.simulated_ns);
   WriteKinds(o, &json);
   WriteCoverage(o, &json);
+  WriteProperties(o, &json);
   json.Field("without_effect", o.without_effect);
   json.Field("marks_missed", o.marks_missed);
   json.Field("never_fired", o.never_fired);
@@ -253,7 +255,7 @@ std::string SweepMarkdown(const sim::SweepOutcome& o) {
   if (o.kinds.size() > shown) {
     absl::StrAppend(&text, "\nand ", o.kinds.size() - shown, " more\n");
   }
-  return text;
+  return text + PropertiesMarkdown(o);
 }
 
 std::string SweepJUnit(const sim::SweepOutcome& o) {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "reports/render/html.h"
 #include "reports/render/html_text.h"
+#include "sim/cli/campaign/sweep_properties.h"
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/terminal.h"
 
@@ -205,6 +206,10 @@ std::string RarePaths(const sim::SweepOutcome& o) {
   for (const auto& [mark, runs] : o.tally->marks)
     marks.emplace_back(runs, mark);
   absl::c_sort(marks);
+  std::size_t possible = 0;
+  const std::vector<std::string> missing =
+      sim::MarksNotReached(*o.plan, *o.tally, &possible);
+  if (marks.empty() && missing.empty()) return "";
   std::string out =
       "<section><h2 id=\"marks\">Coverage probes</h2>\n<table "
       "aria-labelledby=\"marks\"><thead><tr><th>probe</th><th>reached in</th>"
@@ -214,9 +219,6 @@ std::string RarePaths(const sim::SweepOutcome& o) {
                     InTag("td", sim::Plural(runs, "run")), "</tr>\n");
   }
   absl::StrAppend(&out, "</tbody></table>\n");
-  std::size_t possible = 0;
-  const std::vector<std::string> missing =
-      sim::MarksNotReached(*o.plan, *o.tally, &possible);
   if (!missing.empty()) {
     absl::StrAppend(&out, "<details><summary>", missing.size(), " of ",
                     possible, " paths were not reached</summary>",
@@ -233,8 +235,8 @@ std::string SweepPage(const sim::SweepOutcome& o, const std::string& folder) {
   return reports::FilledTemplate(
       absl::StrCat("<title>", HtmlEscaped(SweepVerdict(o)), "</title>"),
       absl::StrCat("<main>\n", PageHeader(o), Kinds(o, folder), Undecided(o),
-                   SelfTest(o), "<div class=\"two\">\n", Faults(o),
-                   RarePaths(o), "</div>\n",
+                   SelfTest(o), PropertiesHtml(o), CoverageHtml(*o.tally),
+                   "<div class=\"two\">\n", Faults(o), RarePaths(o), "</div>\n",
                    data.empty() ? "" : "<p class=\"note\">", HtmlEscaped(data),
                    data.empty() ? "" : "</p>\n", "</main>\n"));
 }
