@@ -21,6 +21,9 @@ constexpr Edit kParameterEdits[] = {
     [](FaultSpec* f) {
       if (f->every && f->times.value_or(3) > 2) f->times = 2;
     },
+    [](FaultSpec* f) {  // the syscall is not held before the fault
+      if (f->trigger.kind == FaultTrigger::Kind::kCall) f->trigger.after = 0;
+    },
     [](FaultSpec* f) { f->link.delay = Delay{}; },
     [](FaultSpec* f) { f->link.loss = 0; },
     [](FaultSpec* f) { f->link.duplicate = 0; },

@@ -104,6 +104,14 @@ std::vector<Row> RowsOf(const ShrinkStory& story) {
             absl::StrCat("[", fault.id, "]"), ""};
     if (timed && i < t.faults.size()) {
       row.note = sim::RangeText(t.faults[i], fault.trigger.at);
+    } else if (fault.trigger.kind == sim::FaultTrigger::Kind::kCall) {
+      const sim::FaultTrigger& trigger = fault.trigger;
+      row.at = trigger.from.value_or(0);
+      row.note = absl::StrCat(
+          "or later, before the syscall ", trigger.text, " ", trigger.file,
+          trigger.after == 0
+              ? ""
+              : ", which is held for " + sim::DurationText(trigger.after));
     } else if (!timed) {
       row.note = "when its trigger fires";
     }
