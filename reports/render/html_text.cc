@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
@@ -171,6 +172,16 @@ std::string Experiments(const ReportCauses& causes) {
   return absl::StrCat(
       "<section class=\"remedies\"><h2>How the causes were found</h2>\n",
       Element("p", "note", causes.method), "</section>\n");
+}
+
+std::string Observations(const ReportCauses& causes) {
+  if (causes.observations.empty()) return "";
+  std::string out = "<section class=\"observations\"><h2>Observations</h2>\n";
+  for (const ReportObservation& one : causes.observations) {
+    absl::StrAppend(&out, InTag("p", one.title + ":"),
+                    InTag("pre", absl::StrJoin(one.lines, "\n")), "\n");
+  }
+  return out + "</section>\n";
 }
 
 std::string Remedies(const ReportCauses& causes) {
@@ -344,7 +355,8 @@ std::string Stage(const RunReport& r) {
       "<div class=\"main\"><div id=\"picture\"><noscript><p class=\"note\">The "
       "picture of the run needs JavaScript. Everything it shows is also said "
       "in words on this page.</p></noscript></div>\n";
-  absl::StrAppend(&out, Shards(r), "</div>\n<div class=\"side\">\n");
+  absl::StrAppend(&out, Shards(r), Observations(r.causes),
+                  "</div>\n<div class=\"side\">\n");
   for (std::size_t i = 0; i < r.stories.size(); ++i) {
     absl::StrAppend(&out, StoryElement(r.stories[i], i == 0));
   }
@@ -516,7 +528,7 @@ std::string PageTitle(const RunReport& report) {
 std::string PageText(const RunReport& r) {
   const std::string charts =
       !r.sequence.rows.empty()
-          ? SequenceSections(r.sequence)
+          ? SequenceSections(r.sequence) + Observations(r.causes)
           : Stage(r) +
                 "<section id=\"curves\" aria-label=\"Curves over "
                 "time\"></section>\n" +

@@ -243,11 +243,18 @@ struct ReportRemedy {
   std::string settings;  // "--set wal.sync=group"
 };
 
+// Something that was seen during the run, such as an excerpt of a log.
+struct ReportObservation {
+  std::string title;
+  std::vector<std::string> lines{};  // to be shown verbatim
+};
+
 // What more runs, with fewer faults and other settings, have shown.
 struct ReportCauses {
   std::string needed{};  // "Needed fault: n2 loses power at 1.000 s."
   std::string method{};  // which runs show that; may be empty
   std::vector<ReportRemedy> remedies{};
+  std::vector<ReportObservation> observations{};
 };
 
 struct ReportSetting {
@@ -279,12 +286,19 @@ struct ReportNodeCurve {
   std::vector<std::int64_t> disk_queue;
 };
 
-// A line that a node has logged.
+// A line that a node has logged, or that describes its network traffic.
 struct ReportLogLine {
+  enum Kind : std::uint8_t {
+    kOutput,
+    kConnection,  // the simulator says that one begins or ends
+    kMessage,     // the first bytes that the node sent in a packet
+  };
   std::int64_t at_ns = 0;  // negative before the load
   std::string node{};
   std::string text{};
-  bool of_connection = false;  // the simulator says that one begins or ends
+  Kind kind = kOutput;
+  bool is_problem = false;  // it looks like a warning or an error
+  bool is_new = false;      // no similar run that passed has such a line
 };
 
 struct RunReport {

@@ -15,6 +15,7 @@
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/failure.h"
+#include "sim/explain/report/bug_report.h"
 #include "sim/explain/report/cause_words.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/run_report_of.h"
@@ -175,6 +176,9 @@ absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
   saved.why = report.why;
   WR_RETURN_IF_ERROR(sim::WriteFile((place / "report.html").string(),
                                     reports::RunPage(report)));
+  WR_RETURN_IF_ERROR(sim::WriteFile(
+      (place / "bug-report.md").string(),
+      sim::BugReportMarkdown({capsule, result, verdict}, report)));
   WR_RETURN_IF_ERROR(
       sim::WriteFile((place / "README.txt").string(),
                      ReadmeText(capsule, result, verdict, saved)));
@@ -206,7 +210,7 @@ absl::Status KeepRun(const CommonOptions& common, const sim::JudgedRun& run,
       absl::StrCat(sim::ProgramName(), " replay ", ShellQuoted(saved.capsule));
   *said = absl::StrCat(
       sim::CausesText(saved.causes, saved.why, style), "\nSaved    ", place,
-      "/     (report.html, capsule, history, trace",
+      "/     (report.html, bug-report.md, capsule, history, trace",
       sim::HostSystemOf(run.scenario) != nullptr ? ", logs, disks)\n" : ")\n",
       ReplayText(run.scenario, run.result.seed, saved.verified, style));
   return absl::OkStatus();

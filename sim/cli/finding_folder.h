@@ -3,6 +3,7 @@
 //   OUT/2026-11-22-071502-run-1a2b3c4/findings/lost-ack-k17-7f3a9c/
 //     README.txt     what went wrong, and the commands that repeat it
 //     report.html    the run as a page with pictures
+//     bug-report.md  the finding for an issue tracker
 //     capsule.toml   scenario, seed, verdict, digests
 //     history.jsonl  what the clients saw
 //     trace.txt      the trace of all nodes around the time of the violation

@@ -157,6 +157,32 @@ void AddTurnedOff(const Verdict& verdict, std::vector<VerdictLine>* lines) {
   }
 }
 
+// What went wrong, whereas the name of a check says what must hold.
+std::string FailurePhrase(const reports::CheckResult& check, Slice kind) {
+  // By the id of the check, or by the kind of the finding.
+  constexpr std::pair<Slice, Slice> kPhrases[] = {
+      {"lost-ack", "acknowledged write lost"},
+      {"staleness", "bounded staleness exceeded"},
+      {"stale-read", "stale read"},
+      {"dirty-read", "a value was read and then disappeared"},
+      {"split-brain", "two leaders served clients"},
+      {"phantom", "read of a value that was never written"},
+      {"duplicate-apply", "request applied twice"},
+      {"linearizable", "not linearizable"},
+      {"phantoms", "read of a value that was never written"},
+      {"at-most-once", "request applied twice"},
+      {"late-convergence", "replicas converged too late"},
+      {"convergence", "replicas differ"},
+      {"scans", "inconsistent scan"},
+      {"sums", "the sum of all accounts changed"},
+      {"fencing", "a lock had two users"},
+      {"expiry", "a value did not expire on time"}};
+  for (const auto& [name, phrase] : kPhrases) {
+    if (name == kind || name == check.id) return std::string(phrase);
+  }
+  return absl::StrCat(check.name, " violated");
+}
+
 std::string CheckSummary(const JudgedRun& run, const Violation& violation) {
   const reports::CheckResult& check =
       run.verdict.checks[violation.result.evidence];
@@ -168,14 +194,28 @@ std::string CheckSummary(const JudgedRun& run, const Violation& violation) {
   }
   if (!violation.finding) return check.summary;
   const reports::Finding& finding = check.findings[*violation.finding];
-  if (finding.key_text.empty()) {
-    return absl::StrCat(check.name, ": ", check.summary);
+  std::string phrase = FailurePhrase(check, finding.kind);
+  if (const auto* lost = LossBehind(run.verdict, violation)) {
+    phrase = absl::StrCat(Counted(lost->violations, "acknowledged write"),
+                          " lost, and ", phrase);
   }
-  return absl::StrCat(check.name, ": key \"", finding.key_text, "\" at ",
+  if (finding.key_text.empty())
+    return absl::StrCat(phrase, ": ", check.summary);
+  return absl::StrCat(phrase, ": key \"", finding.key_text, "\" at ",
                       ShortDuration(finding.at_ns));
 }
 
 }  // namespace
+
+const reports::CheckResult* LossBehind(const Verdict& verdict,
+                                       const Violation& violation) {
+  const Rule rule = violation.result.rule;
+  if (rule != Rule::kTransactions && rule != Rule::kSums) return nullptr;
+  for (const reports::CheckResult& check : verdict.checks) {
+    if (check.id == "lost-acks" && check.violations > 0) return &check;
+  }
+  return nullptr;
+}
 
 std::vector<VerdictLine> LinesOf(const JudgedRun& run) {
   std::vector<VerdictLine> lines;
@@ -208,6 +248,9 @@ std::string SummaryOf(const JudgedRun& run, const Violation& violation) {
     case RuleKind::kExpectation: {
       const VerdictLine line = *LineOf(run, result);
       return absl::StrCat(
+          result.rule == Rule::kAlways || result.rule == Rule::kInTheEnd
+              ? "assertion failed: "
+              : "",
           line.name, result.rule == Rule::kExpectMarks ? " " : ": ", line.text);
     }
     default:

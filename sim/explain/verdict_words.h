@@ -17,6 +17,12 @@ std::vector<reports::VerdictLine> LinesOf(const JudgedRun& run);
 // One line about a violation of `run.verdict`.
 std::string SummaryOf(const JudgedRun& run, const Violation& violation);
 
+// If the violation is an anomaly of transactions, and the run also lost
+// acknowledged writes: the check that counts them. Reports lead with the loss,
+// even if the design allows it. Otherwise null.
+const reports::CheckResult* LossBehind(const Verdict& verdict,
+                                       const Violation& violation);
+
 // Why a run neither passed nor failed: the rule's label, such as "becomes
 // idle", and a text such as "still busy after 202 s: ...". REQUIRES:
 // verdict.undecided().

@@ -23,7 +23,7 @@ SLASH_SUFFIXES = (".h", ".cc", ".def", ".ts", ".tsx", ".js")
 HASH_SUFFIXES = (".toml", ".cmake", ".sh", ".yml")
 
 # Written by a run into its folder of results.
-GENERATED = {"summary.md"}
+GENERATED = {"summary.md", "bug-report.md"}
 
 PATH = re.compile(r"(?<![\w/.{}$-])(?:engine|sim|reports|scenarios|scripts|tests)"
                   r"/[\w./*-]*")

@@ -1,5 +1,6 @@
 #include "reports/render/logs/log_table.h"
 
+#include <set>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -22,7 +23,11 @@ constexpr char kLogStyle[] =
     "#log pre>span{display:grid;grid-template-columns:11ch 5ch 1fr;gap:1ch;"
     "padding:0 8px;white-space:pre-wrap;overflow-wrap:anywhere}"
     "#log time{color:var(--ink2);text-align:right}"
-    "#log .tcp{color:var(--ink2)}"
+    "#log :is(.tcp,.data){color:var(--ink2)}"
+    "#log .problem{color:var(--bad)}"
+    "#log .new{box-shadow:inset 3px 0 var(--mark)}"
+    "#log pre>[hidden]{display:none}"
+    "#log pre>[aria-current]{outline:2px solid var(--mark);outline-offset:-2px}"
     "#log .fault{background:var(--fault-bg);color:var(--fault);font-weight:700}"
     "#log .step{background:var(--mark-bg);font-weight:700}"
     "#log .wrong{background:var(--bad-bg);color:var(--bad)}";
@@ -82,15 +87,18 @@ std::string LogTable(const RunReport& r) {
   std::vector<LogRow> rows;
   const std::string links = AddLandmarks(r, &rows);
   std::vector<std::string> nodes = r.nodes;
-  bool connections = false;
+  std::set<ReportLogLine::Kind> kinds;
   for (const ReportLogLine& line : r.log) {
+    constexpr const char* kClasses[] = {" out", " tcp", " data"};
     if (!absl::c_linear_search(nodes, line.node)) nodes.push_back(line.node);
-    connections |= line.of_connection;
-    rows.push_back({line.at_ns,
-                    absl::StrCat("class=\"of",
-                                 absl::c_find(nodes, line.node) - nodes.begin(),
-                                 line.of_connection ? " tcp\"" : "\""),
-                    line.node, line.text});
+    kinds.insert(line.kind);
+    rows.push_back(
+        {line.at_ns,
+         absl::StrCat("class=\"of",
+                      absl::c_find(nodes, line.node) - nodes.begin(),
+                      kClasses[line.kind], line.is_problem ? " problem" : "",
+                      line.is_new ? " new\"" : "\""),
+         line.node, line.text});
   }
   StableSortBy(rows, [](const LogRow& row) { return row.at_ns; });
   std::string style = kLogStyle;
@@ -100,17 +108,22 @@ std::string LogTable(const RunReport& r) {
     absl::StrAppend(&style, "#log .of", i, " b{color:var(--node-",
                     i % kNodeColors + 1, ")}");
   }
-  if (connections) switches += Switch("tcp", "connections", true, &style);
+  if (kinds.contains(ReportLogLine::kConnection)) {
+    switches += Switch("tcp", "connections", true, &style);
+  }
+  if (kinds.contains(ReportLogLine::kMessage)) {
+    switches += Switch("data", "message contents", false, &style);
+  }
   std::string out = absl::StrCat(
       "<section id=\"log\"><style>", style,
       "</style><h2>Logs and faults, in the order of time</h2>\n<p>", switches,
       "</p>\n", links.empty() ? "" : absl::StrCat("<p>Go to: ", links, "</p>"),
       "<pre tabindex=\"0\">");
   for (const LogRow& row : rows) {
-    absl::StrAppend(&out, "<span ", row.attributes, "><time>",
-                    HtmlEscaped(MomentText(row.at_ns)), "</time><b>",
-                    HtmlEscaped(row.node), "</b>", HtmlEscaped(row.text),
-                    "\n</span>");
+    absl::StrAppend(
+        &out, "<span ", row.attributes, " data-t=\"", row.at_ns / 1000,
+        "\"><time>", HtmlEscaped(MomentText(row.at_ns)), "</time><b>",
+        HtmlEscaped(row.node), "</b>", HtmlEscaped(row.text), "\n</span>");
   }
   return absl::StrCat(
       out, "</pre>\n<p class=\"note\">Times count from the start of the load.",

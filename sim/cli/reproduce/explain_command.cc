@@ -25,6 +25,7 @@
 #include "sim/explain/failure.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/report/cause_words.h"
+#include "sim/explain/report/observations.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/explain/report/stories.h"
 #include "sim/explain/run_and_judge.h"
@@ -251,7 +252,8 @@ struct Question {
 // Repeats the run and records the details that matter for the finding.
 absl::Status RunAgain(const sim::Scenario& scenario,
                       const sim::RunResult& result, const Question& question,
-                      sim::StoryRecorder* story, Explanation* out) {
+                      sim::StoryRecorder* story,
+                      sim::ObservationRecorder* observer, Explanation* out) {
   sim::PathQuestion asked = question.path;
   asked.until = question.until;
   asked.last_event = result.events;
@@ -267,7 +269,14 @@ absl::Status RunAgain(const sim::Scenario& scenario,
   options.trace_filter.components = {
       env::Component::kNetwork, env::Component::kNode,
       env::Component::kReplication, env::Component::kMembership};
+  if (observer != nullptr) {
+    options.run_observers.push_back(observer);
+    absl::c_copy(observer->TraceComponents(),
+                 std::back_inserter(options.trace_filter.components));
+  }
   options.trace_sink = [&](const sim::TraceLine& line) {
+    if (observer != nullptr) observer->OnTrace(line);
+    if (line.component == env::Component::kDisk) return;
     // The preload matters only if the run ended in it.
     const bool matters = !line.in_preload || result.load_began == 0;
     if (matters) path.OnTrace(line);
@@ -279,6 +288,7 @@ absl::Status RunAgain(const sim::Scenario& scenario,
     return absl::AbortedError(
         "the second run was different: not deterministic; see `verify`");
   }
+  if (observer != nullptr) out->causes.observations = observer->Observations();
   AddSteps(path, question.path, question.until, out);
   if (question.of_nodes) out->events = events.Take();
   if (question.path.has_log) out->logs = path.DifferentLogs();
@@ -360,8 +370,11 @@ absl::Status ExplainFailure(const sim::JudgedRun& run,
   const auto incident = IncidentOf(run, failure.id);
   sim::Causes causes;
   auto story = std::make_unique<sim::StoryRecorder>();
+  std::unique_ptr<sim::ObservationRecorder> observer;
   if (incident) {
     causes = Investigate(run, *incident, cause_runs);
+    observer =
+        std::make_unique<sim::ObservationRecorder>(run, *incident, causes);
     out->causes = sim::ReportCausesOf(run, *incident, causes);
     out->cause_runs = causes.runs;
     story =
@@ -376,8 +389,8 @@ absl::Status ExplainFailure(const sim::JudgedRun& run,
   if (question.of_nodes) {
     out->elections = ElectionsLost(run.result, question.until);
   }
-  WR_RETURN_IF_ERROR(
-      RunAgain(run.scenario, run.result, question, &*story, out));
+  WR_RETURN_IF_ERROR(RunAgain(run.scenario, run.result, question, &*story,
+                              observer.get(), out));
   const sim::NodeAccount account = story->Account(run.result.history);
   AddAccount(account, out);
   if (incident) out->why = sim::CauseSeen(run.result, *incident, account);

@@ -251,6 +251,11 @@ std::string ExplanationJson(const Explanation& e) {
   WriteSteps("rules", e.rules, "rule", "text", &json);
   WriteFaults(e.faults, &json);
   json.Field("why", e.why).Field("cause_runs", e.cause_runs);
+  json.Key("observations").Array();
+  for (const auto& [title, lines] : e.causes.observations) {
+    json.Object().Field("title", title).Field("lines", lines).End();
+  }
+  json.End();
   json.Key("prevented_by").Array();
   for (const auto& remedy : e.causes.remedies) json.String(remedy.settings);
   json.End();

@@ -32,8 +32,10 @@ add_custom_command(
 wringer_library(
   sim_report
   SOURCES
+    bug_report.cc
     cause_words.cc
     node_logs.cc
+    observations.cc
     print_run.cc
     program.cc
     run_report_of.cc

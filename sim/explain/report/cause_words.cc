@@ -158,6 +158,18 @@ std::string CausesText(const reports::ReportCauses& causes,
   for (const reports::ReportRemedy& remedy : causes.remedies) {
     absl::StrAppend(&text, "  Prevented by ", remedy.settings, "\n");
   }
+  if (causes.observations.empty()) return text;
+  absl::StrAppend(&text, "\n",
+                  style.Paint(reports::Color::kBold, "Observations"), "\n");
+  for (const reports::ReportObservation& one : causes.observations) {
+    for (const auto& line :
+         reports::Fold(one.title + ":", style.Columns() - 2)) {
+      absl::StrAppend(&text, "  ", line, "\n");
+    }
+    // Log lines are not wrapped, so that they can be searched for.
+    for (const std::string& line : one.lines)
+      absl::StrAppend(&text, "    ", line, "\n");
+  }
   return text;
 }
 

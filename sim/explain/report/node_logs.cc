@@ -5,12 +5,13 @@
 #include <vector>
 
 #include "sim/harness/invariant.h"
+#include "sim/harness/logs/log_summary.h"
 #include "sim/harness/system/runs_on_host.h"
 
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kLogLinesOnAPage = 2'000;  // and as many of connections
+constexpr std::size_t kLogLinesOnAPage = 2'000;  // of each kind
 constexpr std::size_t kLogLineBytesMost = 400;
 
 std::vector<Nanos> LandmarksOf(const reports::RunReport& report) {
@@ -28,15 +29,20 @@ std::vector<Nanos> LandmarksOf(const reports::RunReport& report) {
 }  // namespace
 
 void AddLogLine(const TraceLine& line, reports::RunReport* report) {
-  const bool of_connection = line.word == kConnectionWord;
-  if (!of_connection && line.word != kLogWord) return;
+  using Line = reports::ReportLogLine;
+  const Line::Kind kind = line.word == kConnectionWord ? Line::kConnection
+                          : line.word == kPayloadWord  ? Line::kMessage
+                                                       : Line::kOutput;
+  if (kind == Line::kOutput && line.word != kLogWord) return;
   std::string text(line.detail.substr(0, kLogLineBytesMost));
   if (text.size() < line.detail.size()) text += " ...";
   report->log.push_back(
       {.at_ns = line.in_preload ? line.at - report->boot_ns : line.at,
        .node = NodeName(line.node),
        .text = std::move(text),
-       .of_connection = of_connection});
+       .kind = kind,
+       .is_problem =
+           kind == Line::kOutput && LevelOf(line.detail) != LogLevel::kInfo});
 }
 
 void ShortenLog(reports::RunReport* report) {
@@ -48,17 +54,18 @@ void ShortenLog(reports::RunReport* report) {
     }
     return least;
   };
-  for (const bool of_connection : {false, true}) {
+  using Line = reports::ReportLogLine;
+  for (const auto kind : {Line::kOutput, Line::kConnection, Line::kMessage}) {
     std::vector<Nanos> distances;
     for (const reports::ReportLogLine& line : report->log) {
-      if (line.of_connection != of_connection) continue;
+      if (line.kind != kind) continue;
       distances.push_back(distance(line));
     }
     if (distances.size() <= kLogLinesOnAPage) continue;
     std::ranges::sort(distances);
     report->log_lines_left_out +=
         std::erase_if(report->log, [&](const reports::ReportLogLine& line) {
-          return line.of_connection == of_connection &&
+          return line.kind == kind &&
                  distance(line) >= distances[kLogLinesOnAPage];
         });
   }

@@ -7,7 +7,7 @@
 
 namespace wringer::sim {
 
-// Adds the line to RunReport::log if it is of a log or a connection.
+// Adds the line to RunReport::log if it is of a log, a connection or a packet.
 // REQUIRES: RunReport::boot_ns is set.
 void AddLogLine(const TraceLine& line, reports::RunReport* report);
 

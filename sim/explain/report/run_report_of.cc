@@ -337,6 +337,7 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
                               : FindCauses(judged, *incident_, {.runs = 0});
     FillStories(judged, *incident_, causes, &report_);
     report_.causes = ReportCausesOf(judged, *incident_, causes);
+    observations_.emplace(judged, *incident_, causes);
     entries = EntriesOf(run_, *incident_);
     story_ = recorders.NewStory(run_.scenario,
                                 StoryQuestionOf(judged, *incident_, causes));
@@ -354,7 +355,19 @@ Reporter::Reporter(const PrintedRun& run, Slice fault)
                                          .to = report_.scene_to_ns + began});
 }
 
+std::vector<env::Component> Reporter::TraceComponents() const {
+  std::vector<env::Component> components;
+  if (observations_) components = observations_->TraceComponents();
+  components.push_back(env::Component::kStorage);
+  components.push_back(env::Component::kNode);
+  if (HostSystemOf(run_.scenario) != nullptr) {
+    components.push_back(env::Component::kNetwork);
+  }
+  return components;
+}
+
 void Reporter::OnTrace(const TraceLine& line) {
+  if (observations_) observations_->OnTrace(line);
   copies_->OnTrace(line);
   AddLogLine(line, &report_);
   const bool state = line.word == kStateWord;
@@ -378,6 +391,13 @@ void Reporter::OnTrace(const TraceLine& line) {
 
 RunReport Reporter::Finish(bool repeated) {
   if (!repeated) report_.log.clear();
+  if (repeated && observations_) {
+    report_.causes.observations = observations_->Observations();
+    for (reports::ReportLogLine& line : report_.log) {
+      line.is_new = line.kind == reports::ReportLogLine::kOutput &&
+                    observations_->IsNewLine(line.text);
+    }
+  }
   ShortenLog(&report_);
   if (repeated && !told_.empty()) {
     std::vector<ReportStep>& steps = report_.stories[0].steps;
@@ -436,8 +456,7 @@ RunReport RunReportOf(const PrintedRun& run, Slice fault) {
     options.until = run.result.ended - run.result.load_began;
   }
   options.run_observers = reporter.run_observers();
-  options.trace_filter.components = {env::Component::kStorage,
-                                     env::Component::kNode};
+  options.trace_filter.components = reporter.TraceComponents();
   options.trace_sink = [&reporter](const TraceLine& line) {
     reporter.OnTrace(line);
   };

@@ -9,6 +9,7 @@
 #include "engine/base/slice.h"
 #include "reports/report/run_report.h"
 #include "sim/explain/incident.h"
+#include "sim/explain/report/observations.h"
 #include "sim/explain/report/print_run.h"
 #include "sim/harness/record/recorders.h"
 
@@ -33,8 +34,12 @@ class Reporter {
   explicit Reporter(const PrintedRun& run, Slice fault = "");
 
   std::vector<RunObserver*> run_observers() {
-    return {&*copies_, &*scene_, &*story_};
+    std::vector<RunObserver*> all = {&*copies_, &*scene_, &*story_};
+    if (observations_) all.push_back(&*observations_);
+    return all;
   }
+  // The components whose trace OnTrace needs.
+  std::vector<env::Component> TraceComponents() const;
   void OnTrace(const TraceLine& line);
   // `repeated` is true if a second run had the same digest as the first. If it
   // is false, the report has no `scene` and no `works`, and its stories have no
@@ -50,6 +55,7 @@ class Reporter {
   std::unique_ptr<CopyRecorder> copies_;
   std::unique_ptr<SceneRecorder> scene_;
   std::unique_ptr<StoryRecorder> story_;
+  std::optional<ObservationRecorder> observations_;
 };
 
 }  // namespace wringer::sim

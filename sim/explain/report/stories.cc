@@ -253,6 +253,11 @@ void CompleteStory(const JudgedRun& run, const Incident& incident,
   if (lack.empty()) add(account.steps);
   add(account.votes);
   Insert(steps, &story);
+  if (report->why.empty() && incident.violation != nullptr) {
+    if (const auto* lost = LossBehind(run.verdict, *incident.violation)) {
+      report->why = absl::StrCat("Lost: ", lost->summary, ".");
+    }
+  }
   if (report->why.empty() && incident.finding != nullptr) {
     // Checkers do not know which client makes the final reads.
     report->why = absl::StrReplaceAll(

@@ -117,7 +117,16 @@ std::string ViolationHead(const PrintedRun& run) {
   const Violation& violation =
       incident ? *incident->violation : run.verdict.violations[0];
   std::string head = KindHead(run, absl::StripPrefix(violation.id, "safety/"));
+  if (!head.empty() && LossBehind(run.verdict, violation) != nullptr) {
+    return absl::StrCat(LostWrites(run), ". ", head);
+  }
   if (!head.empty()) return head;
+  if (violation.result.rule == Rule::kNoHalt &&
+      !TraitsOf(run.scenario).transparent) {
+    const Halt& halt = run.result.halts[violation.result.evidence];
+    return absl::StrCat("On ", NodeName(halt.node), ", ",
+                        halt.why.substr(0, halt.why.find('\n')));
+  }
   if (incident && incident->invariant != nullptr) {
     return absl::StrCat(DesignName(run.scenario), " broke its invariant \"",
                         incident->invariant->name, "\"");

@@ -16,6 +16,11 @@ namespace wringer::sim {
 // The word of the trace lines (env::Component::kNode) that say when a
 // connection begins or ends.
 inline constexpr char kConnectionWord[] = "node.tcp";
+// The contents of a packet (env::Component::kNetwork): "to n1: GET k1\x0d".
+inline constexpr char kPayloadWord[] = "msg.data";
+// A syscall that changes a file (env::Component::kDisk): "fsync wal/1.log". A
+// completed rename gets a second line: "rename to wal/2.log".
+inline constexpr char kFileCallWord[] = "disk.call";
 
 struct CallComparison {
   std::uint64_t calls = 0;   // of the first run

@@ -4,9 +4,11 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/utf8.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/linux/deployment/host_record.h"
 
 namespace wringer::sim {
@@ -34,6 +36,13 @@ std::string LastWords(const NodeOutput& output, Nanos now) {
   return line.empty() ? "" : " after: " + reports::PrintableText(line);
 }
 
+void TraceFileCall(Testbed* testbed, NodeId node, Slice call, Slice file) {
+  env::Trace* const trace = testbed->trace.ForNode(node);
+  if (!trace->on(env::Component::kDisk)) return;
+  trace->Log(env::Component::kDisk, kFileCallWord,
+             absl::StrCat(call, " ", file));
+}
+
 }  // namespace
 
 GuestDeployment::GuestDeployment(Testbed* testbed)
@@ -49,13 +58,16 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
   options.on_disk_moment = [this](const guest::DiskMoment& moment) {
     if (moment.kind == guest::DiskMoment::Kind::kSyncBegins) {
       Trigger(FaultEvent::kDiskSync, moment.node);
+    } else {
+      TraceFileCall(&testbed(), moment.node, "rename to",
+                    absl::StripPrefix(moment.path, "/"));
     }
     Trigger(FaultEvent::kDiskChange, moment.node);
   };
   const auto waits_for_call = [](const FaultSpec& fault) {
     return fault.trigger.kind == FaultTrigger::Kind::kCall;
   };
-  if (testbed().options.on_site ||
+  if (testbed().options.on_site || testbed().options.trace_sink ||
       absl::c_any_of(testbed().plan, waits_for_call)) {
     options.on_site = [this](const auto& site) { return OnSite(site); };
   }
@@ -109,6 +121,9 @@ void GuestDeployment::Terminate(NodeId node) {
 // ---- what the programs do ----
 
 bool GuestDeployment::OnSite(const guest::SiteCall& site) {
+  if (site.file != guest::kSocketFile) {
+    TraceFileCall(&testbed(), site.node, site.call, site.file);
+  }
   FaultDriver* const driver = testbed().driver;
   if (driver == nullptr) return false;
   if (const auto& observe = testbed().options.on_site) {

@@ -1,14 +1,40 @@
 #include "sim/systems/programs/connection_log.h"
 
 #include "absl/strings/str_cat.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/linux/net/packet.h"
 
 namespace wringer::sim {
+namespace {
+
+// As in `tcpdump -A`, a dot stands for a byte that is not printable.
+std::string PayloadText(Slice bytes) {
+  std::string text;
+  for (const char c : bytes) {
+    if (c == '\r') continue;
+    if (c == '\n') {
+      text += "\\n";
+    } else {
+      text += c >= ' ' && c <= '~' ? c : '.';
+    }
+  }
+  return text;
+}
+
+}  // namespace
 
 void ConnectionLog::OnSent(const MessageSent& sent) {
   using Kind = guest::Packet::Kind;
   const std::optional<guest::Packet> packet = guest::DecodePacket(sent.bytes);
   if (!packet || sent.from == sent.to) return;
+  env::Trace* const trace = traces_->ForNode(sent.from);
+  if (!packet->data.empty() && trace->on(env::Component::kNetwork)) {
+    constexpr std::size_t kBytesShown = 240;
+    trace->Log(env::Component::kNetwork, kPayloadWord,
+               absl::StrCat("to ", NodeName(sent.to), ": ",
+                            PayloadText(packet->data.substr(0, kBytesShown)),
+                            packet->data.size() > kBytesShown ? " ..." : ""));
+  }
   const std::uint64_t id = packet->connection | 1;  // equal for both ends
   if (packet->kind == Kind::kSyn) {
     Connection& asked = open_[id];

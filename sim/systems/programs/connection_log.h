@@ -1,4 +1,5 @@
-// Says in words when TCP connections between machines begin and end.
+// Says in words when TCP connections between machines begin and end, and traces
+// the contents of packets.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_CONNECTION_LOG_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_CONNECTION_LOG_H_
 
@@ -9,6 +10,7 @@
 #include <utility>
 
 #include "sim/world/core/message_watcher.h"
+#include "sim/world/core/trace.h"
 
 namespace wringer::sim {
 
@@ -16,8 +18,8 @@ class ConnectionLog final : public MessageWatcher {
  public:
   // `say` gets the node that acts, and what it does: "accepts a connection from
   // c1 to n1:6379".
-  explicit ConnectionLog(std::function<void(NodeId, Slice)> say)
-      : say_(std::move(say)) {}
+  ConnectionLog(TraceHub* traces, std::function<void(NodeId, Slice)> say)
+      : traces_(traces), say_(std::move(say)) {}
 
   void OnSent(const MessageSent& sent) override;
 
@@ -28,6 +30,7 @@ class ConnectionLog final : public MessageWatcher {
     bool accepted = false;
   };
 
+  TraceHub* const traces_;
   const std::function<void(NodeId, Slice)> say_;
   std::map<std::uint64_t, Connection> open_;
 };

@@ -88,8 +88,9 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
 
   const ProgramsSpec& spec_;
   Later later_{&world()};
-  ConnectionLog connections_{
-      [this](NodeId node, Slice text) { Trace(node, kConnectionWord, text); }};
+  ConnectionLog connections_{&testbed().trace, [this](NodeId node, Slice text) {
+                               Trace(node, kConnectionWord, text);
+                             }};
   StoreWorkload workload_;
   std::map<NodeId, std::unique_ptr<guest::NetworkStack>> stacks_;  // of clients
   std::map<NodeId, std::unique_ptr<ClientProgram>> client_programs_;

@@ -81,8 +81,9 @@ foreach(
   workflow)
   wringer_cli_test(${name})
 endforeach()
-# verdicts_test.py reads tests/testdata/cases/guests and tests/testdata/sweeps.
-foreach(name programs collections search maelstrom course verdicts)
+# verdicts_test.py reads tests/testdata/cases/guests and tests/testdata/sweeps, and
+# triage_test.py reads tests/testdata/triage.
+foreach(name programs collections search triage maelstrom course verdicts)
   wringer_cli_test(${name} NEEDS_GUESTS)
 endforeach()
 

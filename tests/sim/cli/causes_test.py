@@ -115,6 +115,16 @@ class Causes(house.InScratch):
             for change in told["prevented_by"]:
                 self.assertNotIn(told["violation"], violations(path, *shlex.split(change)))
 
+    def test_less_work_is_no_fix(self):
+        told = explain("tests/testdata/triage/less-work-is-no-fix.toml")
+        self.assertEqual(told["prevented_by"], ["--set replication.quorum.w=2"])
+
+    def test_a_failure_of_our_database_shows_lost_data_and_a_failed_request(self):
+        lines = [line for one in explain(self.unsynced)["observations"] for line in one["lines"]]
+        self.assertRegex(lines[0], r"n1 +\d+ of \d+ unsynced changes lost, \d+ B, in ")
+        request, = explain(CASES + "the-third-node-receives-a-snapshot.toml", "--cause-runs", "0")["observations"]
+        self.assertRegex("\n".join(request["lines"]), r"(?s)n1 leader, n2 down.*messages? to n1.*result: ")
+
     def test_a_kept_finding_has_its_causes_and_answers_to_all_its_names(self):
         done = house.wringer("run", self.unsynced, "--out", self.results)
         self.assertIn("Needed fault: n1 loses power", done.stdout)

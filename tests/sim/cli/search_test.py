@@ -66,7 +66,7 @@ class Triggers(Scenarios):
     def test_a_crash_comes_before_the_syscall(self):
         output = self.run_with(1, f'{{ {BETWEEN}, do = "crash", node = "same", for = "10ms" }}')
         self.assertIn("the next syscall was renameat2 sum.tmp", output)
-        self.assertIn("FAIL safety/always: the files match", output)
+        self.assertIn("FAIL safety/always: assertion failed: the files match", output)
         self.run_with(0, '{ when = { call = "renameat2", file = "data.*" }, do = "crash", node = "same", for = "10ms" }')
 
     def test_the_thread_waits_until_the_fault_has_fired(self):

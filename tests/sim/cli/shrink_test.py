@@ -68,7 +68,7 @@ class Replay(Cli):
         capsule = self.capsule()
         folder = os.path.dirname(capsule)
         self.assertEqual(sorted(os.listdir(folder)),
-                         ["README.txt", "capsule.toml", "history.jsonl",
+                         ["README.txt", "bug-report.md", "capsule.toml", "history.jsonl",
                           "report.html", "trace.txt"])
         self.assertLess(os.path.getsize(capsule), 64 << 10)
         with open(os.path.join(folder, "trace.txt"), encoding="utf-8") as file:

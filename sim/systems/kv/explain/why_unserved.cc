@@ -651,6 +651,23 @@ std::string NoElectionText(const RunResult& result, std::vector<NodeId> members,
   return WitnessText(result, members, time);
 }
 
+// Empty unless the leader of a design that votes lacked a majority because one
+// member was receiving a snapshot while others were down.
+std::string CatchingUpText(const Scenario& scenario, const NodeCurves& curves,
+                           std::size_t members, const Away& away,
+                           const Leaders& leaders, const Interval& time) {
+  const Busy busy = MostOf(curves, &NodeWork::received, time);
+  if (!DesignOf(scenario).facts().votes || away.nodes.empty() ||
+      !leaders.mostly_led || !leaders.next.empty() || busy.node.empty() ||
+      absl::c_linear_search(away.nodes, busy.node) ||
+      2 * (away.nodes.size() + 1) < members) {
+    return "";
+  }
+  return absl::StrCat(leaders.first, " led but could not commit, because ",
+                      away.text, " and ", busy.node,
+                      " was still receiving a snapshot");
+}
+
 // Empty unless the settings explain this error.
 std::string WhyCallsFail(const Scenario& scenario, Slice error) {
   if (error == "unsupported" && Kv(scenario.cluster).upgrade) {
@@ -773,6 +790,28 @@ Reason Told(std::vector<std::string> causes,
   return {absl::StrJoin(causes, "; "), named || !plain};
 }
 
+// Set if the nodes refused the calls for a reason that needs no further search.
+std::optional<Reason> RefusalReason(const Scenario& scenario,
+                                    const RunResult& result,
+                                    const ServedStream& stream,
+                                    const std::vector<NodeId>& members,
+                                    const std::string& error,
+                                    const Interval& time) {
+  if (!stream.reads && scenario.disk.capacity < kReserve) {
+    return Reason{
+        "the disks are smaller than the 16MiB that a leader keeps free: "
+        "raise disk.capacity",
+        /*known=*/true};
+  }
+  if (error == "no space") return NoSpaceReason(result, members, time);
+  if (error == "session unknown") {
+    return Reason{WhyCallsFail(scenario, error), /*known=*/true};
+  }
+  std::string locks = AbandonedLocksText(result, time);
+  if (locks.empty()) return std::nullopt;
+  return Reason{std::move(locks), /*known=*/true};
+}
+
 }  // namespace
 
 Reason WhyClusterUnserved(const Scenario& scenario, const RunResult& result,
@@ -784,18 +823,9 @@ Reason WhyClusterUnserved(const Scenario& scenario, const RunResult& result,
   const std::string error = failures.Usual();
   const std::vector<NodeId> members =
       MembersOf(scenario, result, stream.group, time.from_ns);
-  if (!stream.reads && scenario.disk.capacity < kReserve) {
-    return {
-        "the disks are smaller than the 16MiB that a leader keeps free: "
-        "raise disk.capacity",
-        /*known=*/true};
-  }
-  if (error == "no space") return NoSpaceReason(result, members, time);
-  if (error == "session unknown") {
-    return {WhyCallsFail(scenario, error), /*known=*/true};
-  }
-  if (std::string locks = AbandonedLocksText(result, time); !locks.empty()) {
-    return {std::move(locks), /*known=*/true};
+  if (auto refusal =
+          RefusalReason(scenario, result, stream, members, error, time)) {
+    return *std::move(refusal);
   }
   const Leaders leaders = LeadersIn(result, stream.group, time);
   const bool led = leaders.mostly_led && leaders.next.empty();
@@ -820,6 +850,12 @@ Reason WhyClusterUnserved(const Scenario& scenario, const RunResult& result,
         suspects, {Symptom::Kind::kNodesAway, "", /*vague=*/true}, wait);
   }
   const NodeCurves curves = CurvesOf(result, stream.group);
+  if (const std::string text =
+          CatchingUpText(scenario, curves, members.size(), away, leaders, time);
+      !text.empty()) {
+    return Told({text}, suspects,
+                {Symptom::Kind::kNodesAway, "", /*vague=*/true}, wait);
+  }
   const std::optional<Symptom> strong = StrongSymptom(
       scenario, result, streams.GroupsOf(stream), curves, failures, time);
   Symptom symptom =

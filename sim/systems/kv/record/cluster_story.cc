@@ -5,7 +5,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/marks.h"
 #include "engine/shard/change.h"
 #include "engine/wire/messages.h"
 #include "reports/history/describe.h"
@@ -19,24 +18,6 @@ namespace {
 constexpr std::size_t kEntryStepsShown = 8;
 constexpr std::size_t kContextShown = 4;
 constexpr std::uint64_t kRareMost = 3;
-
-// Marks that every run reaches, or that another step tells in more detail.
-constexpr Slice kRoutineMarks[] = {"btree.file_shrunk",
-                                   "config.appointed",
-                                   "config.leader_changed",
-                                   "primary_backup.chain",
-                                   "primary_backup.promoted",
-                                   "quorum.tombstone_collected",
-                                   "raft.leader_changed",
-                                   "raft.log_truncated",
-                                   "raft.snapshot_installed",
-                                   "raft.transfer",
-                                   "txn.committed",
-                                   "txn.conflict",
-                                   "txn.lock_met",
-                                   "txn.read_again",
-                                   "wal.marker",
-                                   "wal.segment_dropped"};
 
 bool IsWrite(wire::OpKind kind) {
   return kind == wire::OpKind::kPut || kind == wire::OpKind::kCas ||
@@ -281,17 +262,6 @@ void ClusterStory::NoteSync(NodeId node) {
 
 void ClusterStory::AfterEvent(const EventRecord& event) {
   NoteSync(event.node);
-  if (marks_ == world_->mark_counts) return;
-  for (std::size_t i = 0; i < kMarkCount; ++i) {
-    if (marks_[i] == world_->mark_counts[i]) continue;
-    const MarkInfo& mark = Info(Mark(i));
-    if (absl::c_linear_search(kRoutineMarks, mark.name)) continue;
-    Note(event.node, std::string(mark.name),
-         absl::StrCat(event.node == kNoNode ? "On one node"
-                                            : "On " + NodeName(event.node),
-                      ", ", mark.about, "."));
-  }
-  marks_ = world_->mark_counts;
 }
 
 void ClusterStory::Note(NodeId node, std::string kind, std::string text) {

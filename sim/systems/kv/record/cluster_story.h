@@ -5,7 +5,6 @@
 #ifndef WR_SIM_SYSTEMS_KV_RECORD_CLUSTER_STORY_H_
 #define WR_SIM_SYSTEMS_KV_RECORD_CLUSTER_STORY_H_
 
-#include <array>
 #include <map>
 #include <memory>
 #include <set>
@@ -74,7 +73,6 @@ class ClusterStory final : public StoryRecorder, public ClusterObserver {
   // as durable, or not yet acknowledged it.
   std::map<NodeId, LogPosition> unsynced_;
   std::map<NodeId, LogPosition> unacknowledged_;
-  std::array<std::uint64_t, kMaxMarks> marks_{};  // counts at the last event
   // By kind, and by whether it happened on the node of the question.
   std::map<std::pair<std::string, bool>, Rare> context_;
   std::set<NodeId> stops_;  // nodes that have been down

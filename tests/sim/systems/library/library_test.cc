@@ -44,7 +44,8 @@ Simulation Appender(bool syncs) {
 TEST(Library, FindsAMissingSyncAndPrintsTheSeed) {
   EXPECT_EQ(Appender(true).FirstFailure(30, kShort), "");
   const std::string failure = Appender(false).FirstFailure(30, kShort);
-  EXPECT_TRUE(Says(failure, "safety/always: nothing is lost: n1 at"));
+  EXPECT_TRUE(
+      Says(failure, "safety/always: assertion failed: nothing is lost: n1 at"));
   const std::string seed = failure.substr(failure.rfind('=') + 1);
   setenv("WRINGER_SEED", std::to_string(std::stoi(seed)).c_str(), 1);
   EXPECT_EQ(Appender(false).FirstFailure(0, kShort), failure);
@@ -76,7 +77,8 @@ TEST(Library, WaitsForWhatMustHoldInTheEnd) {
         .FirstFailure(3, kShort);
   };
   EXPECT_EQ(end(kSecond), "");
-  EXPECT_TRUE(Says(end(5 * kSecond), "liveness/in-the-end: done"));
+  EXPECT_TRUE(
+      Says(end(5 * kSecond), "liveness/in-the-end: assertion failed: done"));
 }
 
 TEST(Library, SomeRunMustReachEachSometimes) {

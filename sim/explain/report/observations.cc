@@ -1,0 +1,306 @@
+#include "sim/explain/report/observations.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "reports/history/describe.h"
+#include "reports/history/utf8.h"
+#include "reports/report/figures.h"
+#include "sim/explain/report/words.h"
+#include "sim/harness/system/runs_on_host.h"
+#include "sim/world/machine/world_setup.h"
+
+namespace wringer::sim {
+namespace {
+
+constexpr std::size_t kMaxStrikes = 3;
+constexpr std::size_t kMaxNodesOfStrike = 3;
+constexpr std::size_t kMaxFileCalls = 5;
+constexpr std::size_t kMaxPayloads = 6;
+constexpr std::size_t kMaxNewLines = 8;
+constexpr std::size_t kMaxLastLines = 15;
+constexpr std::size_t kMaxNodesWithRoles = 9;
+constexpr std::size_t kMaxObservedBytes = 400;
+constexpr Slice kRenameDone = "rename to ";
+
+std::string TimedLine(Nanos at, NodeId node, Slice text) {
+  return absl::StrCat(
+      reports::MomentText(at), "  ", NodeName(node), "  ",
+      reports::PrintableText(text.substr(0, kMaxObservedBytes)));
+}
+
+NodeId ClientNodeOf(const reports::Operation& op) {
+  return NodeId(kClientNodeBase + op.client);
+}
+
+bool IsDuring(const reports::Operation& op, Nanos at) {
+  return op.call_ns <= at && at <= op.return_ns;
+}
+
+// The first operation that was called in the outage and failed, or else the one
+// that waited longest. Null if there is none.
+const reports::Operation* RequestInOutage(const RunResult& result, Nanos from,
+                                          Nanos to) {
+  const reports::Operation* longest = nullptr;
+  const auto wait = [to](const reports::Operation& op) {
+    return std::min(op.return_ns, to) - op.call_ns;
+  };
+  for (const reports::Operation& op : result.history.ops()) {
+    if (op.call_ns > to || op.return_ns < from) continue;
+    if (op.call_ns >= from && op.outcome != reports::Outcome::kOk) return &op;
+    if (longest == nullptr || wait(op) > wait(*longest)) longest = &op;
+  }
+  return longest != nullptr && 4 * wait(*longest) >= to - from ? longest
+                                                               : nullptr;
+}
+
+// "leader", "down", "paused"; "up" if it has no role.
+std::string NodeStateAt(const reports::History& history, NodeId node,
+                        Nanos at) {
+  using Kind = reports::NodeEventKind;
+  std::string state = "up";
+  bool paused = false;
+  for (const reports::NodeEvent& event : history.node_events()) {
+    if (event.ns > at) break;
+    if (history.name(event.node) != Slice(NodeName(node))) continue;
+    paused = event.kind == Kind::kPaused;
+    if (paused || event.kind == Kind::kResumed) continue;
+    state = event.kind == Kind::kPeer || event.kind == Kind::kUp
+                ? "up"
+                : std::string(reports::NodeEventName(event.kind));
+  }
+  return paused ? "paused" : state;
+}
+
+}  // namespace
+
+ObservationRecorder::ObservationRecorder(const JudgedRun& run,
+                                         const Incident& incident,
+                                         const Causes& causes)
+    : run_(run),
+      until_(incident.at),
+      black_box_(!TraitsOf(run.scenario).transparent),
+      passing_log_(causes.passing_log) {
+  const RunResult& result = run.result;
+  for (const CausingFault& cause : causes.faults) {
+    const LedgerEntry* fault = result.ledger.Find(cause.id);
+    const bool kills = InfoOf(fault->fault.kind).causes >= NodeState::kCrashed;
+    if (fault->effect.lost_on_disk > 0 || !fault->interrupted.empty() ||
+        (kills && black_box_)) {
+      strikes_.push_back({fault});
+    }
+  }
+  if (strikes_.size() > kMaxStrikes) {
+    strikes_.erase(strikes_.begin(), strikes_.end() - kMaxStrikes);
+  }
+  const auto follow = [this](const char* title, const reports::Operation* op) {
+    if (op != nullptr) requests_.push_back({title, op});
+  };
+  const auto op_at = [&result](reports::OpIndex i) {
+    return i == reports::kNoOp ? nullptr : &result.history.op(i);
+  };
+  if (incident.invariant != nullptr) {
+    failed_node_ = incident.invariant->failure->node;
+  } else if (incident.finding != nullptr) {
+    // Only programs add something to the story: the bytes that they exchanged.
+    if (HostSystemOf(run.scenario) == nullptr) return;
+    follow("The write", op_at(incident.finding->victim_op));
+    follow("The wrong response", op_at(incident.finding->proof_op));
+  } else if (incident.id == Info(Rule::kNoHalt).id) {
+    failed_node_ = result.halts[incident.violation->result.evidence].node;
+  } else if (incident.waited_from || incident.id.starts_with("liveness/")) {
+    const Nanos from =
+        incident.waited_from.value_or(result.liveness.served_since);
+    follow("A request during the outage",
+           RequestInOutage(result, from, until_));
+  }
+}
+
+std::vector<env::Component> ObservationRecorder::TraceComponents() const {
+  std::vector<env::Component> components = {env::Component::kNode};
+  if (!strikes_.empty()) components.push_back(env::Component::kDisk);
+  if (HostSystemOf(run_.scenario) != nullptr) {
+    components.push_back(env::Component::kNetwork);
+  }
+  return components;
+}
+
+void ObservationRecorder::OnTrace(const TraceLine& line) {
+  const Nanos at = line.in_preload ? line.at - run_.result.load_began : line.at;
+  if (line.component == env::Component::kDisk) return OnDiskTrace(line, at);
+  if (line.word == kLogWord && line.node == failed_node_ && at <= until_) {
+    last_output_.push_back(TimedLine(at, line.node, line.detail));
+    if (last_output_.size() > kMaxLastLines) last_output_.pop_front();
+  }
+  if (line.word != kPayloadWord) return;
+  for (Followed& request : requests_) {
+    // The final reads borrow the machine of a client, after all have stopped.
+    const bool any = request.op->client > run_.scenario.workload.clients;
+    const NodeId client = ClientNodeOf(*request.op);
+    const std::string to = any ? "to c" : "to " + NodeName(client) + ":";
+    const bool sent = any ? IsClient(line.node) : line.node == client;
+    if (IsDuring(*request.op, at) && request.payloads.size() < kMaxPayloads &&
+        (sent || absl::StartsWith(line.detail, to))) {
+      request.payloads.push_back(TimedLine(at, line.node, line.detail));
+    }
+  }
+}
+
+void ObservationRecorder::OnDiskTrace(const TraceLine& line, Nanos at) {
+  for (Strike& strike : strikes_) {
+    const LedgerEntry& fault = *strike.fault;
+    if (at > fault.fired_at || !absl::c_linear_search(fault.nodes, line.node)) {
+      continue;
+    }
+    if (line.word == "disk.power_loss" || line.word == "disk.os_crash") {
+      if (at < fault.fired_at) continue;
+      strike.losses.push_back(TimedLine(at, line.node, line.detail));
+    } else if (black_box_) {
+      auto& calls = strike.file_calls[line.node];
+      calls.emplace_back(at, line.word == kFileCallWord
+                                 ? std::string(line.detail)
+                                 : absl::StrCat(line.word, " ", line.detail));
+      if (calls.size() > kMaxFileCalls) calls.pop_front();
+    }
+  }
+}
+
+// The packets of programs include those of TCP, so their number says little.
+void ObservationRecorder::OnSent(const MessageSent& message) {
+  if (requests_.empty() || HostSystemOf(run_.scenario) != nullptr) return;
+  for (Followed& request : requests_) {
+    if (!IsDuring(*request.op, world_->now() - run_.result.load_began))
+      continue;
+    const NodeId client = ClientNodeOf(*request.op);
+    if (message.from == client) ++request.traffic[message.to].requests;
+    if (message.to == client) ++request.traffic[message.from].responses;
+  }
+}
+
+bool ObservationRecorder::IsNewLine(Slice line) const {
+  const std::string pattern = LogTemplate(line);
+  return passing_log_ && !pattern.empty() && !passing_log_->contains(pattern);
+}
+
+reports::ReportObservation ObservationRecorder::Describe(
+    const Strike& strike) const {
+  const LedgerEntry& fault = *strike.fault;
+  reports::ReportObservation out{absl::StrCat(
+      Capital(WordsFor(fault).title), " at ",
+      reports::MomentText(fault.fired_at), ": ", fault.effect.text)};
+  if (fault.interrupted.empty() && strike.file_calls.size() == 1) {
+    std::string rename;
+    for (const auto& [at, call] : strike.file_calls.begin()->second) {
+      if (absl::StartsWith(call, kRenameDone)) rename = " after the " + call;
+    }
+    out.title += rename;
+  }
+  std::size_t nodes = 0;
+  for (const auto& [node, calls] : strike.file_calls) {
+    if (++nodes > kMaxNodesOfStrike) break;
+    if (nodes == 1) out.title += ". The last file operations that began";
+    for (const auto& [at, call] : calls) {
+      out.lines.push_back(TimedLine(at, node, call));
+    }
+    if (calls.back().second == fault.interrupted) {
+      out.lines.back() += "  (the fault came before this call took effect)";
+    }
+  }
+  absl::c_copy(strike.losses, std::back_inserter(out.lines));
+  return out;
+}
+
+reports::ReportObservation ObservationRecorder::Describe(
+    const Followed& request) const {
+  const reports::History& history = run_.result.history;
+  const reports::Operation& op = *request.op;
+  reports::ReportObservation out{absl::StrCat(
+      request.title, ": ", ClientText(op), " calls ", ActionText(history, op),
+      " at ", reports::MomentText(op.call_ns))};
+  const std::vector<NodeId> nodes = ReplicasOf(run_.scenario);
+  if (nodes.size() > 1 && nodes.size() <= kMaxNodesWithRoles) {
+    std::vector<std::string> roles;
+    for (const NodeId node : nodes) {
+      roles.push_back(NodeName(node) + " " +
+                      NodeStateAt(history, node, op.call_ns));
+    }
+    out.lines.push_back("nodes: " + absl::StrJoin(roles, ", "));
+  }
+  for (const auto& [node, traffic] : request.traffic) {
+    out.lines.push_back(absl::StrCat(
+        "the client sent ", Counted(traffic.requests, "message"), " to ",
+        NodeName(node), ", which sent back ", traffic.responses));
+  }
+  absl::c_copy(request.payloads, std::back_inserter(out.lines));
+  std::string result = "result: " + OutcomeText(history, op);
+  if (op.outcome == reports::Outcome::kUnknown && op.error != 0) {
+    absl::StrAppend(&result, " (", history.name(op.error), ")");
+  }
+  if (op.return_ns != reports::kNeverNs) {
+    absl::StrAppend(&result, " after ",
+                    reports::ShortDuration(op.return_ns - op.call_ns));
+  }
+  if (op.attempts > 1) {
+    absl::StrAppend(&result, " and ", int{op.attempts}, " attempts");
+  }
+  out.lines.push_back(reports::PrintableText(result));
+  return out;
+}
+
+// Without a passing run, the time before the first fault stands for one.
+reports::ReportObservation ObservationRecorder::NewLogLines() const {
+  const RunResult& result = run_.result;
+  Nanos first_fault = kNever;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    if (entry.fired) first_fault = std::min(first_fault, entry.fired_at);
+  }
+  std::set<std::string> known = passing_log_.value_or(std::set<std::string>());
+  std::vector<const LogEntry*> lines;
+  for (const LogEntry& entry : result.log.entries()) {
+    const Nanos at = entry.first_at - result.load_began;
+    if (known.insert(entry.pattern).second && at <= until_ &&
+        (passing_log_ || at >= first_fault)) {
+      lines.push_back(&entry);
+    }
+  }
+  reports::ReportObservation out{
+      passing_log_ ? "Log lines that no similar passing run has"
+                   : "Log lines that did not appear before the first fault"};
+  if (lines.size() > kMaxNewLines) {
+    absl::StrAppend(&out.title, " (", kMaxNewLines, " of ", lines.size(), ")");
+    std::ranges::stable_sort(lines, {}, [](const LogEntry* entry) {
+      const LogLevel level = LevelOf(entry->text);
+      return std::tuple(level == LogLevel::kInfo,
+                        IsAboutConnectivity(entry->text), -int(level));
+    });
+    lines.resize(kMaxNewLines);
+    std::ranges::stable_sort(lines, {}, &LogEntry::first_at);
+  }
+  for (const LogEntry* entry : lines) {
+    out.lines.push_back(absl::StrCat(
+        TimedLine(entry->first_at - result.load_began, entry->node,
+                  entry->text),
+        entry->count > 1 ? absl::StrCat("  (", entry->count, " times)") : ""));
+  }
+  return out;
+}
+
+std::vector<reports::ReportObservation> ObservationRecorder::Observations()
+    const {
+  std::vector<reports::ReportObservation> all;
+  for (const Strike& strike : strikes_) all.push_back(Describe(strike));
+  all.push_back(NewLogLines());
+  if (!last_output_.empty()) {
+    all.push_back({"The last output of " + NodeName(failed_node_),
+                   {last_output_.begin(), last_output_.end()}});
+  }
+  for (const Followed& request : requests_) all.push_back(Describe(request));
+  std::erase_if(all, [](const auto& one) { return one.lines.empty(); });
+  return all;
+}
+
+}  // namespace wringer::sim

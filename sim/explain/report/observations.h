@@ -1,0 +1,80 @@
+// Collects what was observed around an incident while its run is repeated: what
+// the needed crashes interrupted and dropped, the log lines that passing runs
+// lack, and the course of a failed request. Nothing here is inferred.
+#ifndef WR_SIM_EXPLAIN_REPORT_OBSERVATIONS_H_
+#define WR_SIM_EXPLAIN_REPORT_OBSERVATIONS_H_
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "reports/report/run_report.h"
+#include "sim/explain/causes.h"
+#include "sim/explain/incident.h"
+#include "sim/explain/judged_run.h"
+#include "sim/harness/run_observer.h"
+
+namespace wringer::sim {
+
+// Add it to RunOptions::run_observers, and pass it the trace.
+class ObservationRecorder final : public RunObserver {
+ public:
+  // What `run` and `incident` point to must outlive this object.
+  ObservationRecorder(const JudgedRun& run, const Incident& incident,
+                      const Causes& causes);
+
+  // The components whose trace it needs.
+  std::vector<env::Component> TraceComponents() const;
+  void OnTrace(const TraceLine& line);
+
+  void Attach(const World* world, const NodeAccess&) override {
+    world_ = world;
+  }
+  void OnSent(const MessageSent& message) override;
+
+  // True if similar runs have passed, and none of them logged such a line.
+  bool IsNewLine(Slice line) const;
+
+  // Call this after the end of the run.
+  std::vector<reports::ReportObservation> Observations() const;
+
+ private:
+  // A needed fault that killed nodes, or hit a syscall.
+  struct Strike {
+    const LedgerEntry* fault;
+    std::map<NodeId, std::deque<std::pair<Nanos, std::string>>> file_calls{};
+    std::vector<std::string> losses{};
+  };
+  struct Traffic {
+    std::uint64_t requests = 0;
+    std::uint64_t responses = 0;
+  };
+  struct Followed {
+    std::string title;
+    const reports::Operation* op;
+    std::map<NodeId, Traffic> traffic{};
+    std::vector<std::string> payloads{};
+  };
+
+  void OnDiskTrace(const TraceLine& line, Nanos at);
+  reports::ReportObservation Describe(const Strike& strike) const;
+  reports::ReportObservation Describe(const Followed& request) const;
+  reports::ReportObservation NewLogLines() const;
+
+  const JudgedRun run_;
+  const Nanos until_;  // when the incident was seen
+  const bool black_box_;
+  const std::optional<std::set<std::string>> passing_log_;
+  const World* world_ = nullptr;
+  std::vector<Strike> strikes_;
+  std::vector<Followed> requests_;
+  NodeId failed_node_;  // it crashed, or its assertion failed
+  std::deque<std::string> last_output_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_EXPLAIN_REPORT_OBSERVATIONS_H_

@@ -1,0 +1,361 @@
+"""From a failed sweep of programs to a bug report: buckets, properties, observations and shrinking.
+
+    triage_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+
+import glob
+import json
+import os
+import pathlib
+import re
+import shlex
+import sys
+import unittest
+
+import house
+
+DATA = "tests/testdata/triage/"
+TORN = DATA + "torn-update.toml"
+REPLICA = DATA + "replica-stops-following.toml"
+REDIS = "sim/systems/programs/gallery/redis-power-loss.toml"
+SHELL = """format = 1
+system = "programs"
+name = "shell"
+run = { length = "2s", settle = "200ms" }
+%s
+[[guests]]
+nodes = ["n1"]
+run = '''echo WRINGER always true started
+coin() { [ $(od -An -N1 -tu1 /dev/urandom) -lt 128 ]; }
+%s'''
+"""
+PANIC = "echo \"panic: %s at $(od -An -N1 -tu1 /dev/urandom)\"; echo 'main.load()'; echo '  main.go:12'; exit 2"
+# Both pairs of files must match after a restart.
+PAIRS = """
+for pair in a b; do [ "$(cat $pair.data)" = "$(cat $pair.sum)" ] || echo WRINGER always false files match; done
+for i in $(seq 100); do
+  sleep 0.3
+  for pair in a b; do echo $i > t; mv t $pair.data; echo $i > $pair.tmp; mv $pair.tmp $pair.sum; done
+done"""
+STRIKE = 'faults.timeline = [{ when = { call = "renameat2", file = "%s" }, do = "crash", node = "same", for = "10ms" }]'
+
+
+class Triage(house.InScratch):
+    def shell(self, script, faults="", name="shell.toml"):
+        return self.write(name, SHELL % (faults, script))
+
+    def found(self, name):
+        path, = glob.glob(self.latest("findings/*/" + name))
+        return pathlib.Path(path)
+
+    def verdict(self, *words):
+        done = house.wringer("run", *words, "--no-keep", "--json")
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        return json.loads(done.stdout)["verdict"]
+
+    def observations(self, *words):
+        told = json.loads(house.wringer("explain", *words, "--json").stdout)
+        return {one["title"]: "\n".join(one["lines"]) for one in told["observations"]}
+
+    def bug_report(self, *words):
+        done = house.wringer("run", *words, "--cause-runs", "0", "--out", self.results)
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        return self.found("bug-report.md").read_text(encoding="utf-8")
+
+
+class Buckets(Triage):
+    def test_each_panic_has_one_bucket_with_several_examples(self):
+        scenario = self.shell(f"sleep 1.9; if coin; then {PANIC % 'gap'}; else {PANIC % 'nil map'}; fi")
+        code, summary = self.sweep_json(scenario, "--seeds", "1..8")
+        self.assertEqual(code, 1)
+        self.assertEqual(sorted(kind["message"] for kind in summary["kinds"]),
+                         ["panic: gap at # (in main.load)", "panic: nil map at # (in main.load)"])
+        for kind in summary["kinds"]:
+            self.assertIn("after: panic: ", kind["summary"])
+            self.assertEqual(len(kind["examples"]), min(3, kind["count"]))
+            self.assertEqual(kind["examples"][0]["seed"], kind["seed"])
+
+    def test_the_function_tells_equal_exceptions_apart(self):
+        kinds = self.sweep_json(DATA + "two-exceptions.toml", "--seeds", "1..8")[1]["kinds"]
+        self.assertEqual(sorted(kind["message"] for kind in kinds),
+                         ["ValueError: entry # is missing (in compact)", "ValueError: entry # is missing (in replay)"])
+
+    def test_the_last_line_before_a_signal_does_not_split_a_bucket(self):
+        scenario = self.shell("if coin; then echo heads; else echo tails; fi; sleep 1; kill -SEGV $$")
+        kinds = self.sweep_json(scenario, "--seeds", "1..6")[1]["kinds"]
+        self.assertEqual([kind["count"] for kind in kinds], [6])
+        self.assertIn("SIGSEGV", kinds[0]["message"])
+
+    def test_a_panic_of_an_earlier_process_is_not_blamed(self):
+        crash = 'faults.timeline = [{ at = "500ms", do = "crash", node = "n1", for = "1ms" }]'
+        script = ("[ -e second ] && { echo cannot open the lock; exit 3; }\n"
+                  "touch second; echo 'panic: recovered'; exec sleep 99")
+        summary = self.verdict(self.shell(script, crash), "--seed", "1")["violations"][0]["summary"]
+        self.assertIn("exited with code 3 after: cannot open the lock", summary)
+
+    def test_a_bucket_has_the_same_name_in_every_sweep_and_in_a_single_run(self):
+        first, second = (self.sweep_json(TORN, "--seeds", seed)[1]["kinds"][0] for seed in ("1..1", "2..2"))
+        self.assertEqual(first["name"], second["name"])
+        self.assertEqual(self.verdict(TORN, "--seed", "3")["fingerprint"], first["fingerprint"])
+
+    def test_an_outage_without_a_log_line_is_told_by_its_error(self):
+        text = pathlib.Path(house.SOURCE, TORN).read_text(encoding="utf-8").replace('print("ERROR', 'str and ("')
+        scenario = self.write("silent.toml", text)
+        kind, = self.sweep_json(scenario, "--seeds", "1..1")[1]["kinds"]
+        self.assertEqual(kind["circumstance"], "error: store is offline")
+
+    def test_a_loss_by_a_power_failure_does_not_hide_a_loss_by_a_crash(self):
+        crash = 'faults.timeline=[{ at = "700ms", do = "crash", node = "all", for = "10ms" }]'
+        by_crash = self.verdict(REPLICA, "--set", "variant=forgets", "--set", crash)
+        by_power = self.verdict(REDIS, "--no-expect")
+        self.assertEqual((by_crash["violation"], by_power["violation"]), ("safety/lost-ack", "safety/lost-ack"))
+        self.assertNotEqual(by_crash["fingerprint"], by_power["fingerprint"])
+
+    def test_the_saved_example_is_the_most_severe_run(self):
+        # The second scenario has more events, and its node never returns to service.
+        known = "sleep 0.5; echo WRINGER always false it holds; exec sleep 99"
+        mild = self.shell(known, name="mild.toml")
+        text = SHELL % ('faults.timeline = [{ at = "1s", do = "crash", node = "n1", for = "1ms" }]',
+                        "[ -e second ] && exec sleep 999; touch second; echo ready; " + known)
+        severe = self.write("severe.toml", text + 'ready = { says = "ready" }\n')
+        kind, = self.sweep_json(mild, severe, "--seeds", "1..1")[1]["kinds"]
+        self.assertEqual([example["scenario"] for example in kind["examples"]], [severe, mild])
+        self.assertIn("ready", self.found("scenario.toml").read_text(encoding="utf-8"))
+
+    def test_a_known_crash_does_not_hide_the_next_one(self):
+        script = "[ -e second ] && { sleep 0.1; %s; }; touch second; sleep 1; echo 'panic: known'; exit 2"
+        known = self.shell(script % "exec sleep 99")
+        self.assertEqual(self.sweep(known, "--seeds", "1..1").returncode, 1)
+        baseline = os.path.realpath(self.latest())
+        done = self.sweep(self.shell(script % "echo 'panic: fresh'; exit 2"), "--seeds", "1..1", "--baseline", baseline)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("now also liveness/halt: panic: fresh", done.stdout)
+
+    def test_outages_of_our_database_are_told_apart(self):
+        circumstances = {}
+        for bug in "pb_reads_wait_for_dead", "raft_transfer_never_ends":
+            text = pathlib.Path(house.SOURCE, f"scenarios/mutants/{bug}.toml").read_text(encoding="utf-8")
+            scenario = self.write("bug.toml", re.sub(r"(?m)^(expect.)?violation *=.*", "", text))
+            circumstances[bug] = self.sweep_json(scenario, "--seeds", "1..1")[1]["kinds"][0]["circumstance"]
+        self.assertRegex(circumstances["pb_reads_wait_for_dead"], "^primary.backup.*only reads fail")
+        self.assertRegex(circumstances["raft_transfer_never_ends"], "^raft")
+
+    def test_the_struck_file_tells_two_silent_bugs_apart(self):
+        scenarios = [self.shell(PAIRS, STRIKE % f"{pair}.tmp", f"{pair}.toml") for pair in "ab"]
+        kinds = self.sweep_json(*scenarios, "--seeds", "1..2")[1]["kinds"]
+        self.assertEqual(sorted((kind["circumstance"], kind["count"]) for kind in kinds),
+                         [("struck at file a.tmp", 2), ("struck at file b.tmp", 2)])
+
+    def test_an_outage_is_filed_under_its_new_log_error(self):
+        kind, = self.sweep_json(TORN, "--seeds", "1..3")[1]["kinds"]
+        self.assertEqual((kind["circumstance"], kind["count"]), ("log: ERROR: checksum mismatch in # keys", 3))
+
+    def test_a_known_assertion_does_not_hide_a_new_one(self):
+        known = "sleep 1; echo WRINGER always false known; sleep 0.1; %s exec sleep 99"
+        self.assertEqual(self.sweep(self.shell(known % ""), "--seeds", "1..2").returncode, 1)
+        words = ["--seeds", "1..2", "--baseline", os.path.realpath(self.latest())]
+        self.assertEqual(self.sweep(self.shell(known % ""), *words).returncode, 0)
+        done = self.sweep(self.shell(known % "echo WRINGER always false fresh;"), *words)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("now also safety/always: fresh", done.stdout)
+
+
+class LogErrors(Triage):
+    """A node that never becomes ready again is filed under the error that explains it."""
+
+    def circumstance(self, *starts):
+        """The node runs one of `starts` after each start, and is ready only after the first."""
+        crashes = ", ".join(f'{{ at = "{300 * i}ms", do = "crash", node = "n1", for = "1ms" }}'
+                            for i in range(1, len(starts)))
+        cases = " ".join(f"{i + 1}) {script};;" for i, script in enumerate(starts))
+        script = (f"echo >> starts; case $(wc -l < starts) in {cases} esac\n"
+                  "[ $(wc -l < starts) = 1 ] && echo ready; exec sleep 999")
+        text = SHELL % (f"faults.timeline = [{crashes}]", script) + 'ready = { says = "ready" }\n'
+        kind = self.sweep_json(self.write("starts.toml", text), "--seeds", "1..1")[1]["kinds"][0]
+        self.assertEqual(kind["violation"], "liveness/not-ready")
+        return kind["circumstance"]
+
+    def test_an_error_of_every_start_is_ignored(self):
+        usual = "echo ERROR no license file"
+        self.assertEqual(self.circumstance(usual, usual + "; echo ERROR bad header"), "log: ERROR bad header")
+
+    def test_an_error_outranks_an_earlier_warning(self):
+        self.assertEqual(self.circumstance("true", "echo WARN torn tail; echo ERROR bad header; echo ERROR giving up"),
+                         "log: ERROR bad header")
+
+    def test_connection_errors_are_ignored(self):
+        self.assertEqual(self.circumstance("true", "echo ERROR connection refused"), "")
+
+    def test_an_error_of_an_earlier_start_is_ignored(self):
+        self.assertEqual(self.circumstance("true", "echo ERROR stale lock", "echo ERROR bad header"),
+                         "log: ERROR bad header")
+
+
+class Claims(Triage):
+    def test_a_stale_replica_stays_one_after_a_harmless_fault(self):
+        slow = 'faults.timeline=[{ at = "200ms", do = "link", between = ["n1", "n2"], delay = "2ms", for = "200ms" }]'
+        violations = self.verdict(REPLICA, "--set", slow)["violations"]
+        self.assertNotIn("safety/lost-ack", [one["id"] for one in violations])
+
+    def test_a_stale_replica_has_one_bucket(self):
+        kinds = self.sweep_json(REPLICA, "--seeds", "4..7")[1]["kinds"]
+        self.assertEqual([(kind["violation"], kind["count"]) for kind in kinds], [("safety/stale-read", 4)])
+
+    def test_a_stale_replica_is_not_a_lost_write(self):
+        for seed in "1", "2", "3":
+            violations = self.verdict(REPLICA, "--seed", seed)["violations"]
+            self.assertEqual(violations[0]["id"], "safety/stale-read")
+            self.assertRegex(violations[0]["summary"], '^stale read: key "')
+            self.assertNotIn("safety/lost-ack", [one["id"] for one in violations])
+
+    def test_a_rule_of_our_database_is_not_blamed_for_a_program(self):
+        done = house.wringer("explain", DATA + "refuses-writes-for-a-while.toml", "--cause-runs", "0")
+        self.assertIn("result: failed: read-only mode", done.stdout)
+        self.assertNotIn("disk.capacity", done.stdout)
+
+    def test_a_failure_that_any_crash_causes_is_not_called_a_narrow_window(self):
+        crash = 'faults.timeline = [{ at = "500ms", do = "crash", node = "n1", for = "1ms" }]'
+        scenario = self.shell("[ -e second ] && echo WRINGER always false one start; touch second; exec sleep 99", crash)
+        said = " ".join(house.wringer("explain", scenario, "--seed", "1").stdout.split())
+        self.assertIn("It also appears if the last crash comes 30 ms earlier or later.", said)
+
+
+class Properties(Triage):
+    def test_rules_of_our_database_have_counts_and_coverage(self):
+        summary = self.sweep_json(self.tiny, *house.MUTANT, "--seeds", "1..6")[1]
+        rows = summary["properties"]
+        self.assertEqual((rows[0]["name"], rows[0]["failed"]), ("safety/promise", summary["failed"]))
+        for row in rows:
+            self.assertEqual(row["passed"] + row["failed"] + row["untested"], 6, row)
+            self.assertEqual("passing_example" in row, row["passed"] > 0, row)
+        order = ["failing", "untested", "passing"]
+        statuses = [row["status"] for row in rows]
+        self.assertEqual(statuses, sorted(statuses, key=order.index))
+        probes = summary["coverage_over_time"]["coverage probes reached"]
+        self.assertEqual(len(probes), len(summary["marks"]))
+        self.assertEqual(probes, sorted(probes))
+
+    def test_they_do_not_depend_on_the_number_of_workers(self):
+        one, two = (self.sweep_json(self.tiny, *house.MUTANT, "--seeds", "1..8", "-j", jobs)[1] for jobs in "12")
+        self.assertEqual(one["properties"], two["properties"])
+        self.assertEqual(one["coverage_over_time"], two["coverage_over_time"])
+        self.assertEqual(one["kinds"][0]["examples"], two["kinds"][0]["examples"])
+
+    def test_the_commands_of_further_examples_repeat_their_failures(self):
+        kind, = self.sweep_json(self.tiny, *house.MUTANT, "--seeds", "1..4")[1]["kinds"]
+        commands = re.findall(r"Another example: .*\n  (.*)", self.found("KIND.txt").read_text(encoding="utf-8"))
+        self.assertEqual(len(commands), len(kind["examples"]) - 1)
+        for command in commands:
+            done = house.wringer(*shlex.split(command)[1:])
+            self.assertIn("FAIL   " + kind["violation"], done.stdout)
+
+    def test_each_assertion_has_its_counts_and_examples(self):
+        scenario = self.shell("if coin; then echo WRINGER always true heads; else echo WRINGER always false tails; fi\n"
+                              "echo WRINGER sometimes false never; exec sleep 99")
+        summary = self.sweep_json(scenario, "--seeds", "1..8")[1]
+        rows = {row["name"]: row for row in summary["properties"]}
+        failed = summary["failed"]
+        self.assertIn(failed, range(1, 8))
+        for name, expected in (("always: started", ("passing", 8, 0, 0)),
+                               ("always: heads", ("passing", 8 - failed, 0, failed)),
+                               ("always: tails", ("failing", 0, failed, 8 - failed)),
+                               ("sometimes: never", ("failing", 0, 0, 8))):
+            self.assertEqual(tuple(rows[name][key] for key in ("status", "passed", "failed", "untested")), expected)
+        seed = rows["always: tails"]["failing_example"]["seed"]
+        self.assertEqual(house.wringer("run", scenario, "--seed", seed, "--no-keep").returncode, 1)
+        self.assertEqual(summary["coverage_over_time"]["failure buckets"], [int(seed, 16)])
+        page = pathlib.Path(self.latest("report.html")).read_text(encoding="utf-8")
+        for words in "always: tails", "a node with a sound disk does not halt", "Coverage over time", 'class="curve"':
+            self.assertIn(words, page)
+        self.assertIn("| failing | always: tails |", pathlib.Path(self.latest("summary.md")).read_text(encoding="utf-8"))
+
+
+class Reports(Triage):
+    def test_all_outputs_have_the_observations(self):
+        done = house.wringer("run", TORN, "--out", self.results)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        outputs = [done.stdout, house.wringer("explain", TORN).stdout,
+                   *(self.found(name).read_text(encoding="utf-8") for name in ("report.html", "bug-report.md"))]
+        for output in outputs:
+            for words in ("the next syscall was rename sum.tmp", "rename to data", "ERROR: checksum mismatch",
+                          "A request during the outage", "failed: store is offline", "the last crash matters"):
+                self.assertIn(words, " ".join(output.split()))
+
+    def test_lines_of_a_usual_recovery_are_not_new(self):
+        told = json.loads(house.wringer("explain", TORN, "--json").stdout)
+        new, = [one["lines"] for one in told["observations"] if "no similar passing run" in one["title"]]
+        self.assertEqual(len(new), 1, new)
+        self.assertIn("checksum mismatch", new[0])
+
+    def test_a_lost_write_names_the_dropped_data_and_its_bug_report_replays(self):
+        done = house.wringer("run", REDIS, "--no-expect",
+                             "--cause-runs", "2", "--out", self.results)
+        self.assertIn("FAIL   safety/lost-ack: acknowledged write lost", done.stdout)
+        report = self.found("bug-report.md").read_text(encoding="utf-8")
+        self.assertEqual(re.findall(r"(?m)^## (.*)", report), [
+            "Versions", "Configuration", "Steps to reproduce", "Expected result", "Actual result",
+            "Logs and observations", "Replay"])
+        self.assertRegex(report, r"Logged: .*Redis version=\d")
+        self.assertRegex(report, r"unsynced changes lost, \d+ B, in \S*appendonly")
+        self.assertRegex(report, r"c\d+  to n1: .*SET")
+        scenario = self.write("pasted.toml", re.search(r"(?s)```toml\n(.*)\n```", report)[1])
+        digest = re.search(r"digest (\w+ \w+)", report)[1]
+        self.assertIn(digest, house.wringer("run", scenario, "--no-keep").stdout)
+
+    def test_without_experiments_the_log_is_compared_with_the_time_before_the_fault(self):
+        lines = self.observations(TORN, "--cause-runs", "0")["Log lines that did not appear before the first fault"]
+        self.assertRegex(lines, r"(?s)recovered \d+ keys.*checksum mismatch")
+        self.assertNotIn("toy version", lines)
+
+    def test_a_crash_comes_with_its_stack_trace(self):
+        lines = self.observations(DATA + "two-exceptions.toml", "--seed", "1")["The last output of n1"]
+        self.assertRegex(lines, r"(?s)Traceback.*line \d+, in (replay|compact).*ValueError")
+
+    def test_a_wrong_read_is_followed_on_the_wire(self):
+        found = self.observations(REPLICA, "--cause-runs", "0")
+        write, = [lines for title, lines in found.items() if title.startswith("The write")]
+        read, = [lines for title, lines in found.items() if title.startswith("The wrong response")]
+        self.assertRegex(write, r'(?s)nodes: n1 up, n2 up.*to n1: {"op":"put".*result: acknowledged by n1')
+        self.assertRegex(read, r'(?s)to n2: {"op":"get".*n2  to c\d: {"type": "ok".*result: answered by n2')
+
+    def test_traces_of_file_calls_and_packets_do_not_change_the_digest(self):
+        plain, traced = (house.wringer("run", TORN, "--no-keep", *words).stdout
+                         for words in ([], ["--log", "disk,network"]))
+        self.assertRegex(traced, r"disk\.call +rename to data")
+        self.assertRegex(traced, r'msg\.data +to n1: {"op"')
+        self.assertIn(re.search(r"digest \w+ \w+", plain)[0], traced)
+
+    def test_output_of_a_program_cannot_break_out_of_the_markdown(self):
+        script = "sleep 1; echo '```'; echo 'panic: @all <b>*x*</b>'; exit 2"
+        report = self.bug_report(self.shell(script), "--seed", "1")
+        self.assertIn(r"panic: \@all \<b>\*x\*\</b>", report.splitlines()[0])
+        self.assertRegex(report, r"(?s)\n````text\n.*n1  ```\n.*\n````\n")
+
+    def test_a_bug_report_of_our_database_has_the_wrong_step(self):
+        report = self.bug_report(self.tiny, *house.MUTANT, "--seed", "1")
+        self.assertIn("## Expected result\n\nA node keeps what it acknowledged.", report)
+        self.assertRegex(report, r"\d\. At [\d.]+ s: n\d: promised")
+        self.assertIn("wringer replay capsule.toml", report)
+        self.assertNotIn(self.results, report)
+
+    def test_the_report_of_a_crash_leads_with_its_message(self):
+        report = self.bug_report(DATA + "two-exceptions.toml", "--seed", "1")
+        self.assertRegex(report.splitlines()[0], r"^# On n1, the program exited with code 1 after: ValueError")
+        self.assertIn("- `liveness/halt`: ", report)
+        self.assertRegex(report, r"- Program: \S*/python3")
+
+    def test_a_sweep_saves_a_bug_report_for_each_bucket(self):
+        self.sweep(DATA + "two-exceptions.toml", "--seeds", "1..8")
+        self.assertEqual(len(glob.glob(self.latest("findings/*/bug-report.md"))), 2)
+
+    def test_an_aimed_run_shrinks_to_its_strike(self):
+        noise = '{ id = "noise", at = "10ms", do = "slow-cpu", node = "n1", factor = 2, for = "20ms" }, {'
+        faults = (STRIKE % "b.tmp").replace("[{", "[" + noise).replace('"b.tmp"', '"b.tmp", after = "20ms"')
+        done = house.wringer("shrink", self.shell(PAIRS, faults), "--seed", "1", "-o", self.path("small.toml"))
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("before the syscall renameat2 b.tmp", done.stdout)
+        self.assertNotRegex(pathlib.Path(self.path("small.toml")).read_text(encoding="utf-8"), '"noise"|after =')
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv))
