@@ -6,6 +6,7 @@ import { drawCurves } from './curves';
 import type { Document, Messages, Operations } from './document';
 import { Playback, type Logs } from './playback';
 import { infoOf } from './info';
+import { tieLog } from './log_lines';
 import { choosePart, followPointer } from './pointer';
 import { Stage } from './stage';
 import { copyCommand, tieText } from './text';
@@ -42,7 +43,7 @@ function Sign({ children, name }: { children: ComponentChildren; name: string })
   return <span><svg viewBox="0 0 24 12" aria-hidden="true">{children}</svg>{name}</span>;
 }
 
-function Legend({ subject, place }: { subject: string; place: string }) {
+function Legend({ subject, place, log }: { subject: string; place: string; log: boolean }) {
   return (
     <div class="legend">
       <Sign name="write"><rect class="op" x="1" y="2" width="22" height="8" /></Sign>
@@ -50,6 +51,7 @@ function Legend({ subject, place }: { subject: string; place: string }) {
       <Sign name="no answer"><path class="ink-line" stroke-dasharray="3 2" d="M1 6h19M17 2l5 4-5 4" /></Sign>
       <Sign name="leader"><rect class="lead" x="1" y="1" width="22" height="10" /></Sign>
       <Sign name="down"><path class="ink-line" d="M1 1l10 10M7 1l10 10M13 1l10 10M11 1L1 11M17 1L7 11M23 1L13 11" /></Sign>
+      {log && <Sign name="log lines"><path class="ink-line" d="M6 3v7M10 3v7M18 3v7" /></Sign>}
       {subject && <Sign name={`${subject} ${place}`}>
         <path class="mark-line" d="M3 6h20" /><circle class="mark" cx="4" cy="6" r="3.5" /></Sign>}
       {subject && <Sign name={`${place}, but the node is down`}>
@@ -82,6 +84,7 @@ export function App({ doc, ops, messages, logs }: {
     choosePart(made, overview.current!);
     listenToKeys(made, search.current!, help.current!, () => setPlays((old) => logs.length > 0 && !old));
     tieText(made);
+    tieLog(made);
     followAddress(made);
     const curves = drawCurves(made);
     new ResizeObserver(() => {
@@ -140,7 +143,7 @@ export function App({ doc, ops, messages, logs }: {
       <canvas ref={lanes} id="lanes" tabIndex={0} role="img"
         aria-label={`Time line of ${doc.clients} clients and ${doc.nodes.length} nodes. The steps beside it say the same in words.`} />
       <p class="info">{info?.strong && <b>{info.strong} </b>}{info?.rest}</p>
-      <Legend subject={subject} place={copyPlace(doc)} />
+      <Legend subject={subject} place={copyPlace(doc)} log={!!s?.picture.log.length} />
       <dialog ref={help} aria-label="Keys">
         <h2>Keys</h2>
         <table><tbody>{keys.map(([key, does]) =>

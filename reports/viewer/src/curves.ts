@@ -50,24 +50,49 @@ function plotsOfPace(doc: Document): Plot[] {
   }];
 }
 
+// Real programs often complete only a few operations per bucket, so the rate would jump between 0 and a
+// peak. Returns how many buckets to average, so that about ten operations are counted.
+function windowOf(doc: Document): number {
+  const b = doc.buckets;
+  const totals = b.reads.map((n, i) => n + b.writes[i] + b.failed[i] + b.unknown[i]);
+  const active = totals.findLastIndex(Boolean) + 1;
+  const mean = totals.reduce((sum, n) => sum + n, 0) / active;
+  return Math.max(1, Math.min(Math.ceil(10 / mean), Math.ceil(active / 16)));
+}
+
+// Each value becomes the mean of its group of `size` values.
+function averaged(values: number[], size: number): number[] {
+  return values.map((_, i) => {
+    const group = values.slice(i - i % size, i - i % size + size);
+    return group.reduce((sum, n) => sum + n, 0) / group.length;
+  });
+}
+
+// The same for latencies, of which `pick` chooses one. 0 means that nothing was answered.
+function latencies(values: number[], size: number, pick: (sorted: number[]) => number) {
+  return values.map((_, i) =>
+    pick(values.slice(i - i % size, i - i % size + size).filter(Boolean).sort((x, y) => x - y)) ?? null);
+}
+
 function plotsOf(doc: Document): Plot[] {
   const b = doc.buckets;
-  const rate = (n: number) => n / (doc.bucket / 1e6);
-  const time = (t: number) => t || null;  // 0 means that nothing was answered
   // A system without clients has no operations to plot.
   if (![b.reads, b.writes, b.failed, b.unknown].some((counts) => counts.some(Boolean))) return plotsOfNodes(doc);
+  const size = windowOf(doc);
+  const rates = (counts: number[]) => averaged(counts, size).map((n) => n / (doc.bucket / 1e6));
   return [{
-    title: 'Operations a second', log: false, text: (n) => count(Math.round(n)),
+    title: `Operations per second${size > 1 ? `, averaged over ${duration(size * doc.bucket)}` : ''}`, log: false,
+    text: (n) => n < 10 ? String(Number(n.toFixed(1))) : count(Math.round(n)),
     curves: [
-      { name: 'reads', values: b.reads.map(rate), colour: 'op', width: 1.25 },
-      { name: 'writes', values: b.writes.map(rate), colour: 'lead', width: 1.25 },
-      { name: 'failed or no answer', values: b.failed.map((n, i) => rate(n + b.unknown[i])), colour: 'fault', width: 2 },
+      { name: 'reads', values: rates(b.reads), colour: 'op', width: 1.25 },
+      { name: 'writes', values: rates(b.writes), colour: 'lead', width: 1.25 },
+      { name: 'failed or no answer', values: rates(b.failed.map((n, i) => n + b.unknown[i])), colour: 'fault', width: 2 },
     ],
   }, {
     title: 'Latency', log: true, text: duration,
     curves: [
-      { name: 'median', values: b.p50.map(time), colour: 'op', width: 1.25 },
-      { name: 'p99', values: b.p99.map(time), colour: 'lead', width: 1.25 },
+      { name: 'median', values: latencies(b.p50, size, (all) => all[all.length >> 1]), colour: 'op', width: 1.25 },
+      { name: 'p99', values: latencies(b.p99, size, (all) => all[all.length - 1]), colour: 'lead', width: 1.25 },
     ],
   }, ...plotsOfPace(doc), ...plotsOfNodes(doc)];
 }

@@ -6,6 +6,7 @@ import { drawCopies, drawDuty, drawFound, drawSteps } from './draw_story';
 import {
   drawAxis, drawClients, drawFaults, drawFaultTitles, drawNames, drawNodes, drawWorks,
 } from './draw_world';
+import { drawLogMarks } from './log_lines';
 import { begin, hatch } from './paint';
 import { xOf, type Picture } from './picture';
 import { font } from './theme';
@@ -24,6 +25,7 @@ export function drawLanes(canvas: HTMLCanvasElement, s: Picture) {
   drawClients(g, s);
   drawNodes(g, s);
   drawWorks(g, s);
+  drawLogMarks(g, s);
   drawCopies(g, s);
   drawMessages(g, s);
   drawFound(g, s);

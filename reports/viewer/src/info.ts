@@ -58,6 +58,10 @@ export function infoOf(s: Picture): Info {
         rest: `${seconds(from, 4)} to ${seconds(to, 4)} (${duration(to - from)})${detail && ` · ${detail}`}`,
       };
     }
+    case 'log': {
+      const line = s.log[thing.at];
+      return { strong: `${s.doc.nodes[line.node] ?? ''} at ${seconds(line.t, 4)}`.trim(), rest: line.text };
+    }
     case 'evidence': {
       const reason = s.doc.evidence[thing.at];
       return { strong: reason.text, rest: reason.detail };

@@ -3,6 +3,7 @@
 // text, so that a dozen clients fit.
 import type { Document, Story } from './document';
 import type { Lanes } from './lanes';
+import { logMarksHeight, type LogLine } from './log_lines';
 
 export interface FaultBar { fault: number; y: number }
 export interface ClientLane { client: number; y: number; h: number; tall: boolean }
@@ -58,7 +59,7 @@ function nodesToShow(doc: Document): number[] {
   return all.filter((node) => eventful.has(node)).slice(0, nodesMost);
 }
 
-export function layOut(doc: Document, lanes: Lanes, story: Story | null, width: number): Layout {
+export function layOut(doc: Document, lanes: Lanes, story: Story | null, width: number, log: LogLine[]): Layout {
   const narrow = width < 560;
   const told = new Set((story?.steps ?? []).flatMap(
     (step) => step.op === undefined ? [] : [lanes.laneOf(step.op)]));
@@ -81,10 +82,11 @@ export function layOut(doc: Document, lanes: Lanes, story: Story | null, width: 
   const nodesTop = y;
   const shown = nodesToShow(doc);
   const working = new Set(shown.length > manyNodes ? [] : doc.works.map(([node]) => node));
+  const logging = new Set(log.filter((line) => line.output).map((line) => line.node));
   const nodes = shown.map((node) => {
     const plain = story?.copies.length ? 38 : shown.length > manyNodes ? 13 : 24;
     const works = working.has(node) ? plain - 3 : 0;
-    const h = plain + (works ? workHeight : 0);
+    const h = plain + (works ? workHeight : 0) + (logging.has(node) ? logMarksHeight + 2 : 0);
     const lane = { node, y, h, works };
     y += h;
     return lane;

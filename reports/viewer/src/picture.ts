@@ -4,9 +4,10 @@
 import type { Document, Messages, Operations, Story } from './document';
 import type { Lanes } from './lanes';
 import type { Layout } from './layout';
+import type { LogLine } from './log_lines';
 import type { Colours } from './theme';
 
-export type ThingKind = 'step' | 'op' | 'fault' | 'role' | 'work' | 'evidence';
+export type ThingKind = 'step' | 'op' | 'fault' | 'role' | 'work' | 'evidence' | 'log';
 export interface Thing { kind: ThingKind; at: number }
 export const same = (a: Thing | null, b: Thing | null) =>
   a === b || (!!a && !!b && a.kind === b.kind && a.at === b.at);
@@ -14,7 +15,7 @@ export const same = (a: Thing | null, b: Thing | null) =>
 export interface Hit { x0: number; x1: number; y: number; h: number; thing: Thing }
 
 export interface Picture {
-  doc: Document; ops: Operations; lanes: Lanes; messages: Messages;
+  doc: Document; ops: Operations; lanes: Lanes; messages: Messages; log: LogLine[];
   story: Story | null;
   from: number; to: number;  // the visible time range
   selected: Thing | null; hovered: Thing | null;

@@ -6,6 +6,7 @@ import { drawLanes, drawOverview } from './draw';
 import { find, type Found } from './find';
 import { Lanes } from './lanes';
 import { layOut } from './layout';
+import { readLogLines } from './log_lines';
 import { same, target, type Picture, type Thing } from './picture';
 import { readColours } from './theme';
 
@@ -28,10 +29,11 @@ export class Stage {
     const index = new Lanes(doc, ops);
     const story = doc.stories[0] ?? null;
     const width = lanes.clientWidth;
+    const log = readLogLines(doc);
     this.picture = {
-      doc, ops, lanes: index, messages, story, from: 0, to: doc.end,
+      doc, ops, lanes: index, messages, log, story, from: 0, to: doc.end,
       selected: null, hovered: null, now: null, showMessages: false, matches: null,
-      layout: layOut(doc, index, story, width), width, colours: readColours(), hits: [],
+      layout: layOut(doc, index, story, width, log), width, colours: readColours(), hits: [],
     };
     this.home(true);
   }
@@ -63,7 +65,7 @@ export class Stage {
     const s = this.picture;
     s.width = this.lanes.clientWidth;
     s.colours = readColours();
-    s.layout = layOut(this.doc, s.lanes, s.story, s.width);
+    s.layout = layOut(this.doc, s.lanes, s.story, s.width, s.log);
     this.changed();
   }
 
@@ -139,6 +141,7 @@ export class Stage {
     const { ops } = this.picture;
     if (at?.kind === 'op') return [ops.call[at.at], ops.end[at.at]];
     if (at?.kind === 'fault') return [this.doc.faults[at.at].from, this.doc.faults[at.at].to];
+    if (at?.kind === 'log') return [this.picture.log[at.at].t, this.picture.log[at.at].t];
     if (at?.kind === 'role') {
       const t = thing?.kind === 'step' ? this.picture.story!.steps[thing.at].t : this.doc.roles[at.at][1];
       return [t - 15_000, t + 15_000];

@@ -8,9 +8,11 @@
 //   skew.html    a run with a cycle of transactions
 //   cycle.html   `check` of transactions
 //   order.html   `check` of a register
+//   program.html a real program that logs an error; missing if guests cannot run
+//   sweep.html   a sweep with failures
 //   compare.html three designs, of which one loses writes
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -30,7 +32,9 @@ async function accessibilityFaults(page) {
   return violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.html.slice(0, 120)).join(' | ')}`);
 }
 
-for (const name of ['sample', 'good', 'compare', 'skew', 'cycle', 'order']) {
+const noGuests = !existsSync(file('program')) && 'SKIPPED: programs need user namespaces';
+
+for (const name of ['sample', 'good', 'compare', 'skew', 'cycle', 'order', 'sweep', ...noGuests ? [] : ['program']]) {
   test(`${name}: fits every width, asks nobody for anything, makes no error`, async () => {
     const page = await browser.show(file(name));
     for (const width of [390, 768, 1280, 1920]) {
@@ -52,6 +56,32 @@ for (const name of ['sample', 'good', 'compare', 'skew', 'cycle', 'order']) {
     await page.close();
   });
 }
+
+test('logs can be searched and filtered, and chosen on the timeline', { skip: noGuests }, async () => {
+  const page = await browser.show(file('program'));
+  const shown = (kind) => page.locator(`#log pre > .${kind}:visible`);
+  const all = await shown('out').count();
+  await page.getByLabel('Search the logs').fill('RECOVERED keys');
+  assert.match(await shown('out').innerText(), /recovered \d+ keys/);
+  await page.getByLabel('Search the logs').fill('');
+  assert.equal(await shown('out').count(), all);
+  for (const filter of ['only warnings and errors', 'only lines that passing runs lack']) {
+    await page.getByLabel(filter).check();
+    assert.match(await shown('out').innerText(), /checksum mismatch/);
+    await page.getByLabel(filter).uncheck();
+  }
+  assert.equal(await shown('data').count(), 0);
+  await page.getByLabel('message contents').check();
+  assert.match(await shown('data').last().innerText(), /to [cn]\d+: \{"/);
+  await shown('problem').click();
+  assert.match(await page.locator('.info').innerText(), /n1 at .*checksum mismatch/);
+  await page.keyboard.press('z');
+  await page.waitForTimeout(400);
+  await page.getByLabel('only the time in view').check();
+  assert.ok(await shown('out').count() < all);
+  assert.match(await page.locator('#curves h2').first().innerText(), /averaged over/);
+  await page.close();
+});
 
 test('the scenario of a run can be downloaded', async () => {
   const page = await browser.show(file('skew'));
