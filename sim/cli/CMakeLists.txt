@@ -11,6 +11,7 @@ wringer_library(
     campaign/sweep_functions.cc
     campaign/sweep_page.cc
     campaign/sweep_plan.cc
+    campaign/sweep_properties.cc
     campaign/sweep_report.cc
     campaign/sweep_screen.cc
     divergence_report.cc

@@ -12,6 +12,7 @@
 #include "reports/render/junit.h"
 #include "sim/campaign/sweep/build_id.h"
 #include "sim/cli/campaign/sweep_functions.h"
+#include "sim/cli/campaign/sweep_properties.h"
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/terminal.h"
 #include "sim/explain/report/program.h"
@@ -39,7 +40,15 @@ void WriteKinds(const sim::SweepOutcome& o, JsonWriter* json) {
     json->Field("scenario", kind.scenario);
     json->Field("seed", sim::SeedText(kind.seed));
     json->Key("digest").Hex(kind.digest);
-    json->Field("summary", kind.summary);
+    json->Field("summary", kind.summary).Field("message", kind.message);
+    json->Field("circumstance", kind.circumstance).Key("examples").Array();
+    for (const sim::FailureExample& example : kind.examples) {
+      json->Object().Field("scenario", example.scenario);
+      json->Field("seed", sim::SeedText(example.seed));
+      json->Field("severity", example.severity);
+      json->Field("summary", example.summary).End();
+    }
+    json->End();
     const auto replay = o.replays.find(listed.Id());
     if (replay != o.replays.end()) {
       json->Field("repro", replay->second);
@@ -202,6 +211,7 @@ std::string SweepJson(const sim::SweepOutcome& o) {
   json.Field("simulated_ns", t.simulated_ns);
   WriteKinds(o, &json);
   WriteCoverage(o, &json);
+  WriteProperties(o, &json);
   json.Field("without_effect", o.without_effect);
   json.Field("marks_missed", o.marks_missed);
   json.Field("never_fired", o.never_fired);
@@ -249,7 +259,7 @@ std::string SweepMarkdown(const sim::SweepOutcome& o) {
   if (o.kinds.size() > shown) {
     absl::StrAppend(&text, "\nand ", o.kinds.size() - shown, " more\n");
   }
-  return text;
+  return text + PropertiesMarkdown(o);
 }
 
 std::string SweepJUnit(const sim::SweepOutcome& o) {

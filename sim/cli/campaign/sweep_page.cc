@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "reports/render/html.h"
 #include "reports/render/html_text.h"
+#include "sim/cli/campaign/sweep_properties.h"
 #include "sim/cli/campaign/sweep_report.h"
 #include "sim/cli/terminal.h"
 
@@ -105,6 +106,18 @@ std::string KindRow(const sim::SweepOutcome& o, const ComparedKind& listed,
   if (replay != o.replays.end()) {
     absl::StrAppend(&out, "<br>", InTag("code", replay->second));
   }
+  for (const std::string& line : BucketTraits(kind)) {
+    absl::StrAppend(&out, "<br>", HtmlEscaped(line));
+  }
+  if (kind.examples.size() > 1) {
+    out += "<details><summary>Examples, the most severe first</summary><ol>";
+    for (const sim::FailureExample& one : kind.examples) {
+      absl::StrAppend(&out, "<li>", HtmlEscaped(one.summary), "<br>",
+                      InTag("code", ReplayOf(o, {one.seed, one.scenario})),
+                      "</li>");
+    }
+    out += "</ol></details>";
+  }
   return absl::StrCat(
       out, "</td>",
       listed.status == KindStatus::kGone
@@ -193,6 +206,10 @@ std::string RarePaths(const sim::SweepOutcome& o) {
   for (const auto& [mark, runs] : o.tally->marks)
     marks.emplace_back(runs, mark);
   absl::c_sort(marks);
+  std::size_t possible = 0;
+  const std::vector<std::string> missing =
+      sim::MarksNotReached(*o.plan, *o.tally, &possible);
+  if (marks.empty() && missing.empty()) return "";
   std::string out =
       "<section><h2 id=\"marks\">Coverage probes</h2>\n<table "
       "aria-labelledby=\"marks\"><thead><tr><th>probe</th><th>reached in</th>"
@@ -202,9 +219,6 @@ std::string RarePaths(const sim::SweepOutcome& o) {
                     InTag("td", sim::Plural(runs, "run")), "</tr>\n");
   }
   absl::StrAppend(&out, "</tbody></table>\n");
-  std::size_t possible = 0;
-  const std::vector<std::string> missing =
-      sim::MarksNotReached(*o.plan, *o.tally, &possible);
   if (!missing.empty()) {
     absl::StrAppend(&out, "<details><summary>", missing.size(), " of ",
                     possible, " paths were not reached</summary>",
@@ -221,8 +235,8 @@ std::string SweepPage(const sim::SweepOutcome& o, const std::string& folder) {
   return reports::FilledTemplate(
       absl::StrCat("<title>", HtmlEscaped(SweepVerdict(o)), "</title>"),
       absl::StrCat("<main>\n", PageHeader(o), Kinds(o, folder), Undecided(o),
-                   SelfTest(o), "<div class=\"two\">\n", Faults(o),
-                   RarePaths(o), "</div>\n",
+                   SelfTest(o), PropertiesHtml(o), CoverageHtml(*o.tally),
+                   "<div class=\"two\">\n", Faults(o), RarePaths(o), "</div>\n",
                    data.empty() ? "" : "<p class=\"note\">", HtmlEscaped(data),
                    data.empty() ? "" : "</p>\n", "</main>\n"));
 }

@@ -4,9 +4,11 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/utf8.h"
+#include "sim/harness/system/runs_on_host.h"
 #include "sim/linux/deployment/host_record.h"
 #include "sim/world/disk/disk_fault.h"
 
@@ -30,9 +32,16 @@ std::string SignalName(int signal) {
   }
 }
 
-std::string LastWords(const NodeOutput& output) {
-  const std::string line = output.LastLine();
+std::string LastWords(const NodeOutput& output, Nanos now) {
+  const std::string line = output.LastWords(now);
   return line.empty() ? "" : " after: " + reports::PrintableText(line);
+}
+
+void TraceFileCall(Testbed* testbed, NodeId node, Slice call, Slice file) {
+  env::Trace* const trace = testbed->trace.ForNode(node);
+  if (!trace->on(env::Component::kDisk)) return;
+  trace->Log(env::Component::kDisk, kFileCallWord,
+             absl::StrCat(call, " ", file));
 }
 
 }  // namespace
@@ -51,6 +60,9 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
   options.on_disk_moment = [this](const guest::DiskMoment& moment) {
     if (moment.kind == guest::DiskMoment::Kind::kSyncBegins) {
       Trigger(FaultEvent::kDiskSync, moment.node);
+    } else {
+      TraceFileCall(&testbed(), moment.node, "rename to",
+                    absl::StripPrefix(moment.path, "/"));
     }
     Trigger(FaultEvent::kDiskChange, moment.node);
   };
@@ -74,8 +86,11 @@ void GuestDeployment::WatchForTriggers(guest::GuestOptions* options) {
       unknown_functions_.insert(fault.trigger.text);
     }
   }
-  if (WantsSites()) {
+  if (WantsSites() || testbed().options.trace_sink) {
     options->on_site = [this](const guest::SiteCall& site) {
+      if (site.file != guest::kSocketFile) {
+        TraceFileCall(&testbed(), site.node, site.call, site.file);
+      }
       return OnSite(site.node, site.call, site.file, site.at,
                     [this, node = site.node, ticket = site.ticket] {
                       guests_->Release(node, ticket);
@@ -107,6 +122,7 @@ bool GuestDeployment::Paused(NodeId node) const {
 }
 
 void GuestDeployment::StartServer(Machine* host) {
+  output_[host->id()].ForgetCrash();
   Abort(guests_->Start(host->id()));
 }
 
@@ -175,7 +191,7 @@ void GuestDeployment::OnExit(const guest::CommandExit& exit) {
                 .at = world().scenario_now(),
                 .why = absl::StrCat(setup ? "`setup`" : "the program",
                                     " exited with code ", exit.code,
-                                    LastWords(output_[node]))};
+                                    LastWords(output_[node], world().now()))};
   AddHalt(*last_exit_);
   Kill(node, Death::kProcess, {});
 }
@@ -183,7 +199,7 @@ void GuestDeployment::OnExit(const guest::CommandExit& exit) {
 void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
   const std::string what =
       absl::StrCat(crash.program, " died of ", SignalName(crash.signal));
-  std::string why = what + LastWords(output_[crash.node]);
+  std::string why = what + LastWords(output_[crash.node], world().now());
   Log(crash.node, absl::StrCat("[wringer] ", what));
   for (const std::string& frame : crash.stack) {
     const std::string line = "  at " + reports::PrintableText(frame);
