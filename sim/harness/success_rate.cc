@@ -211,9 +211,12 @@ bool IsWorseThanControl(const CallsByStream& control, Outage* suspect) {
   return FailsMoreOften(ours, usual);
 }
 
-bool IsDoubtful(const NodeSample& sample) {
+// The median of a control run is hardly below `fastest`, so a system that is
+// always slow needs no long samples. Half the factor leaves a margin.
+bool IsDoubtful(const NodeSample& sample, Nanos fastest) {
   return sample.calls.ok < sample.calls.all ||
-         sample.latency > kFailingExtraLatency;
+         sample.latency > std::max(kFailingExtraLatency,
+                                   kFailingLatencyFactor / 2 * fastest);
 }
 
 std::string HowWorseThanControl(const NodeSample& sample,

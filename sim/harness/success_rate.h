@@ -53,8 +53,9 @@ bool IsConclusive(const CallsByStream& calls, const reports::Interval& time);
 // suspect is clearly worse than that.
 bool IsWorseThanControl(const CallsByStream& control, Outage* suspect);
 
-// True if the sample could be worse than that of a healthy node.
-bool IsDoubtful(const NodeSample& sample);
+// True if the sample could be worse than that of a healthy node. `fastest` is
+// the latency of the run's fastest call of the same kind, or 0.
+bool IsDoubtful(const NodeSample& sample, Nanos fastest);
 // A phrase such as "fails 48 of 100 writes, against 0 of 100 in a run without
 // faults". Empty unless `sample` is clearly worse than `control`.
 std::string HowWorseThanControl(const NodeSample& sample,

@@ -138,8 +138,8 @@ std::string NewLogError(const RunResult& result) {
   return worst;
 }
 
-// The file of the last fault that waited for a syscall. Sockets are left out,
-// because a strike there is a strike at an arbitrary time.
+// The file or function of the last fault that held a thread. Sockets are left
+// out, because a strike there is a strike at an arbitrary time.
 std::string StruckFile(const Ledger& ledger) {
   const LedgerEntry* last = nullptr;
   for (const LedgerEntry& entry : ledger.entries()) {
@@ -151,6 +151,9 @@ std::string StruckFile(const Ledger& ledger) {
   }
   if (last == nullptr) return "";
   const Slice site = last->interrupted;
+  if (last->fault.trigger.kind == FaultTrigger::Kind::kFunction) {
+    return absl::StrCat("struck at function ", site);
+  }
   return LogTemplate(
       absl::StrCat("struck at file", site.substr(site.find(' '))));
 }

@@ -25,6 +25,8 @@ constexpr std::size_t kMaxNewLines = 8;
 constexpr std::size_t kMaxLastLines = 15;
 constexpr std::size_t kMaxNodesWithRoles = 9;
 constexpr std::size_t kMaxObservedBytes = 400;
+// The verdict shows the stack of a crash.
+constexpr Slice kStackFrame = "[wringer]   at ";
 constexpr Slice kRenameDone = "rename to ";
 
 std::string TimedLine(Nanos at, NodeId node, Slice text) {
@@ -132,7 +134,8 @@ std::vector<env::Component> ObservationRecorder::TraceComponents() const {
 void ObservationRecorder::OnTrace(const TraceLine& line) {
   const Nanos at = line.in_preload ? line.at - run_.result.load_began : line.at;
   if (line.component == env::Component::kDisk) return OnDiskTrace(line, at);
-  if (line.word == kLogWord && line.node == failed_node_ && at <= until_) {
+  if (line.word == kLogWord && line.node == failed_node_ && at <= until_ &&
+      !absl::StartsWith(line.detail, kStackFrame)) {
     last_output_.push_back(TimedLine(at, line.node, line.detail));
     if (last_output_.size() > kMaxLastLines) last_output_.pop_front();
   }

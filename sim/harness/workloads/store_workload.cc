@@ -205,6 +205,25 @@ void StoreWorkload::VisitNodes() {
   }
 }
 
+// Only calls before the first fault count: a bug may slow down all later ones.
+Nanos StoreWorkload::FastestCall(Request request) const {
+  Nanos until = testbed_.scenario.run.length;
+  for (const LedgerEntry& entry : testbed_.driver->Audit().entries()) {
+    if (entry.fired) until = std::min(until, entry.fired_at);
+  }
+  const auto kind =
+      request == Request::kGet ? reports::OpKind::kGet : reports::OpKind::kPut;
+  Nanos fastest = kNever;
+  for (const reports::Operation& op : calls_.history().ops()) {
+    if (op.kind != kind || op.outcome != reports::Outcome::kOk ||
+        op.return_ns > until) {
+      continue;
+    }
+    fastest = std::min(fastest, op.return_ns - op.call_ns);
+  }
+  return fastest == kNever ? 0 : fastest;
+}
+
 NodeSample StoreWorkload::Resample(const NodeSample& sample) {
   Stop();
   ShutDown();
@@ -233,13 +252,15 @@ void StoreWorkload::SampleNodes() {
         visitor->Ping(request, kFewAttempts);  // to connect
         const NodeSample sample =
             visitor->Sample({node, request}, kQuickSampleCalls, 0);
-        if (IsDoubtful(sample)) doubtful.push_back(sample);
+        if (IsDoubtful(sample, FastestCall(sample.request)))
+          doubtful.push_back(sample);
       }
       return std::nullopt;
     });
     for (const NodeSample& quick : doubtful) {
       const NodeSample sample = Resample(quick);
-      if (IsDoubtful(sample)) facts_.doubtful_nodes.push_back(sample);
+      if (IsDoubtful(sample, FastestCall(sample.request)))
+        facts_.doubtful_nodes.push_back(sample);
     }
   }
 }
@@ -276,7 +297,8 @@ void StoreWorkload::NoteRefusedRead(const Unanswered& read) {
   }
   const NodeSample sample =
       Resample({read.node, read.stream.request, read.key});
-  if (IsDoubtful(sample)) facts_.doubtful_nodes.push_back(sample);
+  if (IsDoubtful(sample, FastestCall(sample.request)))
+    facts_.doubtful_nodes.push_back(sample);
 }
 
 // Returns true if some node has returned every key.

@@ -78,6 +78,8 @@ class StoreWorkload final : public Workload {
   std::vector<Request> PingRequests() const;
   void VisitNodes();
   void SampleNodes();
+  // The lowest latency of such a request in the load; 0 if there was none.
+  Nanos FastestCall(Request request) const;
   void NoteRefusedRead(const Unanswered& read);
   bool ReadEachNode();
   void CompareNodes(const std::map<NodeId, StringMap<std::string>>& values);

@@ -4,7 +4,7 @@ wringer_library(
   sim_maelstrom_protocol
   SOURCES protocol/message.cc protocol/services.cc protocol/storm.cc protocol/workloads.cc
   HEADERS protocol/exercise.h
-  DEPS reports_exchanges reports_history sim_scenario
+  DEPS reports_history sim_scenario
   PRIVATE_DEPS absl::strings)
 
 wringer_library(

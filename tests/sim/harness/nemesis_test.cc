@@ -109,6 +109,32 @@ TEST(Patterns, CodeWithoutSignalsAndConnectionsGetsNoSuchFaults) {
   }
 }
 
+TEST(Patterns, StragglersNeedANetworkThatMayReorder) {
+  const auto seeds_with_stragglers = [](MessageOrder order) {
+    Scenario s = Cluster(3);
+    s.network.order = order;
+    int count = 0;
+    for (std::uint64_t seed = 0; seed < 100; ++seed) {
+      for (const FaultSpec& fault : DrawPatterns(seed, kFacts, {}, s)) {
+        count += fault.link.stragglers.has_value();
+      }
+    }
+    return count;
+  };
+  EXPECT_EQ(seeds_with_stragglers(MessageOrder::kFifo), 0);
+  EXPECT_GT(seeds_with_stragglers(MessageOrder::kAny), 50);
+}
+
+TEST(Sites, OnlyCodeThatCanExitGetsIoErrors) {
+  const Site site{
+      .call = "fsync", .file = "log", .count = 500, .may_fail = false};
+  for (std::uint64_t round = 0; round < 8; ++round) {
+    for (const FaultSpec& fault : DrawStrikes(1, site, round, Cluster(3))) {
+      EXPECT_NE(fault.kind, FaultKind::kIoError);
+    }
+  }
+}
+
 TEST(Patterns, EverySeedHasFaultsThatFitTheRun) {
   std::set<FaultKind> kinds;
   const std::vector<Site> sites = {{Site::Phase::kLoad, "fsync", "log", 99}};

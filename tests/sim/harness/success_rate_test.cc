@@ -62,6 +62,46 @@ TEST(SuccessRate, AThirdOfTheThroughputAlwaysFails) {
   EXPECT_EQ(Failures({}, {0, 30 * kMillisecond}), 0);
 }
 
+NodeSample SampleWith(Nanos latency, std::uint64_t failures = 0) {
+  NodeSample sample;
+  sample.calls = {.ok = 100 - failures, .all = 100};
+  sample.latency = latency;
+  return sample;
+}
+
+TEST(SuccessRate, ASystemThatIsAlwaysSlowRaisesNoDoubt) {
+  EXPECT_FALSE(IsDoubtful(SampleWith(200 * kMillisecond), 80 * kMillisecond));
+  EXPECT_TRUE(IsDoubtful(SampleWith(200 * kMillisecond), 0));
+  EXPECT_TRUE(IsDoubtful(SampleWith(kMillisecond, /*failures=*/1), kSecond));
+}
+
+TEST(SuccessRate, EveryLatencyThatWouldFailRaisesADoubt) {
+  for (Nanos usual = kMicrosecond; usual < kSecond; usual *= 3) {
+    for (Nanos latency = usual; latency < 60 * kSecond; latency *= 2) {
+      const NodeSample sample = SampleWith(latency);
+      if (HowWorseThanControl(sample, SampleWith(usual)).empty()) continue;
+      // Even if the fastest call took twice the control run's median.
+      EXPECT_TRUE(IsDoubtful(sample, 2 * usual)) << usual << " " << latency;
+    }
+  }
+}
+
+TEST(SuccessRate, AFewFailuresAreWatchedUntilTheyCanBeSignificant) {
+  const auto conclusive = [](int calls, int failing_every) {
+    CallsByStream streams;
+    for (int i = 1; i <= calls; ++i) {
+      streams[{}].Add(i * kMillisecond, i * kMillisecond,
+                      i % failing_every != 0);
+    }
+    return IsConclusive(streams, {0, kSecond});
+  };
+  EXPECT_FALSE(conclusive(100, 7));
+  EXPECT_TRUE(conclusive(170, 7));
+  EXPECT_FALSE(conclusive(300, 20));
+  EXPECT_TRUE(conclusive(480, 25));
+  EXPECT_TRUE(conclusive(100, 50));  // too few to matter
+}
+
 TEST(SuccessRate, OnlyNormalServiceLooksRecovered) {
   const auto recovered = [](Behavior after) {
     const CallsByStream run = Generate(1, {}, after);

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
-#include "reports/exchanges/proof.h"
+#include "reports/history/utf8.h"
 #include "sim/systems/maelstrom/protocol/message.h"
 
 namespace wringer::sim::maelstrom {
@@ -14,6 +14,7 @@ namespace {
 // stays below that.
 constexpr std::uint64_t kPerNode = 12'000;
 constexpr std::uint64_t kPerRequestAndLink = 20;
+constexpr std::size_t kMaxTypeBytes = 60;
 
 using Counts = std::map<std::string, std::uint64_t>;
 
@@ -49,8 +50,8 @@ std::string DescribeStorm(const std::vector<reports::Message>& messages,
        ++it) {
     if (it->to.empty() || it->from[0] == 'c' || it->to[0] == 'c') continue;
     ++seen;
-    const std::string type =
-        reports::Excerpt(TextMember(JsonOf(it->text), "type"));
+    const std::string type = reports::PrintableText(
+        TextMember(JsonOf(it->text), "type").substr(0, kMaxTypeBytes));
     ++types[type];
     const auto [first, second] = std::minmax(it->from, it->to);
     ++pairs[type][absl::StrCat(first, " and ", second)];
