@@ -208,6 +208,7 @@ std::string EncodeRecord(const RunRecord& r) {
   if (!r.violated.empty()) json.Field("violated", r.violated);
   json.Key("waivers");
   WriteCounts(r.waivers, &json);
+  if (!r.caveats.empty()) json.Field("caveats", r.caveats);
   if (!r.unfired.empty()) json.Field("unfired", r.unfired);
   if (!r.sites.empty()) {
     json.Key("sites");
@@ -276,6 +277,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   r.waivers = ReadCounts(json->Find("waivers"));
   r.assertions = ReadCounts(json->Find("assertions"));
   r.violated = ReadTexts(json->Find("violated"));
+  r.caveats = ReadTexts(json->Find("caveats"));
   r.unfired = ReadTexts(json->Find("unfired"));
   r.sites = ReadCounts(json->Find("sites"));
   r.marks = ReadCounts(json->Find("marks"));

@@ -95,6 +95,7 @@ struct RunRecord {
   NamedCounts assertions;  // the same for the system's other assertions
   std::vector<std::string> violated;  // those of both lists that failed the run
   NamedCounts waivers;  // those that the verdict used, each with the count 1
+  std::vector<std::string> caveats;  // see RunResult::caveats
 
   std::string model;  // replication model: "raft"
   // How many answers the clients got, and how many of them were checked. Both

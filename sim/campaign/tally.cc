@@ -196,6 +196,7 @@ bool Tally::Add(const RunRecord& record) {
     checks[check].tested += tested;
   }
   for (const auto& [waiver, count] : record.waivers) ++waivers[waiver];
+  for (const std::string& caveat : record.caveats) ++caveats[caveat];
   switch (record.verdict) {
     case RunVerdict::kPassed:
       if (record.untested.empty()) return false;

@@ -161,6 +161,8 @@ class Tally {
   std::map<std::string, CheckTally> checks;   // by the id of the rule
   // Number of runs whose verdict used the waiver.
   std::map<std::string, std::uint64_t> waivers;
+  // Number of runs that have the caveat (RunRecord::caveats).
+  std::map<std::string, std::uint64_t> caveats;
 
   // By the id of the rule, or by "always: NAME" and the like for an assertion.
   std::map<std::string, PropertyTally> properties;

@@ -34,8 +34,8 @@ constexpr Nanos kLongOutage = 2 * kSecond;
 constexpr std::size_t kKeysShown = 8;
 
 std::string NameOf(const Stream& stream, bool exact) {
-  constexpr const char* kExact[] = {"put", "delete", "compare-and-set",
-                                    "get", "scan",   "transaction"};
+  constexpr const char* kExact[] = {"write", "delete", "compare-and-set",
+                                    "read",  "scan",   "transaction"};
   constexpr const char* kLoose[] = {"writes", "deletes", "compare-and-sets",
                                     "reads",  "scans",   "transactions"};
   return absl::StrCat(
@@ -118,8 +118,8 @@ std::string PerSecondText(const reports::Tally& calls, const Interval& time) {
                        : absl::StrCat(tenths / 10, ".", tenths % 10);
 }
 
-// "only 62.1 % of 580 puts succeeded from 7 s to 18 s, against 100 % without
-// faults".
+// "only 62.1 % of 580 write calls succeeded from 7 s to 18 s, against 100 %
+// without faults".
 std::string DegradationText(const JudgedRun& run, const Outage& outage) {
   const std::string time =
       absl::StrCat(" from ", ShortDuration(outage.time.from_ns), " to ",
@@ -410,6 +410,17 @@ bool IsWork(Rule rule) {
   return rule >= Rule::kLocksEnd && rule <= Rule::kRebuildEnds;
 }
 
+// The load and the final reads may both find a request unanswered.
+bool IsRepeated(const std::vector<Unanswered>& all, std::size_t index) {
+  const Unanswered& one = all[index];
+  return std::any_of(all.begin(), all.begin() + std::ptrdiff_t(index),
+                     [&one](const Unanswered& earlier) {
+                       return earlier.stream == one.stream &&
+                              earlier.node == one.node &&
+                              earlier.key == one.key && !earlier.waived;
+                     });
+}
+
 // True if the line of another result tells the same.
 bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
   const Verdict& verdict = run.verdict;
@@ -428,7 +439,8 @@ bool IsToldElsewhere(const JudgedRun& run, const RuleResult& result) {
       }
       if (!run.result.liveness.start_failure.empty()) return false;
       return result.status == RuleStatus::kUntested ||
-             ShowsDeath(run.result.liveness.unanswered[result.evidence]);
+             ShowsDeath(run.result.liveness.unanswered[result.evidence]) ||
+             IsRepeated(run.result.liveness.unanswered, result.evidence);
     case Rule::kCarriesLoad:
       if (any(Rule::kServes, RuleStatus::kViolated)) return true;
       break;
@@ -514,9 +526,9 @@ void AddFailedCalls(const JudgedRun& run, std::vector<VerdictLine>* lines) {
                                                             errors.end());
   absl::c_stable_sort(
       sorted, [](const auto& a, const auto& b) { return a.second > b.second; });
-  std::string text =
-      absl::StrCat(CountText(failed), " of ", CountText(all), " operations (",
-                   reports::ShareText(failed * 1'000'000 / all), ")");
+  std::string text = absl::StrCat(
+      CountText(failed), " of ", CountText(all), " operations of the load (",
+      reports::ShareText(failed * 1'000'000 / all), ")");
   // Errors that contain ids or counters are all different.
   constexpr std::size_t kListedErrors = 5;
   sorted.resize(std::min(sorted.size(), kListedErrors));
@@ -664,6 +676,10 @@ void AddFinalReads(const JudgedRun& run, std::vector<VerdictLine>* lines) {
   }
   if (!reads.refusing.empty()) {
     parts.push_back("not from " + NodeNames(reads.refusing));
+    if (!reads.refusals.empty()) {
+      absl::StrAppend(&parts.back(), " (", absl::StrJoin(reads.refusals, "; "),
+                      ")");
+    }
   }
   lines->push_back(
       {reads.refusing.empty() ? LineSign::kHolds : LineSign::kNeutral,

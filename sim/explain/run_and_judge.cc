@@ -47,6 +47,11 @@ void Count(const RunResult& result, RunRecord* record) {
         std::string(settings::NameOf(FaultKind(i))),
         FaultCounts{kind.planned, kind.fired, kind.effective, kind.masked});
   }
+  record->caveats = result.caveats;
+  const FinalReadFacts& reads = result.liveness.final_reads;
+  if (!reads.refusing.empty()) {
+    record->caveats.push_back("some nodes refused the final reads");
+  }
   for (const auto& [mark, count] : result.marks) {
     if (count > 0) record->marks.emplace_back(Info(mark).name, count);
   }

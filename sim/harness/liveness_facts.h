@@ -111,6 +111,7 @@ struct FinalReadFacts {
   // that refused.
   std::vector<NodeId> read_from{};
   std::vector<NodeId> refusing{};
+  StringSet refusals{};  // their errors, if known
 };
 
 // Work that the cluster does by itself. `rule` demands that it ends.

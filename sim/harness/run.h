@@ -130,6 +130,9 @@ struct RunResult {
   // Nodes that halted permanently because a fault damaged their disks. The
   // cluster need not wait for them.
   std::vector<NodeId> refusing;
+  // What even the reader of a sweep's PASS should know: "api exited and was
+  // restarted". The sweep counts equal texts, so they have no numbers.
+  std::vector<std::string> caveats;
   // Set for kStuck: what the run waited for in vain, and for how long.
   std::string stuck_on;
   Nanos waited = 0;

@@ -47,7 +47,7 @@ std::string WhyNoReads(const RunResult& result, const std::string& id) {
   if (gets || scans) return "";
   return CountLoad(result).reads.ok == 0
              ? "nothing was read during the load"
-             : "no get was answered during the load";
+             : "no read was answered during the load";
 }
 
 bool IsStated(const ExpectSpec& expect, const std::string& id) {

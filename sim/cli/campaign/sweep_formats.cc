@@ -88,6 +88,8 @@ void WriteCoverage(const sim::SweepOutcome& o, JsonWriter* json) {
   }
   json->End().Key("waivers").Object();
   for (const auto& [waiver, runs] : o.tally->waivers) json->Field(waiver, runs);
+  json->End().Key("caveats").Object();
+  for (const auto& [caveat, runs] : o.tally->caveats) json->Field(caveat, runs);
   json->End();
   json->Field("untested_scenarios", o.untested);
   json->Field("unreached_mutants", o.unreached);
@@ -236,6 +238,9 @@ std::string SweepMarkdown(const sim::SweepOutcome& o) {
                    SweepSpeed(o), "; build ", sim::Build().commit, "\n");
   for (const std::string& gap : NotTested(o)) {
     absl::StrAppend(&text, "\nNot tested: ", gap, "\n");
+  }
+  for (const std::string& caveat : SweepCaveats(o)) {
+    absl::StrAppend(&text, "\nNote: ", caveat, "\n");
   }
   if (!o.kinds.empty()) {
     absl::StrAppend(&text, "\n| | kind | seen | what | to see it again |\n",

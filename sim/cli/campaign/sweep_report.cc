@@ -141,6 +141,15 @@ std::string UntestedLine(const sim::SweepOutcome& o) {
   return absl::StrCat(" untested ", absl::StrJoin(never, ", "), "\n");
 }
 
+std::string CaveatLines(const sim::SweepOutcome& o) {
+  std::string text;
+  for (const std::string& caveat : SweepCaveats(o)) {
+    absl::StrAppend(&text, text.empty() ? " note     " : "          ", caveat,
+                    "\n");
+  }
+  return text;
+}
+
 // Shows the percentage of answers that would have failed the run if they were
 // wrong. For the other answers, a fault would have waived the mistake.
 std::string JudgedLine(const sim::SweepOutcome& o) {
@@ -306,6 +315,22 @@ std::string SweepCounts(const sim::SweepOutcome& o) {
   return text;
 }
 
+std::vector<std::string> SweepCaveats(const sim::SweepOutcome& o) {
+  std::vector<std::string> texts;
+  for (const auto& [caveat, runs] : o.tally->caveats) {
+    texts.push_back(
+        absl::StrCat("in ", sim::Plural(runs, "run"), ": ", caveat));
+  }
+  for (const auto& [path, scenario] : o.tally->scenarios) {
+    if (scenario.untested == 0 || scenario.untested == scenario.runs) continue;
+    texts.push_back(absl::StrCat(
+        sim::Plural(scenario.untested, "run"),
+        o.tally->scenarios.size() > 1 ? " of " + path : "",
+        " tested nothing, for example: ", scenario.untested_because));
+  }
+  return texts;
+}
+
 std::vector<std::string> NotTested(const sim::SweepOutcome& o) {
   std::vector<std::string> texts;
   for (const std::string& path : o.untested) {
@@ -391,7 +416,7 @@ std::string SweepText(const sim::SweepOutcome& o, const Style& style,
       absl::StrAppend(&text, SpeedLines(o), MarksLine(o), ChecksLine(o));
     absl::StrAppend(&text, FaultsLine(o), SitesLine(o),
                     FunctionsText(*o.tally, verbose), JudgedLine(o),
-                    UntestedLine(o));
+                    UntestedLine(o), CaveatLines(o));
   }
   absl::StrAppend(&text, ResultsLine(o));
   for (const ComparedKind& kind : o.kinds) {

@@ -32,6 +32,10 @@ std::string SweepAnnotations(const sim::SweepOutcome& outcome);
 // the speed is right for a resumed campaign too.
 std::string SweepSpeed(const sim::SweepOutcome& outcome);
 
+// What limits the meaning of the passed runs: "in 3 runs: api exited and was
+// restarted".
+std::vector<std::string> SweepCaveats(const sim::SweepOutcome& o);
+
 // "1 passed, 0 failed, 0 inconclusive, 2 untested".
 std::string SweepCounts(const sim::SweepOutcome& outcome);
 // Lists the gaps in testing that are not failures: scenarios whose runs prove

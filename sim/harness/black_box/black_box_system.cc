@@ -91,6 +91,20 @@ void DropUnwantedKinds(const SwarmChoice& choice, Scenario* s) {
   swarm::DropDependents(&s->faults.timeline);
 }
 
+// Without clients, it is unknown whether any write will be acknowledged.
+void FireWithoutAcks(Scenario* s) {
+  for (FaultSpec& fault : s->faults.timeline) {
+    FaultTrigger& trigger = fault.trigger;
+    if (trigger.kind != FaultTrigger::Kind::kEvent ||
+        trigger.event != FaultEvent::kWriteAcked) {
+      continue;
+    }
+    const Nanos at = trigger.from.value_or(0);
+    trigger = {};
+    trigger.at = at;
+  }
+}
+
 }  // namespace
 
 const Table& BlackBoxSystem::table() const { return BlackBoxTable(); }
@@ -145,7 +159,11 @@ Scenario BlackBoxSystem::DrawSwarm(const Scenario& base, std::uint64_t seed,
         &s);
     DropUnwantedKinds(choice, &s);
   }
+  if (faults.drawn && s.workload.clients == 0) FireWithoutAcks(&s);
   FinishSwarm(seed, faults, &s);
+  // All faults may have been dropped. The judge must not take that for a
+  // scenario that wants none.
+  if (faults.drawn && s.faults == FaultsSpec{}) s.faults.random.emplace();
   if (choice.adjust) choice.adjust(&s);
   return s;
 }

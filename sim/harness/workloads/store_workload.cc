@@ -1,10 +1,12 @@
 #include "sim/harness/workloads/store_workload.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sim/harness/success_rate.h"
+#include "sim/scenario/names.h"
 
 namespace wringer::sim {
 namespace {
@@ -20,6 +22,11 @@ constexpr int kFewAttempts = 3;
 constexpr int kQuickSampleCalls = 10;
 constexpr int kLongSampleCalls = 100;
 constexpr Nanos kLongSamplePause = 100 * kMillisecond;
+
+reports::OpKind KindOf(Request request) {
+  return request == Request::kGet ? reports::OpKind::kGet
+                                  : reports::OpKind::kPut;
+}
 
 }  // namespace
 
@@ -170,7 +177,42 @@ void StoreWorkload::ShutDown() {
 
 // ---- after the load ----
 
+// A node that warms up slowly has failed the first visit. Nodes count only if
+// they took turns, because one may also have replaced another.
+void StoreWorkload::AddNodesThatServedLater() {
+  constexpr int kRounds = 3;
+  const reports::History& history = calls_.history();
+  const Nanos until = FirstFaultTime();
+  if (PinnedNodes().empty()) return;
+  for (const Request request : PingRequests()) {
+    std::vector<NodeId> responders;  // the latest first
+    for (const reports::Operation& op : history.ops() | std::views::reverse) {
+      if (op.kind != KindOf(request) || op.outcome != reports::Outcome::kOk ||
+          op.return_ns > until) {
+        continue;
+      }
+      const NodeId node =
+          op.client > testbed_.scenario.workload.roaming_clients()
+              ? clients_.ServersOf(NodeId(kClientNodeBase + op.client)).front()
+              : ParseNodeName(history.name(op.node));
+      if (node != kNoNode) responders.push_back(node);
+    }
+    const std::set<NodeId> all(responders.begin(), responders.end());
+    if (all.size() <= served_at_start_[request].size()) continue;
+    std::set<NodeId> seen;
+    int rounds = 0;
+    for (const NodeId node : responders) {
+      seen.insert(node);
+      if (seen != all) continue;
+      seen.clear();
+      ++rounds;
+    }
+    if (rounds >= kRounds) served_at_start_[request] = all;
+  }
+}
+
 void StoreWorkload::VisitNodes() {
+  AddNodesThatServedLater();
   std::map<Request, UnreadyNode> first_lost;
   for (const NodeId node : PinnedNodes()) {
     const auto hung = RunFreshClient(node, [&](WorkloadClient* visitor) {
@@ -205,17 +247,20 @@ void StoreWorkload::VisitNodes() {
   }
 }
 
-// Only calls before the first fault count: a bug may slow down all later ones.
-Nanos StoreWorkload::FastestCall(Request request) const {
+Nanos StoreWorkload::FirstFaultTime() const {
   Nanos until = testbed_.scenario.run.length;
   for (const LedgerEntry& entry : testbed_.driver->Audit().entries()) {
     if (entry.fired) until = std::min(until, entry.fired_at);
   }
-  const auto kind =
-      request == Request::kGet ? reports::OpKind::kGet : reports::OpKind::kPut;
+  return until;
+}
+
+// Only calls before the first fault count: a bug may slow down all later ones.
+Nanos StoreWorkload::FastestCall(Request request) const {
+  const Nanos until = FirstFaultTime();
   Nanos fastest = kNever;
   for (const reports::Operation& op : calls_.history().ops()) {
-    if (op.kind != kind || op.outcome != reports::Outcome::kOk ||
+    if (op.kind != KindOf(request) || op.outcome != reports::Outcome::kOk ||
         op.return_ns > until) {
       continue;
     }
@@ -313,6 +358,7 @@ bool StoreWorkload::ReadEachNode() {
     (failure ? reads.refusing : reads.read_from).push_back(node);
     if (!failure) continue;
     values.erase(node);
+    reads.refusals.insert(failure->request.error);
     if (failure->refused) {
       NoteRefusedRead(failure->request);
       continue;

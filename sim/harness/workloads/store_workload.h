@@ -76,6 +76,9 @@ class StoreWorkload final : public Workload {
   // The nodes to ask one by one; empty if that adds nothing.
   std::vector<NodeId> PinnedNodes() const;
   std::vector<Request> PingRequests() const;
+  // The end of the load if no fault fired.
+  Nanos FirstFaultTime() const;
+  void AddNodesThatServedLater();
   void VisitNodes();
   void SampleNodes();
   // The lowest latency of such a request in the load; 0 if there was none.

@@ -24,12 +24,29 @@ HealthChecks::HealthChecks(const Testbed* testbed, guest::Guests* guests,
   if (!checks_.empty()) later_.Call(kHealthInterval, [this] { Poll(); });
 }
 
+// A node may become sick at any time, so the end of the load needs a new check.
 bool HealthChecks::HasPassed(const Check& check) const {
-  return check.passed && check.fault_changes == testbed_.driver->changes();
+  const Nanos load_end =
+      testbed_.result.load_began + testbed_.scenario.run.length;
+  const bool outdated = testbed_.driver->started() &&
+                        check.started < load_end &&
+                        testbed_.world.now() >= load_end;
+  return check.passed && !outdated &&
+         check.fault_changes == testbed_.driver->changes();
 }
 
 void HealthChecks::Poll() {
   later_.Call(kHealthInterval, [this] { Poll(); });
+  StartDueChecks();
+}
+
+// The wait for the next poll must not count as a slow recovery.
+void HealthChecks::OnLoadBegins() {
+  if (checks_.empty()) return;
+  later_.Call(testbed_.scenario.run.length, [this] { StartDueChecks(); });
+}
+
+void HealthChecks::StartDueChecks() {
   const FaultDriver& faults = *testbed_.driver;
   if (faults.started() && !faults.InForce().empty()) return;
   const Nanos now = testbed_.world.now();

@@ -1,8 +1,8 @@
 // Runs the health checks (`ready.command`) of the nodes.
 //
 // Starting a process costs real time, so a check does not run all the time. It
-// is repeated until it passes: after each start of its program, and whenever
-// the faults have ended.
+// is repeated until it passes: after each start of its program, whenever the
+// faults have ended, and after the load.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_HEALTH_CHECKS_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_HEALTH_CHECKS_H_
 
@@ -21,6 +21,8 @@ class HealthChecks {
  public:
   // All arguments must outlive this object.
   HealthChecks(const Testbed* testbed, guest::Guests* guests, Later* later);
+
+  void OnLoadBegins();
 
   // Returns "" if the node is healthy or has no check; otherwise a phrase such
   // as "fails its health check (exit code 1)".
@@ -44,6 +46,7 @@ class HealthChecks {
   };
 
   void Poll();
+  void StartDueChecks();
   Check* Find(const guest::Command& command);
   bool HasPassed(const Check& check) const;
 

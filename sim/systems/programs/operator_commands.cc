@@ -139,6 +139,7 @@ void OperatorCommands::Succeed(Command* command) {
   if (IsRandom(*command->spec)) return ScheduleAtRandom(command);
   const CommandTime::Phase phase = command->spec->at.phase;
   command->state = State::kDone;
+  command->ended = run_.world().scenario_now();
   command->result = absl::StrCat(
       "succeeded on ", NodeName(command->node), " at ",
       reports::MomentText(run_.world().scenario_now()),
@@ -181,6 +182,10 @@ absl::StatusOr<std::vector<JUnitTest>> OperatorCommands::TestsOf(
   for (const auto& [name, xml] :
        guests_.ReadDirectory(command.node, command.reports)) {
     if (!name.ends_with(".xml")) continue;
+    if (xml.empty()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("{reports}/", name, " is empty, or a symbolic link"));
+    }
     const absl::StatusOr<std::vector<JUnitTest>> tests = ParseJUnit(xml);
     if (!tests.ok()) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -220,6 +225,12 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit) {
                         ? std::string(tests.status().message())
                         : absl::StrCat("exit code ", exit.code,
                                        said.empty() ? "" : " after: ", said);
+    if (!passed) {
+      const JUnitTest& test = *absl::c_find_if(
+          reported, [](const JUnitTest& one) { return !one.passed; });
+      found->result =
+          absl::StrCat("the test ", test.name, " failed: ", test.message);
+    }
     if (IsRandom(spec)) return ScheduleAtRandom(&*found);
     if (spec.retry) return Schedule(&*found, kSecond);
   }
@@ -254,6 +265,15 @@ std::string OperatorCommands::FirstProblem(CommandTime::Phase phase) const {
                         command.output.Tail());
   }
   return "";
+}
+
+std::optional<Nanos> OperatorCommands::EndOfLoad() const {
+  std::optional<Nanos> end;
+  for (const Command& command : commands_) {
+    if (command.spec->at.phase != CommandTime::Phase::kLoad) continue;
+    end = std::max(end.value_or(0), command.ended);
+  }
+  return end;
 }
 
 std::vector<std::pair<std::string, std::string>> OperatorCommands::Conclude()

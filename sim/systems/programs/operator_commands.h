@@ -38,6 +38,9 @@ class OperatorCommands {
   // Why the first command of that phase has not succeeded, with its last lines;
   // "" if all have.
   std::string FirstProblem(CommandTime::Phase phase) const;
+  // When the last command of the load succeeded; kNever if one has not. Nothing
+  // if there is no such command.
+  std::optional<Nanos> EndOfLoad() const;
 
   void OnLine(const guest::OutputLine& line);
   void OnExit(const guest::CommandExit& exit);
@@ -58,6 +61,7 @@ class OperatorCommands {
     guest::CommandId id{};
     int starts = 0;
     int successes = 0;
+    Nanos ended = kNever;   // with success, since the load began
     std::string reports{};  // the directory of its JUnit files, if it has one
     NodeOutput output{};
     std::string result{};  // of its last start: "exit code 1"

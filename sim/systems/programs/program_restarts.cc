@@ -1,6 +1,7 @@
 #include "sim/systems/programs/program_restarts.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/counted.h"
@@ -12,7 +13,7 @@ namespace {
 
 constexpr Nanos kMinRestartDelay = 100 * kMillisecond;
 constexpr Nanos kMaxRestartDelay = kSecond;
-// A program that has run for this long starts afresh, as in Docker.
+// After this uptime, the delay is reset, as in Docker.
 constexpr Nanos kStableUptime = 10 * kSecond;
 constexpr int kFailuresOfCrashLoop = 3;
 
@@ -27,21 +28,21 @@ bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
     return false;
   }
   Program& program = programs_[node];
-  if (exit.at - program.restarted_at >= kStableUptime) {
-    program = {.restarts = program.restarts};
+  const std::string how = absl::StrCat("exited with code ", exit.code);
+  ++program.exits;
+  program.failed = exit.code != 0;
+  program.last_exit =
+      program.failed && !last_words.empty()
+          ? absl::StrCat(how, " after: ", reports::PrintableText(last_words))
+          : how;
+  if (program.failed && CountFailure(&program)) {
+    program.in_crash_loop = true;
+    return false;
   }
+  if (exit.at - program.restarted_at >= kStableUptime) program.delay = 0;
   program.exited = exit.command.id;
   program.delay =
       std::clamp(2 * program.delay, kMinRestartDelay, kMaxRestartDelay);
-  const std::string how = absl::StrCat("exited with code ", exit.code);
-  program.failure =
-      exit.code == 0 ? ""
-                     : absl::StrCat(how, last_words.empty() ? "" : " after: ",
-                                    reports::PrintableText(last_words));
-  const bool unprovoked = exit.code != 0 && testbed_.driver->InForce().empty();
-  program.failures_without_fault =
-      unprovoked ? program.failures_without_fault + 1 : 0;
-  ++program.restarts;
   run_.Log(node, absl::StrCat("[wringer] the program ", how, ", and restarts"));
   guests_.KillCommand(node, exit.command.id);
   later_.Call(program.delay, [this, node, &program, id = exit.command.id] {
@@ -57,30 +58,58 @@ bool ProgramRestarts::IsWaiting(NodeId node, const Program& program) const {
   return guests_.Up(node) && guests_.MainCommand(node) == program.exited;
 }
 
+// A program may fail while it waits for another one, which is still starting or
+// recovering.
+bool ProgramRestarts::CountFailure(Program* program) const {
+  FaultDriver& faults = *testbed_.driver;
+  if (!faults.started() || !faults.InForce().empty()) return false;
+  if (std::exchange(program->fault_changes, faults.changes()) !=
+      faults.changes()) {
+    program->failures_without_fault = 0;
+  }
+  Nanos quiet_since = 0;
+  for (const LedgerEntry& entry : faults.Audit().entries()) {
+    if (entry.fired)
+      quiet_since = std::max({quiet_since, entry.fired_at, entry.ended_at});
+  }
+  return ++program->failures_without_fault >= kFailuresOfCrashLoop &&
+         testbed_.world.scenario_now() >
+             quiet_since + testbed_.scenario.run.settle;
+}
+
 std::string ProgramRestarts::PendingFailure(NodeId node) const {
   const auto found = programs_.find(node);
-  return found != programs_.end() && IsWaiting(node, found->second)
-             ? found->second.failure
+  return found != programs_.end() && found->second.failed &&
+                 IsWaiting(node, found->second)
+             ? found->second.last_exit
              : "";
 }
 
-std::vector<std::pair<std::string, std::string>> ProgramRestarts::Conclude()
-    const {
-  std::vector<std::pair<std::string, std::string>> remarks;
+void ProgramRestarts::AwaitStablePrograms() const {
+  const auto is_settled = [this](const auto& entry) {
+    const auto& [node, program] = entry;
+    return program.failures_without_fault == 0 || program.in_crash_loop ||
+           program.fault_changes != testbed_.driver->changes() ||
+           !guests_.Up(node) ||
+           (!IsWaiting(node, program) &&
+            testbed_.world.now() >= program.restarted_at + kStableUptime);
+  };
+  const Nanos limit = testbed_.scenario.run.settle +
+                      kFailuresOfCrashLoop * (kStableUptime + kMaxRestartDelay);
+  testbed_.loop.RunFor(
+      limit, [&] { return std::ranges::all_of(programs_, is_settled); });
+}
+
+std::map<NodeId, std::string> ProgramRestarts::Summaries() const {
+  std::map<NodeId, std::string> summaries;
   for (const auto& [node, program] : programs_) {
-    remarks.emplace_back(
-        "restarts", absl::StrCat("the program of ", NodeName(node), " exited ",
-                                 Counted(program.restarts, "time")));
-    if (program.failures_without_fault < kFailuresOfCrashLoop ||
-        !IsWaiting(node, program)) {
-      continue;
-    }
-    run_.assertions().Check(
-        {Rule::kInTheEnd, false,
-         absl::StrCat(NodeName(node), " stops crashing"), program.failure},
-        node);
+    summaries[node] = absl::StrCat("the program of ", NodeName(node),
+                                   " exited ", Counted(program.exits, "time"),
+                                   program.in_crash_loop
+                                       ? ", and was given up as a crash loop"
+                                       : "; last it " + program.last_exit);
   }
-  return remarks;
+  return summaries;
 }
 
 }  // namespace wringer::sim

@@ -1,13 +1,15 @@
 // Applies the restart policies of [[guests]], as a container runtime does: when
 // a node's program exits, its remaining processes are killed, and it starts
 // again after a delay that grows from 100 ms to 1 s. The node stays up.
+//
+// A program in a crash loop is not restarted, so its exit fails the run. It is
+// in one if it has failed three times since the last fault ended, and the
+// recovery time has passed.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_PROGRAM_RESTARTS_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_PROGRAM_RESTARTS_H_
 
 #include <map>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "sim/harness/black_box/black_box.h"
 #include "sim/harness/black_box/later.h"
@@ -34,21 +36,29 @@ class ProgramRestarts {
   // "exited with code 1 after: ...". Otherwise returns "".
   std::string PendingFailure(NodeId node) const;
 
-  // Fails the run for each program that is still in a crash loop. Returns
-  // remarks about all restarts, each with a name and a text.
-  std::vector<std::pair<std::string, std::string>> Conclude() const;
+  // Runs the world until each program that has failed since the last fault has
+  // stayed up for 10 s, or is in a crash loop.
+  void AwaitStablePrograms() const;
+  // For each node whose program has exited, how often and how.
+  std::map<NodeId, std::string> Summaries() const;
 
  private:
   struct Program {
     guest::CommandId exited{};
     Nanos restarted_at = 0;
     Nanos delay = 0;
-    std::string failure{};  // of the latest exit; empty if its code was 0
-    std::uint64_t restarts = 0;
-    int failures_without_fault = 0;  // in a row
+    bool failed = false;      // the latest exit had a code other than 0
+    std::string last_exit{};  // "exited with code 1 after: ..."
+    std::uint64_t exits = 0;
+    // The failures since the number of fault changes reached `fault_changes`.
+    int failures_without_fault = 0;
+    std::uint64_t fault_changes = 0;
+    bool in_crash_loop = false;
   };
 
   bool IsWaiting(NodeId node, const Program& program) const;
+  // Counts a failure. Returns true if the program is in a crash loop.
+  bool CountFailure(Program* program) const;
 
   const Testbed& testbed_;
   BlackBox& run_;

@@ -5,8 +5,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
+#include "reports/history/describe.h"
 #include "reports/history/utf8.h"
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/harness/workloads/store_workload.h"
@@ -92,7 +95,9 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   // `extra_time`, or if the start has failed.
   bool AwaitStep(absl::FunctionRef<bool()> done, Nanos extra_time = 0);
   void AwaitCommands(Phase phase);
+  void NoteSparedNodes();
   void OnRecord(const guest::OutputLine& record);
+  void ReadOtherRecords(NodeId node);
   void OnOperation(const guest::OutputLine& line, Slice json);
   // Returns true if the exit is no halt.
   bool TakeProgramExit(const guest::CommandExit& exit);
@@ -319,6 +324,7 @@ void ProgramsDeployment::OnLoadBegins() {
       service_ports_[node] = client_port;
     }
   }
+  health_->OnLoadBegins();
   commands_->Begin(Phase::kLoad);
   commands_->Begin(Phase::kRandom);
 }
@@ -398,6 +404,7 @@ void ProgramsDeployment::StopClient(NodeId client) {
 DeathReport ProgramsDeployment::StopServer(Machine* host, Death death,
                                            const PowerLossChoice& choice) {
   said_ready_.erase(host->id());
+  ReadOtherRecords(host->id());
   commands_->OnNodeStopped(host->id());
   const DeathReport report = GuestDeployment::StopServer(host, death, choice);
   health_->Reset(host->id());
@@ -424,6 +431,18 @@ void ProgramsDeployment::OnRecord(const guest::OutputLine& record) {
   if (!MentionsSdkAssertion(record.text)) Log(node, "[sdk] " + shown);
   for (const SdkAssertion& one : *assertions) {
     Assert({one.rule, one.holds, one.name, one.detail}, node);
+  }
+}
+
+// Only the original file is watched. A program may have replaced it, or may use
+// another name in its directory.
+void ProgramsDeployment::ReadOtherRecords(NodeId node) {
+  for (const auto& [name, text] :
+       guests().ReadDirectory(node, guest::kRecordDirectory)) {
+    for (const Slice line : absl::StrSplit(text, '\n')) {
+      if (!name.ends_with(".jsonl") || !MentionsSdkAssertion(line)) continue;
+      OnRecord({.command = {.node = node}, .text = std::string(line)});
+    }
   }
 }
 
@@ -508,6 +527,7 @@ void ProgramsDeployment::AwaitCommands(Phase phase) {
 
 void ProgramsDeployment::AwaitConvergence() {
   AwaitCommands(Phase::kLoad);
+  restarts_->AwaitStablePrograms();
   // Without clients, the programs' own assertions are the whole test.
   if (Clients().empty()) loop().RunTo(world().now() + scenario().run.settle);
 }
@@ -517,16 +537,43 @@ void ProgramsDeployment::RunFinalChecks() {
   AwaitCommands(Phase::kEnd);
 }
 
+// An explicit role needs no reminder.
+void ProgramsDeployment::NoteSparedNodes() {
+  std::vector<std::string>& caveats = testbed().result.caveats;
+  for (const GuestSpec& row : spec_.guests) {
+    const std::string names = absl::StrJoin(row.nodes, ", ");
+    if (!row.role && RoleOf(row) == NodeRole::kDriver) {
+      caveats.push_back("only network faults for " + names + " (no `run`)");
+    } else if (!row.spare_from.empty()) {
+      caveats.push_back(absl::StrCat("`spare_from` protects ", names, " from ",
+                                     absl::StrJoin(row.spare_from, ", ")));
+    }
+  }
+}
+
 absl::Status ProgramsDeployment::Report() {
   if (!loop().over() && testbed().result.liveness.start_failure.empty()) {
     for (auto& remark : commands_->Conclude()) {
       guest_result().remarks.push_back(std::move(remark));
     }
-    for (auto& remark : restarts_->Conclude()) {
-      guest_result().remarks.push_back(std::move(remark));
-    }
+  }
+  for (const NodeId node : Replicas()) ReadOtherRecords(node);
+  NoteSparedNodes();
+  std::vector<std::string>& caveats = testbed().result.caveats;
+  if (const std::optional<Nanos> end = commands_->EndOfLoad();
+      Clients().empty() && end && *end < scenario().run.length / 2) {
+    guest_result().remarks.emplace_back(
+        "short load",
+        absl::StrCat("the last command ended at ", reports::MomentText(*end),
+                     ", but faults strike until run.length"));
+    caveats.push_back("the commands ended in the first half of run.length");
+  }
+  for (auto& [node, summary] : restarts_->Summaries()) {
+    guest_result().remarks.emplace_back("restarts", std::move(summary));
+    caveats.push_back(NodeName(node) + " exited and was restarted");
   }
   for (const auto& [node, count] : stops_without_fault_) {
+    caveats.push_back(NodeName(node) + " stopped listening without a fault");
     guest_result().remarks.emplace_back(
         "restarts",
         absl::StrCat(NodeName(node), " stopped listening on port ",

@@ -192,7 +192,7 @@ TEST(Library, AClientThatWaitsForeverFailsLiveness) {
       "faults.timeline = [{ id = 'c', at = '100ms', do = 'crash', node = 'n1', "
       "for = '100ms' }]";
   EXPECT_TRUE(Says(Reader("", false).FirstFailure(1, crash),
-                   "liveness/unserved: no get is answered"));
+                   "liveness/unserved: no read is answered"));
 }
 
 TEST(Library, RefusesWhatOnlyTheDatabaseHas) {
