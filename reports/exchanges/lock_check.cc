@@ -110,15 +110,25 @@ std::uint64_t CheckRefusals(const History& history,
 CheckResult CheckLocks(const CallsOfType& calls) {
   CheckResult result{.name = "mutual exclusion", .id = "workload"};
   std::uint64_t refusals = 0;
+  std::uint64_t unreleased = 0;  // their leases may have expired at any time
   for (const auto& [key, attempts] : AttemptsByLock(calls)) {
+    for (const Attempt& attempt : attempts) {
+      unreleased += attempt.granted && attempt.first_release == nullptr;
+    }
     CheckExclusion(calls.history(), attempts, &result);
     refusals += CheckRefusals(calls.history(), attempts, &result);
   }
   if (!result.holds()) return result;
   result.summary = absl::StrCat(CountOf(result.coverage, "grant"), ", ",
                                 CountOf(refusals, "refusal"));
+  if (unreleased > 0) {
+    absl::StrAppend(&result.summary, "; ", unreleased,
+                    " never released, and so not checked");
+  }
   if (result.coverage == 0) {
     SetUntested("no lock was granted", &result);
+  } else if (unreleased == result.coverage) {
+    SetUntested("no lock was released", &result);
   } else if (refusals == 0) {
     SetUntested("no two clients wanted a lock at once", &result);
   }

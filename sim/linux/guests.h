@@ -346,8 +346,8 @@ class Guests {
   // Creates an empty directory in memory, and returns its path on the node.
   // REQUIRES: Up.
   virtual std::string NewDirectory(NodeId node) = 0;
-  // Returns the regular files directly in such a directory, by name; none if
-  // the node has been killed since.
+  // Returns the files below such a directory or kRecordDirectory, by relative
+  // path; none if the node has been killed since. Links appear as empty files.
   virtual StringMap<std::string> ReadDirectory(
       NodeId node, const std::string& directory) const = 0;
   // Adds `line` and a newline to the command's standard input, without a limit.

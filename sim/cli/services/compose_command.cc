@@ -5,6 +5,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "engine/base/status_macros.h"
 #include "engine/posix/subprocess.h"
 #include "sim/campaign/sweep/files.h"
 #include "sim/cli/services.h"
@@ -15,17 +17,49 @@
 namespace wringer::cli {
 namespace {
 
-// Compose resolves the file without a Docker engine. Its own errors go to
+struct ComposeFiles {
+  std::string json;
+  std::string original;
+  std::vector<std::string> all_services;
+};
+
+// Compose merges the override file by itself only if no file is named.
+std::vector<std::string> WithOverrideFile(const std::filesystem::path& path) {
+  std::error_code error;
+  if (path.stem() != "compose" && path.stem() != "docker-compose")
+    return {path};
+  for (const char* extension : {".override.yaml", ".override.yml"}) {
+    const auto other = std::filesystem::path(path).replace_extension(extension);
+    if (std::filesystem::exists(other, error)) return {path, other};
+  }
+  return {path};
+}
+
+// Compose resolves the files without a Docker engine. Its own errors go to
 // stderr.
-absl::StatusOr<std::string> ResolveComposeFile(const std::string& path) {
+absl::StatusOr<ComposeFiles> ResolveComposeFile(const std::string& path) {
+  ComposeFiles files;
+  std::string options;
+  for (const std::string& file : WithOverrideFile(path)) {
+    WR_ASSIGN_OR_RETURN(const std::string text, sim::ReadWholeFile(file));
+    files.original += text;
+    options += " -f " + ShellQuoted(file);
+  }
   for (const std::string tool : {"docker compose", "docker-compose"}) {
-    if (!posix::RunProgram({{"sh", "-c", tool + " version 2>&1"}}).ok())
-      continue;
-    posix::Ended resolved = posix::RunProgram(
-        {{"sh", "-c", tool + " -f \"$0\" config --format json", path}});
-    if (resolved.ok()) return std::move(resolved.out);
-    return absl::InvalidArgumentError(
-        absl::StrCat("`", tool, " config` has failed"));
+    const auto call = [&tool](const std::string& arguments) {
+      return posix::RunProgram({{"sh", "-c", tool + arguments}});
+    };
+    if (!call(" version 2>&1").ok()) continue;
+    posix::Ended resolved = call(options + " config --format json");
+    if (!resolved.ok()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("`", tool, " config` has failed"));
+    }
+    files.json = std::move(resolved.out);
+    files.all_services =
+        absl::StrSplit(call(options + " --profile '*' config --services").out,
+                       '\n', absl::SkipEmpty());
+    return files;
   }
   return absl::NotFoundError(
       "neither `docker compose` nor `docker-compose` is installed");
@@ -62,14 +96,16 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
     return Complain(text.status().message(), "name a Compose file");
   const bool is_resolved =
       absl::StartsWith(absl::StripAsciiWhitespace(*text), "{");
-  const absl::StatusOr<std::string> json =
-      is_resolved ? text : ResolveComposeFile(options.from);
+  const absl::StatusOr<ComposeFiles> files =
+      is_resolved ? ComposeFiles{*text, "", {}}
+                  : ResolveComposeFile(options.from);
   const absl::StatusOr<sim::ComposeScenario> scenario =
-      json.ok() ? sim::ConvertCompose(
-                      {.json = *json,
-                       .original = is_resolved ? Slice() : Slice(*text),
-                       .directory = std::filesystem::current_path(error)})
-                : json.status();
+      files.ok() ? sim::ConvertCompose(
+                       {.json = files->json,
+                        .original = files->original,
+                        .directory = std::filesystem::current_path(error),
+                        .all_services = files->all_services})
+                 : files.status();
   if (!scenario.ok()) {
     return Complain(absl::StrCat("cannot use \"", options.from,
                                  "\": ", scenario.status().message()),
@@ -78,8 +114,7 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
   }
   if (!scenario->secrets.empty() && !options.keep_secrets) {
     return Complain(
-        absl::StrCat("these values look like secrets, and may come from your "
-                     "environment:\n  ",
+        absl::StrCat("these values may be secrets from your environment:\n  ",
                      absl::StrJoin(scenario->secrets, "\n  "),
                      "\nThey would be in the scenario, and in every capsule "
                      "and report. Nothing was written"),

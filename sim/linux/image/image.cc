@@ -305,6 +305,11 @@ absl::StatusOr<Image> LoadImage(const std::string& reference,
         "there is no such file. Wringer pulls no images, so create it with "
         "`docker save -o FILE IMAGE`");
   }
+  std::error_code error;
+  if (const fs::path path = reference.substr(0, end);
+      !fs::is_directory(path, error) && !fs::is_regular_file(path, error)) {
+    return absl::InvalidArgumentError("it is neither a file nor a directory");
+  }
   return Load(reference.substr(0, end),
               reference.substr(std::min(end + 1, reference.size())), cache,
               limits);

@@ -455,11 +455,15 @@ StringMap<std::string> Supervisor::ReadDirectory(
   StringMap<std::string> files;
   if (!Up(node)) return files;
   std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(
-           KernelOf(node).sandbox().HostPath(directory), error)) {
-    if (!std::filesystem::is_regular_file(entry.symlink_status(error)))
-      continue;
-    files[entry.path().filename()] = ReadText(entry.path());
+  const std::filesystem::path root =
+      KernelOf(node).sandbox().HostPath(directory);
+  for (const auto& entry :
+       std::filesystem::recursive_directory_iterator(root, error)) {
+    const auto status = entry.symlink_status(error);
+    if (std::filesystem::is_directory(status)) continue;
+    // The host would resolve a link outside the sandbox.
+    files[entry.path().lexically_relative(root)] =
+        std::filesystem::is_regular_file(status) ? ReadText(entry.path()) : "";
   }
   return files;
 }

@@ -52,10 +52,12 @@ std::string NodeListText(const std::vector<NodeId>& nodes) {
   return QuotedList(names);
 }
 
+// A node may have any host name.
 std::string JsonTarget() {
   return absl::StrCat(
-      "{\"type\": \"string\", \"pattern\": \"^(n0|[nmc][1-9][0-9]*|zone:.+|",
-      absl::StrJoin(NamesOf<Role>().All(), "|"), ")$\"}");
+      R"({"type": "string", "pattern": "^([A-Za-z0-9_.-]+|zone:.+)$", )",
+      R"("examples": ["n1", ")",
+      absl::StrJoin(NamesOf<Role>().All(), R"(", ")"), R"("]})");
 }
 
 std::string JsonArrayOf(Slice items) {

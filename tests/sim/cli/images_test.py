@@ -275,7 +275,7 @@ class FromCompose(WithImages):
         self.assertNotIn("warning", self.call(0, "scenario", "check", scenario))
 
     def test_compose_resolves_a_yaml_file(self):
-        self.write("my compose.yaml", "DB_PASSWORD: hunter2")
+        self.write("my compose.yaml", "DB_PASSWORD: hunter2, command: sleep 999")
         os.mkdir(self.path("bin"))
         os.symlink(shutil.which("sh"), self.path("bin/sh"))
 
@@ -285,6 +285,21 @@ class FromCompose(WithImages):
         os.chmod(self.write("bin/docker-compose", f"""#!/bin/sh
 test "$1" = version || test "$*" = "-f my compose.yaml config --format json" && echo '{json.dumps(self.CONFIG)}'"""), 0o755)
         self.assertEqual(init().returncode, 0)
+
+    def test_the_override_file_and_profiles_are_not_dropped(self):
+        self.write("compose.yaml", "sleep 999")
+        self.write("compose.override.yaml", "DB_PASSWORD: hunter2")
+        os.mkdir(self.path("bin"))
+        os.symlink(shutil.which("sh"), self.path("bin/sh"))
+        os.chmod(self.write("bin/docker-compose", f"""#!/bin/sh
+case "$*" in
+  version) ;;
+  "-f compose.yaml -f compose.override.yaml config --format json") echo '{json.dumps(self.CONFIG)}' ;;
+  *--services) echo db; echo tests ;;
+  *) exit 1 ;;
+esac"""), 0o755)
+        done = house.wringer("init", "--from", "compose.yaml", cwd=self.folder, env={"PATH": self.path("bin")})
+        self.assertIn("tests: left out, because its profile", done.stdout, done.stderr)
 
 
 if __name__ == "__main__":

@@ -129,6 +129,21 @@ class Restarts(WithScenarios):
         said = self.run_text(1, guests("api", run="echo no database; exit 2", restart="always"))
         self.assertIn("exited with code 2 after: no database", said)
 
+    def test_a_slow_crash_loop_fails_although_the_program_is_mostly_up(self):
+        for timeline in ("", faults({"at": "100ms", "do": "crash", "node": "api", "for": "100ms"})):
+            for uptime in (0.3, 1.5):
+                with self.subTest(timeline=timeline, uptime=uptime):
+                    text = guests("api", run=f"sleep {uptime}; echo panic; exit 2", restart="always") + CHECK + timeline
+                    said = self.run_text(1, text, "--set", "run.length=2s")
+                    self.assertIn("liveness/halt", said)
+                    self.assertIn("crash loop", said)
+
+    def test_failures_within_the_recovery_time_are_no_crash_loop(self):
+        text = guests("api", run="echo >> tries; test $(wc -l < tries) -gt 4 && exec sleep 999; echo no database; exit 1",
+                      restart="on-failure") + CHECK
+        said = self.run_text(0, text, "--set", "run.settle=3s")
+        self.assertIn("exited 4 times; last it exited with code 1 after: no database", said)
+
     def test_a_restart_does_not_end_a_fault(self):
         said = self.run_text(0, guests("api", run="echo starts; test -e ran && exec sleep 999; >ran; sync; sleep 0.2; exit 1", restart="always") +
                              CHECK + faults({"at": "250ms", "do": "power-loss", "node": "api", "for": "500ms"}), "--log", "node")
@@ -162,6 +177,10 @@ class Readiness(WithScenarios):
         self.assertIn("db fails its health check (exit code 7: refused)", said)
         self.assertIn("migrate did not start", self.run_text(2, STACK + guests("migrate", role="job", run="exit 4")))
 
+    def test_health_is_checked_again_after_the_load(self):
+        text = guests("db", run="sleep 0.6; >/tmp/sick; " + IDLE, ready={"command": "! test -e /tmp/sick || { sleep 2; false; }"})
+        self.assertIn("fails its health check", self.run_text(1, text + CHECK))
+
     def test_health_is_checked_again_after_a_fault(self):
         # Only a pause makes the sleep take that long.
         server = "while :; do a=$(date +%s); sleep 0.3; test $(($(date +%s) - a)) -lt 2 || >/tmp/sick; done"
@@ -188,12 +207,41 @@ class Drivers(WithScenarios):
             hits |= {fault["do"] for fault in tomllib.loads(dump)["faults"].get("timeline", []) if "'test'" in str(fault)}
         self.assertTrue(hits and hits <= {"partition", "link", "reset-connections"}, hits)
 
+    def sweep(self, code, text):
+        return self.call(code, "sweep", self.write("s.toml", HEAD + text), "--swarm", "--seeds", "1..6", "-j", "1",
+                         "--out", self.results)
+
+    def test_a_sweep_says_what_was_spared_and_restarted(self):
+        once = "test -e ran && exec sleep 999; >ran; sync; sleep 0.05; exit 1"
+        said = self.sweep(0, guests("db", run=once, restart="always", spare_from=["pause"]) + guests("test") + CHECK)
+        for note in ("db exited and was restarted", "in 6 runs: `spare_from` protects db from pause",
+                     "in 6 runs: only network faults for test"):
+            self.assertIn(note, said)
+
+    def test_a_swarm_whose_faults_are_all_spared_proves_nothing(self):
+        self.assertIn("no fault was generated", self.sweep(4, guests("db", run=IDLE, spare_from=["*"]) + CHECK))
+
+    def test_no_fault_waits_for_a_write_without_clients(self):
+        scenario = self.write("s.toml", HEAD + STACK)
+        for seed in range(1, 33):
+            self.assertNotIn("write-acked", self.call(0, "scenario", "dump", scenario, "--swarm", "--seed", str(seed)))
+
     def test_roles_spare_a_driver(self):
         once = command("echo >> /data/starts; sync; sleep 0.9; test $(wc -l < /data/starts) = 1", at="0s") + CHECK
         crash = {"at": "300ms", "do": "crash", "for": "100ms"}
         self.run_text(0, STACK + once + faults(dict(crash, node="all")))
         self.assertIn("this fault spares test", self.run_text(0, STACK + once + faults(dict(crash, node=["db", "test"]))))
         self.run_text(1, guests("db", run=IDLE) + guests("test", role="server") + once + faults(dict(crash, node="all")))
+
+    def test_reports_in_subdirectories_count_and_links_are_refused(self):
+        bad = file("bad.xml", '<testsuite><testcase name="sum"><failure message="99"/></testcase></testsuite>')
+        self.assertIn("sum", self.run_text(1, STACK + bad + command("mkdir {reports}/a; cp /files/bad.xml {reports}/a")))
+        self.assertIn("symbolic link", self.run_text(1, STACK + bad + command("ln -s /files/bad.xml {reports}")))
+        self.assertIn("the test sum failed: 99", self.run_text(2, STACK + bad + command("cp /files/bad.xml {reports}", at="start")))
+
+    def test_a_load_that_ends_early_is_noted(self):
+        self.assertIn("short load", self.run_text(0, STACK + command("true", at="0s") + CHECK))
+        self.assertNotIn("short load", self.run_text(0, STACK + command("sleep 0.9", at="0s") + CHECK))
 
     def test_copies_run_at_once(self):
         self.run_text(0, STACK + command("copy=x; >/tmp/c{copy}${copy}; sleep 0.1; test -e /tmp/c1x -a -e /tmp/c3x", at="0s", copies=3) + CHECK)
@@ -263,6 +311,7 @@ class Operations(WithScenarios):
         self.assertIn("✓ queue", self.log(0, load, drain((1, 2, None))))
         self.assertIn("FAIL safety/lost", self.log(1, load, drain((1, None))))
         self.assertIn("FAIL safety/dupl", self.log(1, load, drain((1, 2, 2, None))))
+        self.assertIn("the queue was never drained", self.log(4, load, drain((1,))))
 
     def test_set_with_failed_and_unknown_adds(self):
         load = ("with op('set-add', value=1): pass\n"
@@ -277,12 +326,15 @@ class Operations(WithScenarios):
         read = "with op('get', key='k') as o: o.value = {!r}\n".format
         self.assertIn("✓ linearizable", self.log(0, load, read([2])))
         self.log(1, load, read("a"))
+        self.log(0, load + "with op('cas', key='k', expected='x', value='y') as o: o.value = False\n", read([2]))
         self.assertIn("phantom", self.log(1, load, read("b")))
 
     def test_lock(self):
         take = "with op('acquire', key='l', owner={}) as o: o.value = True\n".format
         free = "with op('release', key='l', owner=1): pass\n"
-        self.log(0, take(1) + free + take(2))
+        refused = take(3).replace("True", "False")
+        self.assertIn("1 never released", self.log(0, take(1) + refused + free + take(2)))
+        self.assertIn("no lock was released", self.log(4, take(1) + refused + take(2)))
         self.assertIn("safety/mutual-exclusion", self.log(1, take(1) + take(2) + free))
 
     def test_counter(self):
@@ -324,6 +376,13 @@ class Antithesis(WithScenarios):
     def record(self, name, kind="always", hit=True, condition=True):
         return json.dumps({"antithesis_assert": {"message": name, "assert_type": kind, "hit": hit, "must_hit": True,
                                                  "condition": condition, "details": {"text": '}"{'}}})
+
+    def test_a_replaced_file_and_numbers_of_python_lose_nothing(self):
+        line = self.record("sums", condition=False).replace('"text"', '"mean": NaN, "text"')
+        for prepare, name in (("true", "sdk"), ("rm $ANTITHESIS_SDK_LOCAL_OUTPUT", "sdk"), ("true", "other")):
+            said = self.run_text(1, STACK + file("line", line + "\n") +
+                                 command(f"{prepare}; cat /files/line >> $ANTITHESIS_OUTPUT_DIR/{name}.jsonl"))
+            self.assertIn('"mean":"NaN"', said)
 
     def test_processes_do_not_overwrite_each_other(self):
         # Each truncates the file, as the SDKs do, and the child interrupts its parent's record.

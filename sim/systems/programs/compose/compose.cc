@@ -16,6 +16,7 @@
 #include "reports/history/json_values.h"
 #include "reports/history/utf8.h"
 #include "sim/systems/programs/spec/programs_checks.h"
+#include "sim/systems/programs/spec/programs_spec.h"
 
 namespace wringer::sim {
 namespace {
@@ -67,10 +68,12 @@ Words WordsIn(const Json& list) {
   return words;
 }
 
-bool LooksSecret(Slice name, Slice value) {
-  const std::string upper = "_" + absl::AsciiStrToUpper(name);
-  for (const Slice word :
-       {"PASS", "_PW", "SECRET", "TOKEN", "KEY", "CREDENTIAL", "AUTH", "DSN"}) {
+// `context` is the name of a variable, or the previous word of a command.
+bool LooksSecret(Slice context, Slice value) {
+  const std::string upper =
+      absl::AsciiStrToUpper(absl::StrCat("_", context, " ", value));
+  for (const Slice word : {"PASS", "_PW", "SECRET", "TOKEN", "KEY",
+                           "CREDENTIAL", "AUTH", "DSN", "COOKIE"}) {
     if (absl::StrContains(upper, word)) return !value.empty();
   }
   // scheme://user:password@host
@@ -78,6 +81,21 @@ bool LooksSecret(Slice name, Slice value) {
   const std::size_t at = value.rfind('@');
   return scheme != Slice::npos && at != Slice::npos &&
          value.find(':', scheme + 1) < at;
+}
+
+// The length of the longest word of `value` that `text` does not have.
+std::size_t LongestForeignWord(Slice value, Slice text) {
+  std::size_t longest = 0;
+  while (!value.empty()) {
+    const auto size = std::size_t(
+        absl::c_find_if_not(
+            value, [](unsigned char c) { return absl::ascii_isalnum(c); }) -
+        value.begin());
+    if (!absl::StrContains(text, value.substr(0, size)))
+      longest = std::max(longest, size);
+    value.remove_prefix(std::min(size + 1, value.size()));
+  }
+  return longest;
 }
 
 // Replaces what a file name or a host name cannot have.
@@ -101,6 +119,11 @@ class ComposeConverter {
   absl::StatusOr<ComposeScenario> Convert() {
     for (const std::string& name : services_.names)
       WR_RETURN_IF_ERROR(Visit(name));
+    for (const std::string& name : source_.all_services) {
+      if (services_.Find(name) != nullptr) continue;
+      Unsupported(name,
+                  "left out, because its profile is not in COMPOSE_PROFILES");
+    }
     if (networks_.size() > 1) {
       Unsupported("networks",
                   "all services share one network, and can reach each other");
@@ -189,8 +212,7 @@ class ComposeConverter {
         Set(key, settings::QuotedList(WordsIn(words)));
       if (words.type == Json::Type::kString)
         Unsupported(name, absl::StrCat(key, ": write it as a list"));
-      for (const std::string& word : WordsIn(words))
-        NoteSecret(name, key, word, word);
+      CheckWords(name, key, WordsIn(words));
     }
     SetText("user", TextMember(service, "user"));
     SetText("workdir", TextMember(service, "working_dir"));
@@ -217,6 +239,10 @@ class ComposeConverter {
           value.type == Json::Type::kObject && value.items.empty();
       if (key == "replicas" || key == "restart_policy" || empty) continue;
       Unsupported(name, absl::StrCat("deploy.", key, ": not supported"));
+    }
+    if (const Slice platform = TextMember(service, "platform");
+        !platform.empty() && !absl::StrContains(platform, "amd64")) {
+      Unsupported(name, "platform: the image must be for linux/amd64");
     }
     if (service.Find("ports") != nullptr) {
       Unsupported(name,
@@ -270,9 +296,27 @@ class ComposeConverter {
     }
   }
 
-  void NoteSecret(Slice service, Slice place, Slice name, Slice value) {
-    if (!LooksSecret(name, value) ||
-        absl::StrContains(Unescaped(source_.original), value)) {
+  void CheckWords(Slice service, Slice place, const Words& words) {
+    for (std::size_t i = 0; i < words.size(); ++i) {
+      CheckValue(service, place, i == 0 ? "" : words[i - 1], words[i]);
+    }
+  }
+
+  // Any long word from outside the Compose file may be a secret.
+  void CheckValue(Slice service, Slice place, Slice context, Slice value) {
+    constexpr std::size_t kMinSecretLength = 6;
+    for (const Slice placeholder : kPlaceholders) {
+      if (!absl::StrContains(absl::StrReplaceAll(value, {{"${", ""}}),
+                             placeholder)) {
+        continue;
+      }
+      Unsupported(service, absl::StrCat(place, ": Wringer replaces the text ",
+                                        placeholder));
+    }
+    const std::size_t foreign = LongestForeignWord(value, source_.original);
+    if (foreign == 0) return;
+    if (!LooksSecret(context, value) &&
+        (source_.original.empty() || foreign < kMinSecretLength)) {
       return;
     }
     const std::string line =
@@ -290,7 +334,7 @@ class ComposeConverter {
       const std::string value = item.type == Json::Type::kString
                                     ? Unescaped(item.text)
                                     : reports::JsonText(item);
-      NoteSecret(name, variables.names[i], variables.names[i], value);
+      CheckValue(name, variables.names[i], variables.names[i], value);
       absl::StrAppend(
           &lines, "  ",
           settings::Quoted(absl::StrCat(variables.names[i], "=", value)),
@@ -356,8 +400,7 @@ class ComposeConverter {
           "one\n";
       return;
     }
-    for (const std::string& word : words)
-      NoteSecret(name, "healthcheck", "", word);
+    CheckWords(name, "healthcheck", words);
     const bool in_shell = words.front() == "CMD-SHELL";
     words.erase(words.begin());
     for (std::string& word : words) word = in_shell ? word : ShellQuoted(word);

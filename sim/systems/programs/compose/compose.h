@@ -18,13 +18,15 @@ struct ComposeSource {
   // there does not come from the environment.
   Slice original{};
   std::string directory{};  // in which the scenario will run
+  // Including those of inactive profiles, which the JSON lacks.
+  std::vector<std::string> all_services{};
 };
 
 struct ComposeScenario {
   std::string toml;
   // "api: cap_add: not supported". The scenario repeats them as comments.
   std::vector<std::string> unsupported;
-  // "api: STRIPE_KEY": what looks like a secret from the environment.
+  // "api: STRIPE_KEY": what comes from the environment, and may be a secret.
   std::vector<std::string> secrets;
   // The image of each archive that the scenario names, by path.
   StringMap<std::string> images;

@@ -1,5 +1,7 @@
 #include "sim/systems/programs/drivers/antithesis.h"
 
+#include <algorithm>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/json_values.h"
@@ -25,6 +27,26 @@ std::string SdkDetail(const reports::Json& assertion) {
   return reports::PrintableText(text);
 }
 
+// Python writes NaN and Infinity, which JSON does not have. They become
+// strings.
+std::string WithFiniteNumbers(Slice json) {
+  std::string result;
+  bool in_string = false;
+  while (!json.empty()) {
+    std::size_t size = in_string && json.front() == '\\' ? 2 : 1;
+    in_string ^= json.front() == '"';
+    Slice quote;
+    for (const Slice word : {"NaN", "Infinity", "-Infinity"}) {
+      if (in_string || !absl::StartsWith(json, word)) continue;
+      size = word.size();
+      quote = "\"";
+    }
+    absl::StrAppend(&result, quote, json.substr(0, size), quote);
+    json.remove_prefix(std::min(size, json.size()));
+  }
+  return result;
+}
+
 }  // namespace
 
 bool MentionsSdkAssertion(Slice record) {
@@ -34,7 +56,8 @@ bool MentionsSdkAssertion(Slice record) {
 absl::StatusOr<std::vector<SdkAssertion>> ParseSdkRecord(Slice record) {
   using Assertions = std::vector<SdkAssertion>;
   if (!MentionsSdkAssertion(record)) return Assertions();
-  const absl::StatusOr<reports::Json> json = reports::ParseJson(record);
+  const absl::StatusOr<reports::Json> json =
+      reports::ParseJson(WithFiniteNumbers(record));
   if (!json.ok()) return json.status();
   const reports::Json* const body = json->Find(kSdkAssertKey);
   if (body == nullptr) return Assertions();

@@ -29,6 +29,10 @@ std::string XmlAttribute(const char** attributes, Slice name) {
   return "";
 }
 
+bool IsFailure(Slice element) {
+  return element == "failure" || element == "error";
+}
+
 struct JUnitReader {
   void Start(Slice element, const char** attributes) {
     if (element == "testcase") {
@@ -38,11 +42,15 @@ struct JUnitReader {
       open = {OneLine(group.empty() || group == name
                           ? name
                           : absl::StrCat(group, ".", name))};
-      skipped = false;
+      skipped = XmlAttribute(attributes, "status") == "notrun";  // GoogleTest
+    } else if (element == "testsuite") {
+      suite = XmlAttribute(attributes, "name");
     } else if (element == "skipped") {
       skipped = true;
-    } else if ((element == "failure" || element == "error") && open &&
-               open->passed) {
+    } else if (IsFailure(element) && !open) {
+      tests.push_back({OneLine(suite.empty() ? "the test suite" : suite), false,
+                       OneLine(XmlAttribute(attributes, "message"))});
+    } else if (IsFailure(element) && open->passed) {
       open->passed = false;
       open->message = XmlAttribute(attributes, "message");
       wants_text = open->message.empty();
@@ -58,6 +66,7 @@ struct JUnitReader {
   }
 
   std::vector<JUnitTest> tests;
+  std::string suite;
   std::optional<JUnitTest> open;
   bool skipped = false;
   bool wants_text = false;  // the failure has no `message`

@@ -7,6 +7,7 @@
 #include "engine/base/status_macros.h"
 #include "reports/history/json_values.h"
 #include "sim/harness/workloads/outcome.h"
+#include "sim/harness/workloads/store.h"
 
 namespace wringer::sim {
 namespace {
@@ -216,6 +217,9 @@ absl::Status OperationLog::Succeed(const Pending& call, const Json& line) {
     calls_.EndExchange(
         call.index, kNoNode,
         absl::StrCat(R"({"type":")", form->request, "_ok\"", members, "}"));
+  } else if (call.op == "cas" && value != nullptr &&
+             value->type == Json::Type::kBool && !value->boolean) {
+    Fail(call, NoEffect(kConflictError));
   } else if (call.op != "get") {
     calls_.Written(reports::OpIndex(call.index), kNoNode);
   } else if (value != nullptr) {

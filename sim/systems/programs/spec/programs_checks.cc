@@ -246,6 +246,19 @@ void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                        absl::StrCat("no node is known as \"", name, "\""),
                        "name nodes of [[guests]]");
   }
+  for (const GuestSpec& group : Programs(scenario).guests) {
+    for (const std::string& name : group.nodes) {
+      if (RoleOf(group) == NodeRole::kServer ||
+          !absl::c_linear_search(client.nodes, name)) {
+        continue;
+      }
+      diagnostics->Warning(
+          "client.nodes",
+          absl::StrCat(name,
+                       " is not a server, so it gets only network faults"),
+          "start its server with `run`, or write role = \"server\"");
+    }
+  }
 }
 
 void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
@@ -356,9 +369,12 @@ Slice WhyNoHostName(Slice name) {
   const bool numbered =
       name.size() > 1 && name.find_first_not_of("0123456789", 1) == Slice::npos;
   if (name.size() > kMaxLength) return "is longer than 63 characters";
+  if (name.find_first_not_of("0123456789.") == Slice::npos ||
+      absl::StartsWith(name, "0x")) {
+    return "would be read as an IP address";
+  }
   if (FindName<Role>(name)) return "is a role in faults";
-  if (name == "localhost" || name == "." || name == ".." ||
-      (numbered && (name[0] == 'c' || name[0] == 'm'))) {
+  if (name == "localhost" || (numbered && (name[0] == 'c' || name[0] == 'm'))) {
     return "is reserved";
   }
   return "";

@@ -173,16 +173,17 @@ std::string Filled(const Scenario& scenario, NodeId party, Slice text,
        servers.empty() ? ServersFor(scenario, party) : servers) {
     names.push_back(NodeName(server));
   }
-  const std::pair<std::string, std::string> values[] = {
-      {"{node}", NodeName(party)},
-      {"{number}", absl::StrCat(NumberOf(party))},
-      {"{ip}", guest::AddressText(guest::AddressOf(party))},
-      {"{servers}", absl::StrJoin(names, " ")},
-      {"{variant}", Programs(scenario).variant},
-      {"{here}", HerePath(scenario)}};
+  const std::string values[] = {NodeName(party),
+                                absl::StrCat(NumberOf(party)),
+                                guest::AddressText(guest::AddressOf(party)),
+                                absl::StrJoin(names, " "),
+                                Programs(scenario).variant,
+                                HerePath(scenario)};
+  static_assert(std::size(values) == std::size(kPlaceholders));
   std::vector<std::pair<std::string, std::string>> replacements;
-  for (const auto& [name, value] : values) {
-    replacements.emplace_back(name, value);
+  for (std::size_t i = 0; i < std::size(values); ++i) {
+    const std::string name = kPlaceholders[i];
+    replacements.emplace_back(name, values[i]);
     replacements.emplace_back("$" + name, "$" + name);
   }
   return absl::StrReplaceAll(WithOptions(scenario, text), replacements);

@@ -152,6 +152,9 @@ guest::HostView HostViewOf(const Scenario& scenario);
 // The guest path of an entry of `folders`, or of the source of a mount.
 std::string GuestPathOf(const Scenario& scenario, Slice path);
 
+inline constexpr const char* kPlaceholders[] = {
+    "{node}", "{number}", "{ip}", "{servers}", "{variant}", "{here}"};
+
 // Also replaces {node}, {number}, {ip}, {servers}, {variant} and {here}, except
 // after a dollar sign, where the shell means a variable. Empty `servers`: those
 // of ServersFor.

@@ -114,9 +114,32 @@ TEST(Compose, FindsSecretsThatTheFileDoesNotHave) {
       R"("api": {"image": "a", "command": ["serve", "--api-key=k9"],
       "environment": {"DB_PASSWORD": "te$$t", "STRIPE_KEY": "sk_live_1", "PW": "x7", "EMPTY_TOKEN": "",
                       "URL": "postgres://me:hunter2@db/x", "PLAIN": "redis://cache:6379/0"}})";
-  EXPECT_EQ(Convert(kService, "DB_PASSWORD: te$$t\nSTRIPE_KEY: ${KEY}").secrets,
-            (Texts{"api: command", "api: STRIPE_KEY", "api: PW", "api: URL"}));
+  EXPECT_EQ(
+      Convert(kService, "DB_PASSWORD: te$$t\nSTRIPE_KEY: ${KEY} serve").secrets,
+      (Texts{"api: command", "api: STRIPE_KEY", "api: PW", "api: URL"}));
   EXPECT_EQ(Convert(kService).secrets.size(), 5u);
+}
+
+TEST(Compose, AnyLongWordFromOutsideMayBeASecret) {
+  constexpr Slice kService =
+      R"("db": {"image": "a", "command": ["mysql", "-phunter2x", "--port=3306"],
+      "environment": {"S": "sk_live_51Habc9", "TAG": "v-latest"}})";
+  EXPECT_EQ(Convert(kService, "mysql -p${PW} --port=${P} S TAG: v-${T:-latest}")
+                .secrets,
+            (Texts{"db: command", "db: S"}));
+}
+
+TEST(Compose, ListsProfilesPlatformsAndPlaceholders) {
+  const auto converted = ConvertCompose(
+      {.json = R"({"services": {"a": {"image": "a", "platform": "linux/arm64",
+                   "environment": {"F": "log-{node}", "G": "$${ip}"}}}})",
+       .all_services = {"a", "test"}});
+  EXPECT_EQ(
+      converted->unsupported,
+      (Texts{
+          "a: F: Wringer replaces the text {node}",
+          "a: platform: the image must be for linux/amd64",
+          "test: left out, because its profile is not in COMPOSE_PROFILES"}));
 }
 
 TEST(Compose, RefusesWhatIsNoApplication) {

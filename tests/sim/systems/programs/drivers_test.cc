@@ -36,6 +36,16 @@ TEST(JUnit, ReadsTheDialectsOfCommonRunners) {
                 {"flaky"}}));
 }
 
+TEST(JUnit, ASuiteCanFailAndADisabledTestHasNotRun) {
+  const auto tests =
+      ParseJUnit(R"(<testsuite name="setup"><error message="no database"/>
+      <testcase name="DISABLED_a" status="notrun"/></testsuite>)");
+  ASSERT_EQ(tests->size(), 1u);
+  EXPECT_EQ(tests->front().name, "setup");
+  EXPECT_FALSE(tests->front().passed);
+  EXPECT_EQ(tests->front().message, "no database");
+}
+
 TEST(JUnit, ATruncatedFileIsAnError) {
   const std::string xml = R"(<testsuite><testcase name="a"/></testsuite>)";
   for (std::size_t size = 0; size < xml.size(); ++size) {
