@@ -108,6 +108,7 @@ struct CheckResult {
   std::string id{};    // stable: "linearizable", "lost-acks", ...
   CheckStatus status = CheckStatus::kHolds;
   bool guaranteed = true;        // false: only measured; cannot fail a run
+  bool is_limit = false;         // of performance; not a safety property
   std::uint64_t violations = 0;  // total; may exceed findings.size()
   // Only for lost writes: how many of the losses show in the answer of another
   // operation. The other lost writes were overwritten, or their loss shows only

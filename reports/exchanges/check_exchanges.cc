@@ -21,6 +21,27 @@ namespace {
 constexpr Slice kAgreeMarker = "wringer-agree ";
 constexpr std::int64_t kJustBeforeNs = 1'000'000;
 
+// Returns the call that a well-formed response of another operation answers,
+// such as a `write_ok` for a `read`. Otherwise returns null.
+const Exchange* MisansweredCall(const History& history,
+                                const Message& response) {
+  const Json body = JsonOf(response.text);
+  const Slice type = TextMember(body, "type");
+  const Exchange* answered = nullptr;
+  bool is_known_type = false;
+  for (const Exchange& call : history.exchanges()) {
+    const Json request = RequestOf(call);
+    const bool fits = type == absl::StrCat(TextMember(request, "type"), "_ok");
+    is_known_type |= fits;
+    if (!fits && absl::StrCat("c", call.client) == response.to &&
+        IntegerMember(request, "msg_id") ==
+            IntegerMember(body, "in_reply_to")) {
+      answered = &call;
+    }
+  }
+  return is_known_type ? answered : nullptr;
+}
+
 CheckResult CheckProtocol(const History& history) {
   CheckResult result{.name = "protocol", .id = "protocol"};
   const ProtocolError& error = *history.message_log().error;
@@ -38,6 +59,22 @@ CheckResult CheckProtocol(const History& history) {
             "a node answers `init` with `init_ok`, and `topology` with "
             "`topology_ok`",
             &result);
+    return result;
+  }
+  if (const Exchange* const call = MisansweredCall(history, message)) {
+    Proof(&history,
+          {.kind = "wrong-response",
+           .title = message.from + " sent the result of another request"})
+        .Mark(call->request_message.value_or(error.message))
+        .Mark(error.message)
+        .Say(message.to, " sent ", Excerpt(call->request), ".")
+        .Say(message.from, " responded with ", Excerpt(message.text),
+             ", which belongs to another kind of request.")
+        .Say(
+            "How does the node find the client that waits for a result? A "
+            "log index is not enough, because another request may have "
+            "replaced the entry.")
+        .Breaks("a response has the result of its own request", &result);
     return result;
   }
   constexpr std::size_t kBytesShown = 240;
@@ -209,6 +246,7 @@ void AddLimits(const History& history, const LoadMeasures& measures,
         {.name = name,
          .id = "exercise-limits",
          .status = kept ? CheckStatus::kHolds : CheckStatus::kViolated,
+         .is_limit = true,
          .summary = absl::StrCat(measured, "; the limit is ", limit)});
   };
   if (required.min_availability_ppm) {

@@ -34,6 +34,27 @@ const Write* OnlyPossibleWrite(const std::vector<Write>& writes,
   return absl::c_any_of(writes, may_follow) ? nullptr : last;
 }
 
+// Any single request may be refused with an error that says nothing about the
+// register, but then compare-and-set was never tested.
+bool NeverSetsAlthoughItCould(
+    const CallsOfType& calls,
+    std::map<std::string, std::vector<Write>>& writes) {
+  constexpr int kEnough = 20;
+  int written = 0;
+  int matching = 0;
+  for (const Exchange& call : calls) {
+    written += call.kind == ExchangeKind::kWrite && call.ok();
+    if (call.kind != ExchangeKind::kCas) continue;
+    if (call.ok()) return false;
+    const Json request = RequestOf(call);
+    const Write* const only =
+        OnlyPossibleWrite(writes[CanonicalText(Member(request, "key"))], call);
+    matching += only != nullptr && !WasServed(calls.history(), call) &&
+                only->value == CanonicalText(Member(request, "from"));
+  }
+  return written >= kEnough && matching >= kEnough;
+}
+
 }  // namespace
 
 void CheckRefusedCompareAndSets(const CallsOfType& calls, CheckResult* result) {
@@ -46,6 +67,12 @@ void CheckRefusedCompareAndSets(const CallsOfType& calls, CheckResult* result) {
         {&call,
          CanonicalText(Member(
              request, call.kind == ExchangeKind::kCas ? "to" : "value"))});
+  }
+  if (NeverSetsAlthoughItCould(calls, writes)) {
+    result->status = CheckStatus::kInconclusive;
+    result->notes.insert(result->notes.begin(),
+                         "no compare-and-set succeeded, although many expected "
+                         "the current value");
   }
   for (const Exchange& cas : calls) {
     if (cas.ok() || !WasServed(history, cas)) continue;

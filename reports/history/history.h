@@ -367,6 +367,9 @@ struct Message {
   std::vector<std::int64_t> arrivals_ns{};  // empty if it was lost
 };
 
+// Starts the log line that the simulator adds when a node's program exits.
+inline constexpr char kExitLinePrefix[] = "(the program exited with code ";
+
 // The first violation of the wire protocol by a node.
 struct ProtocolError {
   MessageIndex message = 0;

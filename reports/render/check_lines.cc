@@ -18,7 +18,7 @@ std::string Line(const CheckResult& result, const Style& style) {
     case CheckStatus::kViolated:
       if (result.guaranteed) {
         return CheckLine(LineSign::kViolated, result.name, result.summary,
-                         "SAFETY", style);
+                         result.is_limit ? "EXPECTATION" : "SAFETY", style);
       }
       return CheckLine(LineSign::kNeutral, result.name, result.summary,
                        "not guaranteed", style);

@@ -467,10 +467,14 @@ std::string Faults(const RunReport& r) {
   if (r.faults.empty()) {
     return "<h2>Faults</h2>\n<p class=\"note\">None.</p>\n";
   }
+  std::size_t planned = 0;
   std::size_t effective = 0;
-  for (const ReportFault& fault : r.faults) effective += fault.effective();
+  for (const ReportFault& fault : r.faults) {
+    planned += !fault.is_heal();
+    effective += !fault.is_heal() && fault.effective();
+  }
   std::string out = absl::StrCat(
-      "<h2 id=\"faults\">Faults: ", effective, " of ", r.faults.size(),
+      "<h2 id=\"faults\">Faults: ", effective, " of ", planned,
       " had an effect</h2>\n<table aria-labelledby=\"faults\"><thead><tr>"
       "<th>Fault</th><th>Name</th><th>When</th><th>What it changed</th></tr>"
       "</thead>\n<tbody>\n");

@@ -26,6 +26,7 @@ struct FaultCounts {
 FaultCounts Count(const std::vector<ReportFault>& ledger) {
   FaultCounts counts;
   for (const ReportFault& row : ledger) {
+    if (row.is_heal()) continue;
     ++counts.planned;
     if (row.fired()) ++counts.fired;
     if (row.result == ReportFault::kEffective) ++counts.effective;

@@ -161,6 +161,7 @@ struct ReportFault {
   std::string outcome{};  // the effect in words, or why there was none
   Need need = kNotTested;
 
+  bool is_heal() const { return kind == "heal"; }  // it only ends faults
   bool fired() const { return result != kPlanned; }
   bool effective() const { return result == kEffective; }
 };

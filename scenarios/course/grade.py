@@ -66,13 +66,43 @@ def late_messages(seed):
     return timeline(faults)
 
 
+def crashing_voters(seed):
+    """Slow links split the votes, and nodes restart just after they have voted, while the election goes on."""
+    faults = [f'{{ id = "slow", at = "0s", do = "link", from = "all", to = "all", for = "{RAFT_SECONDS}s", '
+              f'delay = "0ms..{seed.choice([150, 250])}ms", stragglers = "80%" }}']
+    for node in ("n1", "n2", "n3"):
+        for vote in seed.sample(range(1, 5), 3):
+            faults.append(f'{{ id = "{node}-vote-{vote}", do = "crash", node = "{node}", for = "1ms", when = '
+                          f'{{ log = "the vote of", node = "{node}", count = {vote}, after = "1ms" }} }}')
+    return timeline(faults)
+
+
+def losses_at_syncs(seed):
+    """The power fails while a record is on its way to the disk, so that any of its sectors may be missing."""
+    return timeline(f'{{ id = "torn-{i}", do = "power-loss", node = "all", keep = "50%", for = "1ms", when = '
+                    f'{{ event = "disk-sync", from = "{100 * i}ms", count = {seed.randint(3, 6)}, after = "1ms" }} }}'
+                    for i in range(20))
+
+
+def loss_in_recovery(seed):
+    return timeline(['{ id = "crash", at = "300ms", do = "crash", node = "all", for = "20ms" }',
+                     f'{{ id = "loss", when = {{ ended = "crash", after = "{seed.randint(1, 30)}ms" }}, '
+                     'do = "power-loss", node = "all", for = "20ms" }'])
+
+
 def options(text, *more):
-    return [*text.split(), "--first-node", "1", *more]
+    """A later option overrides the limit on services."""
+    return ["--max-service-writes", "0", *text.split(), "--first-node", "1", *more]
 
 
 def store(text, *more):
     """Clients give up soon, so that they go on asking a node that is cut off."""
     return options("-w lin-kv " + text, "--set", "workload.timeout=200ms", *more)
+
+
+def backups(text, *more):
+    """The service is for the configuration, not for the data."""
+    return store(text + " --max-service-writes 150", *more)
 
 
 def raft(seed, text, *more, nodes=None):
@@ -96,25 +126,33 @@ Trial = collections.namedtuple("Trial", "runs faults options")
 STEPS = {
     1: {"one node": Trial(3, 0, lambda seed: options("-w echo --node-count 1 --time-limit 2 --rate 20 --availability total"))},
     2: {"few messages, in little time": Trial(3, 0, lambda seed: options(
-            "-w broadcast --node-count 9 --time-limit 5 --rate 50 --latency 20 --recovery 2s "
-            "--max-msgs-per-op 12 --max-latency 1s")),
+            "-w broadcast --node-count 9 --time-limit 3 --rate 100 --latency 20 --recovery 2s "
+            "--max-msgs-per-op 6 --max-latency 1s")),
         "a bad network": Trial(20, 1, lambda seed: options(
             f"-w broadcast --node-count {seed.randint(3, 6)} --time-limit 4 --rate {seed.choice([10, 20, 40])} "
             f"--latency {seed.choice([0, 5, 20])} --nemesis {BAD_NETWORK} --recovery 3s --topology line --availability total"))},
     3: {"a bad network": Trial(20, 1, lambda seed: options(
         f"-w pn-counter --node-count {seed.randint(2, 5)} --time-limit 4 --rate {seed.choice([15, 30, 60])} "
         f"--latency {seed.choice([0, 5, 20])} --nemesis {BAD_NETWORK},stragglers --recovery 3s --availability total"))},
-    4: {"a bad network, and pauses": Trial(20, 1, lambda seed: store(
+    4: {"a bad network, and pauses": Trial(20, 1, lambda seed: backups(
             f"--node-count {seed.choice([3, 3, 4])} --time-limit 5 --rate {seed.choice([20, 40, 80])} "
             f"--latency {seed.choice([1, 3, 10])} --nemesis {BAD_NETWORK},pause{seed.choice(['', ',stragglers'])}")),
-        "the primary is paused and cut off": Trial(20, 2, lambda seed: store(
+        "the primary is paused and cut off": Trial(20, 2, lambda seed: backups(
             f"--node-count 3 --time-limit 3 --rate 150 --latency {seed.choice([1, 3, 10])}",
             *strikes((PAUSE, 300, 700), (CUT, 300, 800), (PAUSE, 1600, 700), (CUT, 1600, 800)))),
-        "a backup takes over": Trial(3, 1, lambda seed: store(
-            "--node-count 3 --time-limit 3 --rate 40 --latency 3 --availability 0.15", *strikes((PAUSE, 200, 2800))))},
+        "a backup takes over": Trial(3, 1, lambda seed: backups(
+            "--node-count 3 --time-limit 3 --rate 40 --latency 3 --availability 0.15", *strikes((PAUSE, 200, 2800)))),
+        "the backups are silent": Trial(3, 1, lambda seed: backups(
+            "--node-count 3 --time-limit 3 --rate 40 --latency 3 --availability 0.15",
+            *strikes(('do = "pause", node = "followers"', 200, 2800))))},
     5: {"crashes and power losses": Trial(50, 1, lambda seed: store(
-        f"--node-count 1 --concurrency {seed.randint(1, 5)} --time-limit 1.5 --rate {seed.choice([100, 300, 300])} "
-        "--nemesis crash,power-loss --nemesis-interval 0.15", *SLOW_DISK))},
+            f"--node-count 1 --concurrency {seed.randint(1, 5)} --time-limit 1.5 --rate {seed.choice([100, 300, 300])} "
+            "--nemesis crash,power-loss --nemesis-interval 0.15", *SLOW_DISK)),
+        "torn records": Trial(12, 5, lambda seed: store(
+            "--node-count 1 --concurrency 5 --time-limit 2 --rate 300", *SLOW_DISK, *losses_at_syncs(seed))),
+        "a power loss during recovery": Trial(12, 2, lambda seed: store(
+            "--node-count 1 --time-limit 0.6 --rate 300", *SLOW_DISK, "--set", "disk.flush=20ms..30ms",
+            *loss_in_recovery(seed)))},
     6: {"another node takes over": Trial(3, 1, takeover),
         "a bad network, and pauses": Trial(12, 1, lambda seed: raft(
             seed, f"--nemesis {BAD_NETWORK},pause --nemesis-interval 0.6")),
@@ -123,7 +161,8 @@ STEPS = {
         "new leaders are cut off": Trial(20, 3, lambda seed: raft(seed, "", *leader_cuts([300] + [25] * 6 + [120] * 4))),
         "the leader is cut off for long": Trial(8, 1, lambda seed: raft(
             seed, "--key-count 1", *strikes((CUT, 600, 1200), (CUT, 2400, 1200)))),
-        "late messages": Trial(40, 3, lambda seed: raft(seed, "", *late_messages(seed)))},
+        "late messages": Trial(40, 3, lambda seed: raft(seed, "", *late_messages(seed))),
+        "restarts during elections": Trial(5, 3, lambda seed: raft(seed, "", *crashing_voters(seed), nodes=3))},
 }
 
 

@@ -96,7 +96,7 @@ void AddSweep(CommandLine* line) {
   AddDuration(app, "--for", &sweep->real_ns, "Real time to spend");
   AddCount(app, "--runs", &sweep->runs,
            "Runs to make; 0: only make the results directory, for --part");
-  AddCount(app, "-j", &sweep->workers, "Workers (one per core)");
+  AddCount(app, "-j,--jobs", &sweep->workers, "Workers (one per core)");
   AddQuantity(
       app, "--worker-memory", settings::Dimension::kSize, &sweep->worker_bytes,
       "Memory limit of a worker, such as 2GiB; exceeding it is a finding");

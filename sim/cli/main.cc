@@ -164,7 +164,7 @@ void AddShrink(CommandLine* line, const Extras& extras) {
   AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
   AddDuration(app, "--for", &options->real_ns,
               "Real time for shrinking (5min); probing takes up to 30s more");
-  AddCount(app, "-j", &options->workers, "Workers (one per core)");
+  AddCount(app, "-j,--jobs", &options->workers, "Workers (one per core)");
   app->add_option("-o", options->output, "Where to write the result");
   AddOff(app, "--no-probe", &options->probe,
          "Do not test which times and values matter");

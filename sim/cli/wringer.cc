@@ -77,7 +77,7 @@ void AddScore(CommandLine* line) {
            "Runs of each planted bug, at most (100)");
   app->add_option("--first-seed", score->first_seed, "First seed (1)");
   AddDuration(app, "--for", &score->real_ns, "Real time to spend");
-  AddCount(app, "-j", &score->workers, "Workers (one per core)");
+  AddCount(app, "-j,--jobs", &score->workers, "Workers (one per core)");
   AddFeature(app, &score->feature);
   AddSettings(app, &score->settings);
   line->AddCommon(app);
@@ -265,7 +265,7 @@ void AddCompare(CommandLine* line) {
   app->add_option("--a-year", options->rates,
                   "Add up a year, from how often a node fails: "
                   "failures=4,repair=1h,disks=1.57%,rebuild=6h");
-  AddCount(app, "-j", &options->workers, "Workers (one per core)");
+  AddCount(app, "-j,--jobs", &options->workers, "Workers (one per core)");
   app->add_option("--format", options->format, "text, json, csv or md")
       ->check(CLI::IsMember({"text", "json", "csv", "md"}));
   app->add_option("--html", options->html, "Write an HTML page here");

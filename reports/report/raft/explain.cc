@@ -152,6 +152,7 @@ class RaftExplainer {
   std::string SendText(MessageIndex i) const {
     const Rpc& rpc = protocol_.rpcs[i];
     if (rpc.kind == Rpc::kRoleLine) return "becomes " + rpc.type;
+    if (rpc.kind == Rpc::kExitLine) return "exits";
     if (rpc.kind == Rpc::kCommitLine) {
       return absl::StrCat("applies entry ", rpc.position.index);
     }

@@ -190,6 +190,7 @@ std::optional<std::int64_t> NumberAfter(Slice text, Slice word) {
 }
 
 Rpc ReadLogLine(Slice line) {
+  if (absl::StartsWith(line, kExitLinePrefix)) return {.kind = Rpc::kExitLine};
   constexpr Slice kState = "wringer-state ";
   if (const std::size_t at = line.find(kState); at != Slice::npos) {
     return {.kind = Rpc::kRoleLine,

@@ -41,6 +41,7 @@ struct Rpc {
     kClientResponse,
     kRoleLine,    // "wringer-state leader"; `type` is the role
     kCommitLine,  // "wringer-agree the committed entry at index 7 = ..."
+    kExitLine,    // the program has exited by itself
   };
   Kind kind = kOther;
   std::string type{};

@@ -56,7 +56,7 @@ struct Tracker {
   std::map<Term, Index> offered;  // the highest index that it may have
   Index durable = 0;              // entries up to here must survive a restart
   Index known_commit = 0;         // the highest that it has been told or set
-  MaybeDelivery last_append, newer_term;
+  MaybeDelivery last_arrival, last_append, newer_term;
   std::optional<std::int64_t> crash_ns;
   std::int64_t resume_ns = 0;
   Term term_at_crash = 0;
@@ -258,6 +258,7 @@ class Replayer {
   void OnArrival(const Rpc& rpc) {
     const Delivery delivery{current_, now_, node_->term};
     const std::string& peer = messages_[current_].from;
+    tracker_->last_arrival = delivery;
     if (rpc.kind == Rpc::kClientRequest && rpc.msg_id) {
       tracker_->client_requests[{peer, *rpc.msg_id}] = delivery;
     } else if (rpc.kind == Rpc::kSnapshot) {
@@ -333,9 +334,31 @@ class Replayer {
       case Rpc::kCommitLine:
         return node_->role == "leader" ? OnLeaderCommit(rpc.position.index)
                                        : OnFollowerCommit(rpc.position);
+      case Rpc::kExitLine:
+        return OnExit();
       default:
         return;
     }
+  }
+
+  // A node that dies sends no response that could show its mistake.
+  void OnExit() {
+    for (const auto& [sender, requests] : tracker_->pending) {
+      if (sender.second != Rpc::kAppendRequest || requests.empty()) continue;
+      const Delivery& oldest = requests.front();
+      const Rpc& request = RpcOf(oldest);
+      if (IsOverdue(oldest) || request.term < oldest.term ||
+          !LacksPrevious(request)) {
+        continue;
+      }
+      return Report(kCheckPrevious, oldest,
+                    "exits instead of refusing a request that follows ",
+                    PreviousText(request));
+    }
+    const MaybeDelivery& last = tracker_->last_arrival;
+    if (!last || IsOverdue(*last) || RpcOf(*last).kind == Rpc::kOther) return;
+    Report(kHandleAnyMessage, last, "exits as a ", node_->role, " of term ",
+           node_->term, ", just after a message has arrived.");
   }
 
   void AdvanceTerm(Term term) {
@@ -496,14 +519,27 @@ class Replayer {
     Vote(*request.term, candidate, delivery);
   }
 
+  // True if the node cannot have the entry that precedes those of `append`.
+  bool LacksPrevious(const Rpc& append) const {
+    const Position previous = append.position;
+    const Term known = TermAt(node_->log, previous.index);
+    return previous.term > 0 && known != previous.term && !has_snapshots_ &&
+           (known > 0 || tracker_->offered[previous.term] < previous.index);
+  }
+
+  std::string PreviousText(const Rpc& append) const {
+    const Index index = append.position.index;
+    return absl::StrCat(Describe(append.position), ", but its log has ",
+                        Describe({TermAt(node_->log, index), index}),
+                        " there.");
+  }
+
   void OnAppendAccepted(const Rpc& request, const Delivery& delivery) {
     const Position previous = request.position;
     const Term known = TermAt(node_->log, previous.index);
-    if (previous.term > 0 && known != previous.term && !has_snapshots_ &&
-        (known > 0 || tracker_->offered[previous.term] < previous.index)) {
+    if (LacksPrevious(request)) {
       Report(kCheckPrevious, delivery, "accepts a request that follows ",
-             Describe(previous), ", but its log has ",
-             Describe({known, previous.index}), " there.");
+             PreviousText(request));
     }
     for (const Position entry : EntriesOf(request)) {
       if (Store(entry)) tracker_->stored[entry.index] = {delivery, now_};
@@ -675,6 +711,9 @@ Slice RuleText(RaftRule rule) {
     case kApplyCommitted:
       return "a follower replaces conflicting entries, and commits only up to "
              "the last entry of the request that it has accepted (figure 2)";
+    case kHandleAnyMessage:
+      return "messages can be late, duplicated or reordered, so a node must "
+             "handle any message in any role (section 5.5)";
     case kRespondAfterCommit:
       break;
   }

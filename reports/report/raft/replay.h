@@ -42,6 +42,7 @@ enum class RaftRule : std::uint8_t {
   kCommitOwnTerm,
   kApplyCommitted,
   kRespondAfterCommit,
+  kHandleAnyMessage,
 };
 
 // The rule as a sentence, with its section in the paper.

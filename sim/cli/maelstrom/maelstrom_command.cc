@@ -230,6 +230,10 @@ int TestMaelstrom(const CommonOptions& common,
   const auto path = SaveScenario(common, options.workload, *parsed.scenario);
   if (!path.ok()) return FailTool(path.status());
   if (options.sweep.last_seed) {
+    if (options.log_stderr || options.log_messages) {
+      Out("Several tests print no logs, but each finding is saved with "
+          "them.\n");
+    }
     SweepOptions sweep = options.sweep;
     sweep.scenarios = {*path};
     return SweepScenarios(common, sweep);

@@ -17,7 +17,7 @@ struct MaelstromOptions {
   std::vector<std::string> words;  // "test", and arguments of the program
   std::string program;
   std::vector<std::string> folders;
-  std::string workload;
+  std::string workload = "lin-kv";
   std::uint32_t nodes = 5;
   std::uint32_t first_node = 0;
   std::string concurrency = "1n";

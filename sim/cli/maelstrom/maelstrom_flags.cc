@@ -25,8 +25,7 @@ void AddExerciseKey(CLI::App* app, MaelstromOptions* options, const char* flag,
 void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_option("-w,--workload", options->workload,
                   "echo, unique-ids, broadcast, g-set, g-counter, pn-counter, "
-                  "kafka, lin-kv, txn-rw-register or txn-list-append")
-      ->required();
+                  "kafka, lin-kv, txn-rw-register or txn-list-append (lin-kv)");
   app->add_option("--time-limit", options->time_limit,
                   "Simulated seconds of load and faults (20)")
       ->check(CLI::Range(0.001, 1e5).description(""));
@@ -96,6 +95,8 @@ void AddLimitFlags(CLI::App* app, MaelstromOptions* options) {
       "Requests that must be served: total, or a share such as 0.9");
   AddExerciseKey(app, options, "--max-msgs-per-op", "messages_per_op",
                  "Limit of messages between servers for each operation");
+  AddExerciseKey(app, options, "--max-service-writes", "service_writes",
+                 "Limit of the requests to services, apart from reads");
   AddExerciseKey(app, options, "--max-median-latency", "median_latency",
                  "Limit of the median stable latency, such as 400ms");
   AddExerciseKey(app, options, "--max-latency", "max_latency",
@@ -117,9 +118,8 @@ void AddSeedFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_option("--seeds,--test-count", options->sweep.last_seed,
                   "Sweep the first N seeds, instead of one run")
       ->check(CLI::Range(1, 1'000'000'000).description(""))
-      ->excludes("--seed", "--html", "--history", "--log-stderr",
-                 "--log-net-send", "--no-keep");
-  AddCount(app, "-j", &options->sweep.workers, "Workers (one per core)");
+      ->excludes("--seed", "--html", "--history", "--no-keep");
+  AddCount(app, "-j,--jobs", &options->sweep.workers, "Workers (one per core)");
 }
 
 }  // namespace
@@ -145,6 +145,10 @@ void AddMaelstrom(CommandLine* line) {
   AddWorldFlags(app, options.get());
   AddLimitFlags(app, options.get());
   AddSeedFlags(app, options.get());
+  // As in Maelstrom, the last of two equal options counts.
+  for (CLI::Option* option : app->get_options()) {
+    if (option->get_expected_max() == 1) option->take_last();
+  }
   AddSettings(app, &options->run.settings);
   line->AddCommon(app);
 }

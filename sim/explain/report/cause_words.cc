@@ -43,7 +43,7 @@ std::string FaultEvidenceText(const Causes& causes) {
   std::string text;
   if (needed < causes.faults_fired) {
     text = absl::StrCat(" It also appears with only ", needed, " of the ",
-                        causes.faults_fired, " faults that fired.");
+                        causes.faults_fired, " faults before it.");
   }
   if (!causes.minimal()) return text;
   return absl::StrCat(

@@ -40,6 +40,13 @@ bool IsFatalLine(Slice line) {
   });
 }
 
+// "TypeError: ..." of JavaScript, or "a.rb:3:in ... (KeyError)" of Ruby.
+bool IsUncaughtException(Slice line) {
+  const Slice word = line.substr(0, line.find_first_of(" :"));
+  return (absl::EndsWith(word, "Error") && absl::StrContains(line, ": ")) ||
+         (absl::StrContains(line, ":in ") && absl::EndsWith(line, "Error)"));
+}
+
 // Rust, libstdc++ and Redis print the reason on the next line.
 bool HasSecondLine(Slice line) {
   return (absl::StrContains(line, " panicked at ") &&
@@ -92,7 +99,7 @@ void CrashMessage::Add(Nanos at, Slice line) {
   } else if (continues_) {
     continues_ = false;
     Begin(at, absl::StrCat(message_, " ", absl::StripAsciiWhitespace(line)));
-  } else if (IsFatalLine(line)) {
+  } else if (IsFatalLine(line) || IsUncaughtException(line)) {
     function_.clear();
     continues_ = HasSecondLine(line);
     Begin(at, line);

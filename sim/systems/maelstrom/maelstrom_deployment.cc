@@ -10,8 +10,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "reports/exchanges/proof.h"
+#include "reports/history/describe.h"
+#include "reports/history/utf8.h"
+#include "sim/harness/logs/crash_message.h"
 #include "sim/linux/deployment/guest_deployment.h"
 #include "sim/linux/net/network_stack.h"
 #include "sim/scenario/names.h"
@@ -79,6 +83,7 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   void TraceMessage(Slice word, const reports::Message& message);
   void Transmit(NodeId from, NodeId to, MessageIndex event, Slice line);
   void Receive(NodeId party, Parcel parcel);
+  void CountServiceRequest(NodeId node, const Envelope& request);
   void Deliver(NodeId node, const Parcel& parcel);
   void Instruct(NodeId node, const std::string& members, int msg_id);
   void OnMessageLine(NodeId node, const std::string& line);
@@ -98,6 +103,9 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   reports::MessageLog& log_;
   ExerciseWorkload workload_;
   Services services_;
+  std::uint64_t service_writes_ = 0;
+  std::map<NodeId, CrashMessage> exceptions_;
+  std::string first_exception_;  // with its node and time
   StormWatch storm_watch_;
   bool storm_ = false;  // no more messages are delivered
 };
@@ -229,7 +237,7 @@ void ExerciseDeployment::Transmit(NodeId from, NodeId to, MessageIndex event,
   if (storm_) {
     Assert({Rule::kAlways, false, "the nodes do not flood each other",
             DescribeStorm(log_.messages, storm_watch_.messages())},
-           kNoNode);
+           IsClient(from) ? to : from);
     return workload_.Stop();
   }
   guest::NetworkStack* const stack =
@@ -262,11 +270,24 @@ void ExerciseDeployment::Receive(NodeId party, Parcel parcel) {
         {parcel.event, false, parcel.line,
          "the \"src\" of a request to a service must be a node"});
   }
+  CountServiceRequest(asker->second, *message);
   const std::string body = services_.Answer(*message);
   const MessageIndex event =
       Record(message->dest, NodeName(asker->second), body);
   Transmit(party, asker->second, event,
            EnvelopeLine(event, message->dest, message->src, body));
+}
+
+void ExerciseDeployment::CountServiceRequest(NodeId node,
+                                             const Envelope& request) {
+  const std::optional<std::uint32_t> limit = ExerciseOf(given_).service_writes;
+  const Slice type = TextMember(request.body, "type");
+  if (!limit || type == "read" || service_writes_++ != *limit) return;
+  Assert({Rule::kAlways, false, "the nodes keep the data themselves",
+          absl::StrCat("it sent `", Excerpt(type), "` to ", request.dest,
+                       ", but this exercise allows ", Counted(*limit, "write"),
+                       " to services")},
+         node);
 }
 
 void ExerciseDeployment::Deliver(NodeId node, const Parcel& parcel) {
@@ -350,6 +371,14 @@ bool ExerciseDeployment::TakeMessage(const guest::OutputLine& line) {
 void ExerciseDeployment::OnLogLine(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
   Record(NodeName(node), "", line.text);
+  // An exception may end only the thread of one handler.
+  exceptions_[node].Add(line.at, line.text);
+  if (const std::string text = exceptions_[node].Text(line.at);
+      !text.empty() && first_exception_.empty()) {
+    first_exception_ = absl::StrCat(NodeName(node), " logged at ",
+                                    reports::MomentText(world().scenario_now()),
+                                    ": ", reports::PrintableText(text));
+  }
   const std::size_t at = Slice(line.text).find(kStateMarker);
   if (at == Slice::npos || !Up(node)) return;
   NoteState(node, Excerpt(absl::StripAsciiWhitespace(
@@ -360,7 +389,7 @@ void ExerciseDeployment::OnExit(const guest::CommandExit& exit) {
   const NodeId node = exit.command.node;
   if (!Up(node) || exit.command.id != guests().MainCommand(node)) return;
   Record(NodeName(node), "",
-         absl::StrCat("(the program exited with code ", exit.code, ")"));
+         absl::StrCat(reports::kExitLinePrefix, exit.code, ")"));
   GuestDeployment::OnExit(exit);
 }
 
@@ -434,6 +463,9 @@ absl::Status ExerciseDeployment::Report() {
   required.isolation = exercise.consistency.value_or("");
   // A program that has exited says more than the limits that it then misses.
   if (!last_exit()) {
+    if (!first_exception_.empty()) {
+      guest_result().remarks.emplace_back("exception", first_exception_);
+    }
     required.min_availability_ppm = exercise.availability;
     required.max_messages_per_op = exercise.messages_per_op;
     required.max_median_latency_ns = exercise.median_latency;

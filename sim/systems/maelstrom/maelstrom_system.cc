@@ -91,6 +91,9 @@ const Table& ExerciseTable() {
        Value<Maybe<Count32>, &S::messages_per_op>(
            "messages_per_op", "limit of messages between nodes and services",
            "30"),
+       Value<Maybe<Count32>, &S::service_writes>(
+           "service_writes",
+           "limit of the requests to services, apart from reads", "0"),
        Value<Maybe<DurationCodec>, &S::median_latency>(
            "median_latency", "limit of the median stable latency", "\"400ms\""),
        Value<Maybe<DurationCodec>, &S::max_latency>(

@@ -85,7 +85,9 @@ class Causes(house.InScratch):
         told = explain(CASES + "the-needed-fault-is-not-among-the-last.toml")
         blamed = faults(told, "needed") + faults(told, "suspected")
         self.assertLessEqual(told["cause_runs"], 30)
+        last = [fault["id"] for fault in told["faults"][-3:]]
         self.assertTrue(faults(told, "needed"))
+        self.assertFalse(set(last) & set(blamed))
         self.assertLess(len(blamed), len(told["faults"]) / 2)
 
     def test_a_short_outage_does_not_stand_for_a_long_one(self):

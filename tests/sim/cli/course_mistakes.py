@@ -30,7 +30,7 @@ MISTAKES = {
     "a message for each value": Mistake(
         2, 'if missing:\n            node.send(neighbour, "gossip", values=sorted(missing))',
         'for value in sorted(missing):\n            node.send(neighbour, "gossip", values=[value])', 0,
-        ["expectation/exercise-limits", "messages per operation; the limit is 12"]),
+        ["expectation/exercise-limits", "messages per operation; the limit is 6"]),
     "a merge that adds": Mistake(
         3, "max(counts.get(name, 0), count)", "min(counts.get(name, 0) + count, 10**6)", 0,
         ["safety/wrong-sum", "sent `add delta", "sent `read`"]),
@@ -50,6 +50,17 @@ MISTAKES = {
         ["safety/non-linearizable", "becomes leader", "answered `read_ok"]),
     "no takeover": Mistake(
         4, "        change([])", "        pass", 2, ["expectation/exercise-limits", "of the requests were served"]),
+    "a silent backup stays": Mistake(
+        4, 'if wanted != config["backups"]:', "if False:", 3, ["expectation/exercise-limits", "EXPECTATION"]),
+    "the service keeps the data": Mistake(
+        4, "    stamp[1] += 1\n", '    stamp[1] += 1\n    node.call("lin-kv", "write", lambda _: None, key="data", value=data)\n', 1,
+        ["the nodes keep the data themselves"]),
+    "only the newline is checked": Mistake(
+        5, ' or line[:8] != checksum(line[8:-1]):', ":", 1, ["liveness/halt", "json"]),
+    "recovery writes the log anew": Mistake(
+        5, "        os.ftruncate(self.file, end)\n",
+        '        good = open(path, "rb").read()[:end]\n        os.ftruncate(self.file, 0)\n        os.write(self.file, good)\n', 2,
+        ["safety/non-linearizable", "power-loss on n1"]),
     "no sync": Mistake(
         5, "        os.fdatasync(self.file)", "", 0, ["safety/non-linearizable", "power-loss on n1"]),
     "no sync of the folder": Mistake(
@@ -63,6 +74,9 @@ MISTAKES = {
         6, "        self.disk.sync()  # before anybody hears of the vote\n", "", 2,
         ["safety/disagreement", r"the vote of n\d in term \d+ has two values", "power-loss on",
          "first wrong step .* synced before it was announced"]),
+    "a vote that is not recovered": Mistake(
+        6, 'self.term, self.voted_for = record["term"], record["voted_for"]', 'self.term = record["term"]', 6,
+        ["safety/disagreement", "first wrong step .* has already voted for .* is it recovered"]),
     "a commit of an older term": Mistake(
         6, 'if self.entries[index]["term"] == self.term:', "if True:", 3,
         ["safety/disagreement", r"the committed entry at index \d+ has two values",

@@ -172,6 +172,15 @@ class Maelstrom(house.InScratch):
         said = self.maelstrom(1, program.with_name("wal.py"), "-w lin-kv --node-count 1 --time-limit 1 --rate 50 --seed 1 --no-keep")
         self.assertIn("safety/non-linearizable", said)
 
+    def test_a_compare_and_set_must_not_accept_a_higher_value_and_must_succeed(self):
+        options = "-w lin-kv --node-count 1 --time-limit 3 --rate 100 --seed 1 --no-keep"
+        test = '    if data[key] != request["from"]:'
+        program = course_mistakes.edited(self.folder, "node.py", test, test.replace("!=", ">"))
+        self.assertIn("safety/non-linearizable", self.maelstrom(1, program.with_name("wal.py"), options))
+        course_mistakes.edited(self.folder, "node.py", test,
+                               '    if data[key] == request["from"]:\n        return {"type": "error", "code": 30}\n' + test)
+        self.assertIn("no compare-and-set succeeded", self.maelstrom(4, program.with_name("wal.py"), options))
+
     def test_a_log_must_keep_its_committed_offsets(self):
         program = course_mistakes.edited(self.folder, "kafka.py", "if key in committed", "if False")
         self.assertRegex(self.maelstrom(1, program, f"{SMALL} -w kafka --key-count 1 --no-keep"),
@@ -184,6 +193,8 @@ class Maelstrom(house.InScratch):
         self.assertIn("3 runs", self.maelstrom(0, echo, "-w echo --node-count 1 --time-limit 1 --test-count 3 --nemesis kill"))
         self.assertIn("no client asked", self.maelstrom(4, echo, "-w echo --node-count 1 --time-limit 1 --rate 0"))
         self.maelstrom(0, SOLUTIONS + "broadcast.py", f"{SMALL} -w broadcast --topology tree --recovery 1s")
+        self.assertIn("2 runs", self.maelstrom(0, SOLUTIONS + "wal.py",
+                                               "--node-count 1 --time-limit 9 --time-limit 1 --rate 50 --test-count 2 --log-stderr"))
         self.assertIn("must be named", self.maelstrom(2, echo, "-w echo --nodes a,b"))
 
     def test_a_node_has_one_name(self):
@@ -252,6 +263,23 @@ class Maelstrom(house.InScratch):
         self.assertIn("liveness/no-answer", self.script(1, ""))
         mute = self.write("mute.sh", "exec cat >/dev/null\n")
         self.assertRegex(self.maelstrom(1, mute, "-w echo --node-count 1 --no-keep"), "flush.*safety/no-init")
+
+    def test_the_result_of_another_request_is_named(self):
+        program = self.write("mixed.py", """import json, sys
+for line in sys.stdin:
+    message = json.loads(line)
+    kind = "init_ok" if message["body"]["type"] == "init" else "add_ok"
+    print(json.dumps({"src": message["dest"], "dest": message["src"],
+                      "body": {"type": kind, "in_reply_to": message["body"]["msg_id"]}}), flush=True)
+""")
+        reports = [self.maelstrom(1, program, f"-w g-set --node-count 1 --time-limit 2 --no-keep --seed {seed}")
+                   for seed in range(1, 5)]
+        self.assertRegex(" ".join(reports), r'sent \{"type":"read".*responded with \{"type":"add_ok".*safety/wrong-response')
+
+    def test_an_exception_is_shown_whether_or_not_it_ends_the_program(self):
+        error = "echo 'TypeError: no body' >&2; echo '    at handle (a.js:1:2)' >&2; echo 'Node.js v20' >&2"
+        self.assertIn("exited with code 1 after: TypeError: no body", self.script(1, error + "; exit 1"))
+        self.assertRegex(self.script(1, error), "exception n0 logged at .*: TypeError: no body")
 
     def test_wrong_options_have_a_remedy(self):
         echo = SOLUTIONS + "echo.py"

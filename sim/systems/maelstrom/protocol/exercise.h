@@ -51,6 +51,7 @@ struct Exercise {
 
   std::optional<Ppm> availability;
   std::optional<std::uint32_t> messages_per_op;
+  std::optional<std::uint32_t> service_writes;
   std::optional<Nanos> median_latency;
   std::optional<Nanos> max_latency;
 

@@ -87,7 +87,8 @@ std::string DescribeStorm(const std::vector<reports::Message>& messages,
   return absl::StrCat("a storm of ", count,
                       " messages within one second stopped the run; ",
                       DescribeTraffic(messages, count),
-                      ". Does a handler answer each reply with a new request?");
+                      ". Does a handler pass on what it has already seen, or "
+                      "answer each reply with a new request?");
 }
 
 }  // namespace wringer::sim::maelstrom

@@ -189,9 +189,11 @@ std::string RequestMaker::RegisterMembers(const ScriptedOp& op) const {
                         ",\"value\":", op.id);
   }
   const auto last = last_values_.find(op.key);
-  const Slice from = last == last_values_.end() ? Slice()
-                     : op.id % kStaleEvery == 0 ? last->second.second
-                                                : last->second.first;
+  // A wrong value is an older one, or a higher one that nobody has written.
+  const std::string from = last == last_values_.end() ? ""
+                           : op.id % kStaleEvery != 0 ? last->second.first
+                           : op.id % 4 != 0           ? last->second.second
+                                                      : absl::StrCat(op.id);
   return absl::StrCat(R"("type":"cas","key":)", op.key,
                       ",\"from\":", from.empty() ? "0" : from,
                       ",\"to\":", op.id);

@@ -122,6 +122,27 @@ class RaftReport : public testing::Test {
   std::int64_t now_ = 0;
 };
 
+TEST_F(RaftReport, AnExitInsteadOfARefusalIsAMissingLogCheck) {
+  StartWithTwoEntries();
+  const MessageIndex heartbeat = Send("n1", "n3", Append(1, {1, 2}, {}, 2));
+  Post("n3", "", absl::StrCat(kExitLinePrefix, "1)"));
+  ExpectFirst(kCheckPrevious, "n3", heartbeat, "exits instead of refusing");
+}
+
+TEST_F(RaftReport, AnotherExitShowsTheLastMessage) {
+  StartWithTwoEntries();
+  const MessageIndex late = Send("n3", "n1", Reply("ballot", 1));
+  Post("n1", "", absl::StrCat(kExitLinePrefix, "1)"));
+  ExpectFirst(kHandleAnyMessage, "n1", late, "exits as a leader of term 1");
+}
+
+TEST_F(RaftReport, AnExitLongAfterTheLastMessageBlamesNone) {
+  StartWithTwoEntries();
+  now_ += 1'000'000'000;
+  Post("n2", "", absl::StrCat(kExitLinePrefix, "1)"));
+  EXPECT_EQ(Broken(), "");
+}
+
 TEST_F(RaftReport, RecognizesOtherFieldNames) {
   for (const char* members :
        {"'term':3,'prevLogIndex':4,'prevLogTerm':2,'entries':[{'Term':3}],"
