@@ -128,12 +128,13 @@ class Judgement {
   }
 
   // True if `cause` must be listed before `effect`. A lost write causes stale
-  // reads. A program that has exited causes an outage.
+  // reads. A program that has exited causes an outage, or unfinished work.
   bool Explains(const Violation& cause, const Violation& effect) const {
     if (cause.id == kLostAckId) return IsOfCheck(effect.result);
     return cause.result.rule == Rule::kNoHalt &&
            !TraitsOf(scenario_).transparent &&
-           IsAboutOutage(effect.result.rule);
+           (IsAboutOutage(effect.result.rule) ||
+            effect.result.rule == Rule::kInTheEnd);
   }
 
   // ---- whether the run proves anything ----

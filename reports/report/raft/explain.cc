@@ -258,6 +258,11 @@ Explanation Explain(const History& history, MessageIndex end) {
   const bool is_raft =
       protocol.Has(Rpc::kAppendRequest) || protocol.Has(Rpc::kVoteRequest);
   if (end == 0 || !is_raft) return {};
+  // A node states a fact just before it sends the message that relies on it.
+  constexpr std::int64_t kSameStepNs = 1'000'000;
+  const std::vector<Message>& messages = history.message_log().messages;
+  const std::int64_t until = messages[end - 1].ns + kSameStepNs;
+  while (end < messages.size() && messages[end].ns < until) ++end;
   return RaftExplainer(history, std::move(protocol)).Explain(end);
 }
 

@@ -147,7 +147,9 @@ void AddMaelstrom(CommandLine* line) {
   AddSeedFlags(app, options.get());
   // As in Maelstrom, the last of two equal options counts.
   for (CLI::Option* option : app->get_options()) {
-    if (option->get_expected_max() == 1) option->take_last();
+    if (!option->get_positional() && option->get_items_expected_max() == 1 &&
+        option->get_multi_option_policy() == CLI::MultiOptionPolicy::Throw)
+      option->take_last();
   }
   AddSettings(app, &options->run.settings);
   line->AddCommon(app);

@@ -56,7 +56,7 @@ MISTAKES = {
         4, "    stamp[1] += 1\n", '    stamp[1] += 1\n    node.call("lin-kv", "write", lambda _: None, key="data", value=data)\n', 1,
         ["the nodes keep the data themselves"]),
     "only the newline is checked": Mistake(
-        5, ' or line[:8] != checksum(line[8:-1]):', ":", 1, ["liveness/halt", "json"]),
+        5, ' or line[:8] != checksum(line[8:-1]):', ":", 1, ["liveness/halt", "DecodeError"]),
     "recovery writes the log anew": Mistake(
         5, "        os.ftruncate(self.file, end)\n",
         '        good = open(path, "rb").read()[:end]\n        os.ftruncate(self.file, 0)\n        os.write(self.file, good)\n', 2,

@@ -167,10 +167,10 @@ class Readiness(WithScenarios):
                       command("test $(wc -l < tries) = 3", node="migrate") +
                       faults({"at": "100ms", "do": "power-loss", "node": "all", "for": "100ms"}))
 
-    def test_a_passed_health_check_rests_until_a_restart(self):
+    def test_a_passed_health_check_rests_until_a_restart_or_the_end(self):
         server = "test -e /tmp/ran && exec sleep 999; >/tmp/ran; sleep 0.9; exit 1"
         self.run_text(0, guests("db", run=server, restart="always", ready={"command": "echo >> /tmp/checks"}) +
-                      command("test $(wc -l < /tmp/checks) = 2", node="db"))
+                      command("test $(wc -l < /tmp/checks) = 3", node="db"))
 
     def test_a_failed_start_names_its_cause(self):
         said = self.run_text(2, guests("db", run=IDLE, ready={"command": "echo refused; sleep 9; exit 7"}))
