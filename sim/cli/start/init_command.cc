@@ -4,7 +4,9 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/base/suggest.h"
@@ -19,6 +21,18 @@ namespace {
 bool IsThere(const std::filesystem::path& path) {
   std::error_code error;
   return std::filesystem::exists(std::filesystem::symlink_status(path, error));
+}
+
+// Repeats the `# Install:` comments of a scenario; "" if it has none.
+std::string InstallSteps(Slice text) {
+  std::string steps;
+  for (Slice line : absl::StrSplit(text, '\n')) {
+    if (absl::ConsumePrefix(&line, "# Install: ")) {
+      absl::StrAppend(&steps, "  ", line, "\n");
+    }
+  }
+  if (steps.empty()) return "";
+  return "First install its programs, in the directory of the file:\n" + steps;
 }
 
 int WriteFirst(Slice source, const std::string& path) {
@@ -38,8 +52,38 @@ int WriteFirst(Slice source, const std::string& path) {
   }
   Out(absl::StrCat("Wrote ", path,
                    ". Its comments say what to try. To run it:\n  ",
-                   sim::ProgramName(), " ", ShellQuoted(path), "\n"));
+                   sim::ProgramName(), " ", ShellQuoted(path), "\n",
+                   InstallSteps(file->text)));
   return sim::kHeld;
+}
+
+// Writes the scenario of the programs' gallery that is called `name`, or the
+// only one that is called `name-SOMETHING`.
+int WriteSystem(const std::string& name, const std::string& path) {
+  std::vector<Slice> known = {"kv", "programs", "gallery"};
+  std::vector<Slice> close;
+  Slice close_source;
+  for (const EmbeddedFile& file : EmbeddedScenarios()) {
+    Slice stem = file.path;
+    if (!absl::ConsumePrefix(&stem, "sim/systems/programs/gallery/") ||
+        !absl::ConsumeSuffix(&stem, ".toml")) {
+      continue;
+    }
+    absl::ConsumePrefix(&stem, "systems/");
+    if (stem == name) return WriteFirst(file.path, path);
+    known.push_back(stem);
+    if (name.empty() || !absl::StartsWith(stem, name)) continue;
+    close.push_back(stem);
+    if (stem[name.size()] == '-') close_source = file.path;
+  }
+  if (close.size() == 1 && !close_source.empty()) {
+    return WriteFirst(close_source, path);
+  }
+  return Complain(absl::StrCat("init cannot write \"", name, "\""),
+                  close.size() > 1
+                      ? absl::StrCat("choose one of: ", Listed(close))
+                      : WithSuggestion(name, known,
+                                       absl::StrCat("known: ", Listed(known))));
 }
 
 // The files get the paths that they have in the source tree, so that the
@@ -82,18 +126,7 @@ int Init(const CommonOptions&, const InitOptions& options) {
     return WriteFirst("scenarios/first.toml", path);
   if (options.what == "programs")
     return WriteFirst("sim/systems/programs/first.toml", path);
-  std::vector<Slice> known = {"kv", "programs", "gallery"};
-  for (const EmbeddedFile& file : EmbeddedScenarios()) {
-    Slice system = file.path;
-    if (!absl::ConsumePrefix(&system, "sim/systems/programs/gallery/systems/"))
-      continue;
-    absl::ConsumeSuffix(&system, ".toml");
-    if (system == options.what) return WriteFirst(file.path, path);
-    known.push_back(system);
-  }
-  return Complain(absl::StrCat("init cannot write \"", options.what, "\""),
-                  WithSuggestion(options.what, known,
-                                 absl::StrCat("known: ", Listed(known))));
+  return WriteSystem(options.what, path);
 }
 
 }  // namespace wringer::cli

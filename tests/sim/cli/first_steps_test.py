@@ -36,9 +36,15 @@ class FirstSteps(InScratch):
         self.call(0, "scenario", "check", "redis.toml")
 
     def test_init_starts_from_a_supported_system(self):
-        self.call(0, "init", "mongodb", "-o", "mine.toml")
+        self.assertIn("micromamba create -p ./env", self.call(0, "init", "mongodb", "-o", "mine.toml"))
         self.call(0, "scenario", "check", "mine.toml")
         self.assertIn("mongodb", self.call(2, "init", "mongo"))
+
+    def test_init_finds_the_examples_of_a_system(self):
+        self.assertIn("choose one of: redis-power-loss, redis-sentinel", self.call(2, "init", "redis"))
+        for name in "redis-sentinel", "etcd":
+            self.call(0, "init", name, "-o", name + ".toml")
+            self.call(0, "scenario", "check", name + ".toml")
 
     def test_the_gallery_is_inside_the_program(self):
         path = "scenarios/gallery/async-failover.toml"
