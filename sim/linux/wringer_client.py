@@ -22,6 +22,10 @@ class NoEffect(Exception):
     """Raise this if the operation has not taken effect, and never will."""
 
 
+class _ClientBug(Exception):
+    """The client class does not fit the workload. That says nothing about the server."""
+
+
 class Trimmed(list):
     """The entries of a log whose entries before the offset `start` were removed on purpose."""
 
@@ -70,6 +74,9 @@ def serve(connect, servers=None):
     An exception from `connect` means that the operation has failed. After any other
     exception except NoEffect, its outcome is unknown. The next operation then connects
     to the next server. `servers` defaults to the command line arguments.
+
+    A missing method, an unknown parameter, or a value that JSON cannot represent ends
+    the run as an error in the scenario.
     """
     candidates = itertools.cycle(servers or sys.argv[1:])
     client = server = None
@@ -79,6 +86,8 @@ def serve(connect, servers=None):
                 server = next(candidates)
                 client = connect(server)
             result = _execute(client, json.loads(line))
+        except _ClientBug as error:
+            result = {"type": "fatal", "error": str(error)}
         except Exception as error:
             no_effect = client is None or isinstance(error, NoEffect)
             result = {"type": "fail" if no_effect else "unknown", "error": repr(error)[:200]}
@@ -92,14 +101,28 @@ def _execute(client, operation):
         operation["offset"] = operation["from"]
     if name == "prepare" and not hasattr(client, name):
         return {"type": "ok"}
+    title = f"{type(client).__name__}.{name}()"
+    if not hasattr(client, name):
+        raise _ClientBug(f"define {title}, or remove the operation from workload.mix")
     method = getattr(client, name)
     parameters = method.__code__.co_varnames[1:method.__code__.co_argcount]
+    for required in parameters[:len(parameters) - len(method.__defaults__ or ())]:
+        if required not in operation:
+            raise _ClientBug(f"{title} has the parameter '{required}'; name its parameters after the operation's fields")
     value = method(**{field: operation[field] for field in parameters if field in operation})
     if name == "cas":
         return {"type": "ok" if value else "fail"}
+    if name in ("prepare", "put", "delete", "begin", "commit", "set_add", "counter_add", "enqueue", "release"):
+        return {"type": "ok"}  # whatever the client library has returned
+    if isinstance(value, bytes):
+        value = value.decode()
+    try:
+        json.dumps(value)
+    except (TypeError, ValueError) as error:
+        raise _ClientBug(f"{title} must return a string, number, list or None: {error}") from error
     if isinstance(value, Trimmed):
         return {"type": "ok", "value": value, "start": value.start}
-    return {"type": "ok", "value": value.decode() if isinstance(value, bytes) else value}
+    return {"type": "ok", "value": value}
 
 
 class HttpClient:

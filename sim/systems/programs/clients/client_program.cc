@@ -5,6 +5,7 @@
 #include "engine/base/status_macros.h"
 #include "reports/history/json_values.h"
 #include "reports/history/json_writer.h"
+#include "reports/history/utf8.h"
 #include "sim/linux/net/alarm.h"
 #include "sim/scenario/names.h"
 
@@ -133,6 +134,13 @@ absl::StatusOr<reports::Json> ClientProgram::Ask(Fields request) {
   if (!text.ok()) return text.status();
   absl::StatusOr<reports::Json> answer = reports::ParseJson(*text);
   const std::string type = answer.ok() ? TextIn(*answer, "type") : "";
+  if (type == "fatal") {
+    mistake_.Update(absl::InvalidArgumentError(
+        absl::StrCat("the client ", NodeName(runtime_.id()), " cannot execute ",
+                     line, guest::kAdvicePrefix,
+                     reports::PrintableText(TextIn(*answer, "error")))));
+    return UnknownEffect("an error in the client");
+  }
   if (type != "ok" && type != "fail" && type != "unknown") {
     return Mistake(absl::StrCat("answered ", line, " with ", *text));
   }
