@@ -62,6 +62,7 @@ wringer_library(
     kernel/breakpoints.cc
     kernel/call_names.cc
     kernel/call_table.cc
+    kernel/closed_files.cc
     kernel/commands.cc
     kernel/compatibility_page.cc
     kernel/guest_clock.cc

@@ -262,6 +262,11 @@ struct Refusal {
 // In an error message, this introduces the final line, which says what to do.
 inline constexpr char kAdvicePrefix[] = "\n  = help: ";
 
+// Ends the advice about a program or directory that the host lacks.
+inline constexpr char kInstallHint[] =
+    "If the scenario begins with `# Install:` comments, run those commands in "
+    "its directory";
+
 struct GuestStats {
   std::uint64_t calls = 0;
   // How often a thread was put to sleep in a loop that waits for another
@@ -297,7 +302,8 @@ class Guests {
   virtual void Kill(NodeId node) = 0;
   // Call it when the world will run no further. From then on, `on_line` gets
   // the unfinished lines of killed processes at once, instead of from an event.
-  virtual void EndRun() = 0;
+  // Returns the lines whose events have not happened yet.
+  virtual std::vector<OutputLine> EndRun() = 0;
   // The machine stops at once, and peers are not told. `crash` is called with
   // the node's disk, if it has one, and must call its PowerLoss, OsCrash or
   // Wipe.
@@ -363,7 +369,9 @@ class Guests {
   // head of a crash in its output, a fatal signal, the refusals, and advice
   // after kAdvicePrefix if there is any. Each line begins with a newline and is
   // indented. It covers the time since the last Start, and works after a Kill.
-  virtual std::string ExplainFailedStart(NodeId node) const = 0;
+  // The caller's `advice` may be empty. It replaces guesses, but not advice
+  // about a program that could not be executed.
+  virtual std::string ExplainFailedStart(NodeId node, Slice advice) const = 0;
   // After GuestOptions::out_of_time: the node, thread, function and callers of
   // a thread that was computing; "" if none was. Computing takes no simulated
   // time, so this explains a run that makes no progress. The text depends on

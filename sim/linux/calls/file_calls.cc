@@ -6,13 +6,16 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <filesystem>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "sim/linux/calls/calls.h"
 #include "sim/linux/calls/internet_socket.h"
 #include "sim/linux/calls/proc_files.h"
+#include "sim/linux/kernel/closed_files.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -40,6 +43,9 @@ Outcome ChangeName(Thread& thread, const std::string& guest_path) {
   const std::int64_t result = outcome.kind == Outcome::Kind::kPass
                                   ? thread.tracee.Run()
                                   : outcome.result;
+  if (result == -ENOENT) {
+    thread.kernel.log().AddFailedWrite(thread.process.program, guest_path);
+  }
   return NotePathError(thread, guest_path, result);
 }
 
@@ -190,7 +196,22 @@ Outcome Map(Thread& thread) {
   return address;
 }
 
+void HoldFilesBeforeClose(Thread& thread) {
+  const auto first = std::uint32_t(thread.arg(0));
+  const auto second = std::uint32_t(thread.arg(1));
+  if (thread.call.number == SYS_close) {
+    HoldFilesOfBlockedCalls(thread.process, first, first);
+  } else if (thread.call.number != SYS_close_range) {
+    if (first != second)
+      HoldFilesOfBlockedCalls(thread.process, second, second);
+  } else if (thread.int_arg(2) == 0) {
+    // With a flag, close_range leaves the descriptors of other threads open.
+    HoldFilesOfBlockedCalls(thread.process, first, second);
+  }
+}
+
 Outcome Close(Thread& thread) {
+  HoldFilesBeforeClose(thread);
   thread.kernel.WakeAll(Change::kUnlock);
   const bool closes_socket =
       thread.call.number == SYS_close && !thread.call.begun &&
@@ -223,6 +244,48 @@ Outcome LockWholeFile(Thread& thread) {
   return Outcome::Pass();
 }
 
+// True if the process `holder` waits, directly or through others, for a record
+// lock of the thread's process. A woken waiter checks this for itself.
+bool WouldDeadlock(const Thread& thread, int holder) {
+  std::vector<int> unvisited = {holder};
+  std::set<int> visited;
+  while (!unvisited.empty()) {
+    const int id = unvisited.back();
+    unvisited.pop_back();
+    if (id == thread.process.id) return true;
+    if (!visited.insert(id).second) continue;
+    for (const auto& process : thread.kernel.processes()) {
+      if (process->id != id) continue;
+      for (const auto& waiter : process->threads) {
+        if (waiter->state != Thread::State::kBlocked) continue;
+        unvisited.push_back(waiter->call.lock_holder);
+      }
+    }
+  }
+  return false;
+}
+
+// F_SETLKW. Linux detects deadlocks only for this kind of lock.
+Outcome WaitForRecordLock(Thread& thread) {
+  Tracee& tracee = thread.tracee;
+  const std::int64_t result =
+      tracee.RunAs(SYS_fcntl, {thread.arg(0), F_SETLK, thread.arg(2)});
+  if (result != -EAGAIN) {
+    thread.kernel.WakeAll(Change::kUnlock);
+    // As on Linux, the lock is dropped if its descriptor has been closed.
+    return thread.call.closed_files.empty() ? result : -EBADF;
+  }
+  char* const scratch = thread.kernel.sandbox().page().scratch;
+  auto lock = tracee.Read<struct flock>(thread.arg(2));
+  std::memcpy(scratch, &lock, sizeof lock);
+  tracee.Inject(kSyscallInstruction, SYS_fcntl,
+                {thread.arg(0), F_GETLK, kScratchAddress});
+  std::memcpy(&lock, scratch, sizeof lock);
+  thread.call.lock_holder = lock.l_type == F_UNLCK ? 0 : lock.l_pid;
+  if (WouldDeadlock(thread, thread.call.lock_holder)) return -EDEADLK;
+  return thread.TryAgainAfter(Change::kUnlock);
+}
+
 // `owner` is a process or thread, or a process group if it is negative. Any
 // process may join a group.
 void NoteOwner(const Thread& thread, int owner) {
@@ -236,7 +299,7 @@ void NoteOwner(const Thread& thread, int owner) {
 Outcome ControlFile(Thread& thread) {
   switch (thread.int_arg(1)) {
     case F_SETLKW:
-      return WaitForLock(thread, {thread.arg(0), F_SETLK, thread.arg(2)});
+      return WaitForRecordLock(thread);
     case F_OFD_SETLKW:
       return WaitForLock(thread, {thread.arg(0), F_OFD_SETLK, thread.arg(2)});
     case F_SETLK:
@@ -425,7 +488,8 @@ void AddFileCalls(CallTable* table) {
   const CallTable::Handler on_disk = RunOnDisk;
   table->Handle({SYS_open, SYS_openat, SYS_creat}, Open,
                 Partial("A thread that waits to open a FIFO for writing does "
-                        "not yet count as its writer."));
+                        "not yet count as its writer, and can miss a reader "
+                        "that closes the FIFO again at once."));
   table->Handle({SYS_mkdir, SYS_rmdir, SYS_unlink, SYS_mknod, SYS_truncate},
                 ChangeNamesIn<false, 0>);
   table->Handle({SYS_link, SYS_symlink}, ChangeNamesIn<false, 1>);
@@ -474,8 +538,11 @@ void AddFileCalls(CallTable* table) {
   });
   table->Pass({SYS_dup, SYS_fchdir, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr,
                SYS_listxattr, SYS_llistxattr, SYS_flistxattr, SYS_memfd_create,
-               SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch,
-               SYS_inotify_rm_watch});
+               SYS_inotify_init, SYS_inotify_init1, SYS_inotify_rm_watch});
+  table->Pass(
+      {SYS_inotify_add_watch},
+      Partial("The supervisor reads files on the node's disk after they "
+              "change, which causes extra events such as `IN_ACCESS`."));
   table->Refuse({SYS_openat2, SYS_name_to_handle_at}, kHasOlderAlternative);
 }
 

@@ -5,6 +5,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -36,6 +37,7 @@ Outcome Clone(Thread& thread) {
   Thread& child = (flags & CLONE_THREAD) != 0
                       ? thread.kernel.AddThread(Tracee(*id), thread.process)
                       : thread.kernel.AddProcess(Tracee(*id), &thread.process);
+  if ((flags & CLONE_THREAD) == 0) child.process.parent_thread = thread.id;
   child.nice = thread.nice;
   if ((flags & CLONE_CHILD_CLEARTID) != 0)
     child.clear_child_tid = thread.arg(3);
@@ -43,6 +45,22 @@ Outcome Clone(Thread& thread) {
   child.process.vfork_parent = &thread;
   thread.call.begun = true;
   return Outcome::Block();
+}
+
+// The threads of `process` for which `has_ended` holds leave their child
+// processes to the thread `heir`. PR_SET_PDEATHSIG reports that to a child.
+void ReparentChildren(Kernel& kernel, const Process& process,
+                      absl::FunctionRef<bool(int thread)> has_ended, int heir) {
+  std::vector<Process*> children;
+  for (const auto& other : kernel.processes()) {
+    if (other->parent == &process && has_ended(other->parent_thread)) {
+      children.push_back(other.get());
+    }
+  }
+  for (Process* child : children) {
+    child->parent_thread = heir;
+    kernel.Signal(*child, child->parent_death_signal);
+  }
 }
 
 // The kernel has mapped the program and its dynamic loader.
@@ -89,7 +107,12 @@ Outcome Execute(Thread& thread) {
     const bool is_first = process.threads.front().get() == &thread;
     kernel.Retire(*process.threads[is_first ? 1 : 0]);
   }
+  ReparentChildren(
+      kernel, process, [&](int id) { return id != thread.id; }, thread.id);
   thread.id = process.id;
+  for (const auto& other : kernel.processes()) {
+    if (other->parent == &process) other->parent_thread = thread.id;
+  }
   thread.clear_child_tid = 0;
   process.timers.clear();
   process.aio_contexts.clear();
@@ -114,6 +137,7 @@ Outcome Execute(Thread& thread) {
     kernel.Wake(*std::exchange(process.vfork_parent, nullptr));
   }
   kernel.WakeAll(Change::kUnlock);
+  kernel.WakeWaitersOfDeadOwners();
   return 0;
 }
 
@@ -125,6 +149,14 @@ Outcome ExitThread(Thread& thread) {
   const std::uint64_t joined = std::exchange(thread.clear_child_tid, 0);
   if (thread.tracee.Write(joined, std::uint32_t{0})) {
     kernel.WakeFutex(process, joined, /*shared=*/false, 1);
+  }
+  // Without an heir, the end of the process is near, and signals the children.
+  const auto heir = std::ranges::find_if(process.threads, [](const auto& one) {
+    return one->call.number != SYS_exit;
+  });
+  if (heir != process.threads.end()) {
+    ReparentChildren(
+        kernel, process, [&](int id) { return id == thread.id; }, (*heir)->id);
   }
   // The descriptors of a process can be copied only through its first thread.
   // So that thread stays until it is the last.

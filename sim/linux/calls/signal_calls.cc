@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "sim/linux/calls/calls.h"
+#include "sim/linux/kernel/signal_delivery.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -32,7 +33,7 @@ std::int64_t TakeSignal(Thread& thread, SignalSet wanted, siginfo_t* info) {
       {kScratchAddress, kScratchAddress + offsetof(SignalWait, info),
        kScratchAddress + offsetof(SignalWait, timeout), sizeof wanted});
   std::memcpy(info, scratch + offsetof(SignalWait, info), sizeof *info);
-  if (result == SIGCHLD) info->si_utime = info->si_stime = 0;
+  NormalizeSignalInfo(info);
   return result;
 }
 

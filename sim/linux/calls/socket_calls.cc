@@ -29,7 +29,7 @@ Outcome OpenSocket(Thread& thread) {
   };
   std::unique_ptr<Socket> socket;
   if (family == AF_INET6) {
-    return thread.Refuse("IPv6 socket", EAFNOSUPPORT);
+    return thread.Refuse(kIpv6Refusal, EAFNOSUPPORT);
   } else if (family == AF_PACKET || (family == AF_INET && type == SOCK_RAW)) {
     return thread.Refuse("raw socket, which needs privileges", EPERM);
   } else if (family == AF_NETLINK) {
@@ -58,20 +58,50 @@ bool IsTimestampOption(const Thread& thread) {
           name == SO_TIMESTAMPING);
 }
 
+// With it, poll would report a socket as readable on which read still waits.
+bool RaisesLowWaterMark(const Thread& thread) {
+  return thread.int_arg(1) == SOL_SOCKET && thread.int_arg(2) == SO_RCVLOWAT &&
+         thread.tracee.Read<std::uint32_t>(thread.arg(3)) > 1;
+}
+
+// The real call would sleep while the listener's backlog is full.
+Outcome ConnectUnixSocket(Thread& thread, OpenFile& file) {
+  if (!S_ISSOCK(file.status.st_mode) || !file.IsBlocking()) {
+    return Outcome::Pass();
+  }
+  const int mode = ::fcntl(file.copy.get(), F_GETFL);
+  ::fcntl(file.copy.get(), F_SETFL, mode | O_NONBLOCK);
+  const std::int64_t result = thread.tracee.Run();
+  ::fcntl(file.copy.get(), F_SETFL, mode);
+  if (result != -EAGAIN) return result;
+  thread.tracee.Reenter();
+  const Outcome outcome = file.Wait(thread, POLLOUT);
+  // The socket does not show when the backlog has room.
+  thread.awaited.clear();
+  thread.call.awaits = Change::kUnlock;
+  return outcome;
+}
+
 Outcome UseUnixSocket(Thread& thread, OpenFile& file) {
   switch (thread.call.number) {
     case SYS_bind:
       return RunOnDisk(thread);
     case SYS_accept:
     case SYS_accept4:
-      if (!S_ISSOCK(file.status.st_mode) || file.copy.Poll(POLLIN) != 0) break;
-      return file.Wait(thread, POLLIN);
+      if (S_ISSOCK(file.status.st_mode) && file.copy.Poll(POLLIN) == 0) {
+        return file.Wait(thread, POLLIN);
+      }
+      [[fallthrough]];
+    case SYS_listen:
+    case SYS_shutdown:
+      thread.kernel.WakeAll(Change::kUnlock);  // for ConnectUnixSocket
+      break;
     case SYS_connect:
       if (NamesSocketOfHost(thread, thread.arg(1))) {
         return thread.Refuse("connect to a Unix socket of the host",
                              ECONNREFUSED);
       }
-      break;
+      return ConnectUnixSocket(thread, file);
     case SYS_getsockopt:
       if (thread.kernel.sandbox().container() == nullptr ||
           thread.int_arg(1) != SOL_SOCKET || thread.int_arg(2) != SO_PEERCRED) {
@@ -79,6 +109,9 @@ Outcome UseUnixSocket(Thread& thread, OpenFile& file) {
       }
       return GetPeerCredentials(thread);
     case SYS_setsockopt:
+      if (RaisesLowWaterMark(thread)) {
+        return thread.Refuse("SO_RCVLOWAT on a Unix socket", ENOPROTOOPT);
+      }
       if (!IsTimestampOption(thread)) break;
       return thread.Refuse("timestamps on a Unix socket", ENOPROTOOPT);
     default:
@@ -107,6 +140,7 @@ Outcome UseSocket(Thread& thread) {
     case SYS_bind:
       return socket->Bind(thread);
     case SYS_listen:
+      thread.kernel.log().NoteIpv4Server(thread.process.program);
       return socket->Listen(file);
     case SYS_connect:
       return socket->Connect(thread, file);
@@ -147,9 +181,11 @@ void AddSocketCalls(CallTable* table) {
   table->Handle({SYS_bind}, UseSocket,
                 Partial("Ports below 1024 need no privileges, as in a Docker "
                         "container (`ip_unprivileged_port_start` is 0)."));
+  table->Handle({SYS_accept, SYS_accept4, SYS_getsockname, SYS_getpeername},
+                UseSocket);
   table->Handle(
-      {SYS_accept, SYS_accept4, SYS_shutdown, SYS_getsockname, SYS_getpeername},
-      UseSocket);
+      {SYS_shutdown}, UseSocket,
+      Partial("TCP data that arrives after `SHUT_RD` cannot be read."));
   table->Handle({SYS_listen}, UseSocket,
                 Partial("The accept queue of a TCP socket has no limit."));
   table->Handle({SYS_connect}, UseSocket,

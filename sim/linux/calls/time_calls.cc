@@ -176,6 +176,14 @@ Outcome UseIntervalTimer(Thread& thread) {
 
 // ------------------------------------------------------------- timer_create
 
+// A timer has at most one pending signal, even if that is a real-time signal.
+bool HasPendingExpiry(const Thread& thread, bool of_process, int timer) {
+  return std::ranges::any_of(
+      thread.tracee.QueuedSignals(of_process), [timer](const siginfo_t& info) {
+        return info.si_code == SI_TIMER && info.si_timerid == timer;
+      });
+}
+
 void NotifyOfExpiry(Kernel& kernel, Process& process, const sigevent& event,
                     int timer) {
   if (event.sigev_notify == SIGEV_NONE) return;
@@ -186,13 +194,17 @@ void NotifyOfExpiry(Kernel& kernel, Process& process, const sigevent& event,
   info.si_timerid = timer;
   info.si_value = event.sigev_value;
   if (event.sigev_notify != SIGEV_THREAD_ID) {
-    ::syscall(SYS_rt_sigqueueinfo, process.host_id, info.si_signo, &info);
+    if (!HasPendingExpiry(*process.threads.front(), true, timer)) {
+      ::syscall(SYS_rt_sigqueueinfo, process.host_id, info.si_signo, &info);
+    }
     return kernel.NoteSignal(process);
   }
   for (const auto& thread : process.threads) {
     if (thread->id != event._sigev_un._tid) continue;
-    ::syscall(SYS_rt_tgsigqueueinfo, process.host_id, thread->tracee.id(),
-              info.si_signo, &info);
+    if (!HasPendingExpiry(*thread, false, timer)) {
+      ::syscall(SYS_rt_tgsigqueueinfo, process.host_id, thread->tracee.id(),
+                info.si_signo, &info);
+    }
     kernel.NoteSignal(process, thread->id);
   }
 }
@@ -238,8 +250,9 @@ class TimerFile final : public VirtualFile {
   TimerFile(Kernel& kernel, int clock)
       : clock_(clock),
         timer_(MakeTimer(kernel, [this, &kernel](std::uint64_t periods) {
+          // As on Linux, an unread timer has no further edges for EPOLLET.
+          if (expirations_ == 0) MakeReadable();
           expirations_ += periods;
-          MakeReadable();
           kernel.ScheduleTurn();
         })) {}
 

@@ -60,7 +60,11 @@ Outcome TransferOnStream(Thread& thread, OpenFile& file,
   const short events = writes ? POLLOUT : POLLIN;
   const bool wants_all =
       writes || (transfer.flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
-  if (!wants_all && file.copy.Poll(events) != 0) return Outcome::Pass();
+  // With SO_PEEK_OFF, a peek can wait although the socket is readable.
+  if (!wants_all && (transfer.flags & MSG_PEEK) == 0 &&
+      file.copy.Poll(events) != 0) {
+    return Outcome::Pass();
+  }
   // Poll alone cannot tell: a call on the wrong end of a pipe fails at once.
   while (true) {
     const std::int64_t n = RunPart(thread, file, transfer, writes);
@@ -264,10 +268,14 @@ void AddTransferCalls(CallTable* table) {
   table->Handle({SYS_sendmmsg, SYS_recvmmsg}, TransferMessages,
                 Partial("On a Unix socket, or with a timeout, it waits only "
                         "for the first message."));
-  constexpr Support kBypassesDisk =
-      Partial("Reading the source bypasses the simulated disk.");
-  table->Handle({SYS_sendfile}, SendFile, kBypassesDisk);
-  table->Handle({SYS_copy_file_range}, CopyToFile, kBypassesDisk);
+  table->Handle(
+      {SYS_sendfile}, SendFile,
+      Partial("Reading the source bypasses the simulated disk. Even a "
+              "blocking call sends only what fits into the socket's "
+              "buffer, and at most 256 KiB. A pipe or Unix socket as "
+              "the target fails with `EINVAL`."));
+  table->Handle({SYS_copy_file_range}, CopyToFile,
+                Partial("Reading the source bypasses the simulated disk."));
   table->Handle(
       {SYS_splice, SYS_tee, SYS_vmsplice},
       [](Thread& thread) {

@@ -48,6 +48,20 @@ class UdpSocket final : public InternetSocket {
     return 0;
   }
 
+  // As on Linux, it takes effect even if it fails with ENOTCONN. Programs use
+  // that to wake a thread in recv.
+  Outcome Shutdown(int how) override {
+    if (how < SHUT_RD || how > SHUT_RDWR) return -EINVAL;
+    read_closed_ |= how != SHUT_WR;
+    write_closed_ |= how != SHUT_RD;
+    if (read_closed_ && end_.valid()) {
+      ::shutdown(end_.get(), SHUT_WR);
+      if (write_closed_)
+        kernel_.files().HangUp(kernel_, *this, /*error=*/false);
+    }
+    return peer_ ? 0 : -ENOTCONN;
+  }
+
   Outcome Write(Thread& thread, OpenFile& file, const Transfer& from) override {
     if ((from.flags & MSG_MORE) != 0) {
       return thread.Refuse("MSG_MORE on a UDP socket", EOPNOTSUPP);
@@ -58,6 +72,7 @@ class UdpSocket final : public InternetSocket {
     if (from.size > kLargestDatagram) return -EMSGSIZE;
     if (IsForbiddenBroadcast(to->address)) return -EACCES;
     if (error_ != 0) return -TakeError(file);
+    if (write_closed_) return -EPIPE;
     const std::string bytes = from.Gather(thread, 0, from.size);
     if (bytes.size() < from.size) return -EFAULT;
     if (bound_.port == 0 && !BindTo(bound_)) return -EAGAIN;
@@ -75,7 +90,12 @@ class UdpSocket final : public InternetSocket {
 
   Outcome Read(Thread& thread, OpenFile& file, const Transfer& into) override {
     if (error_ != 0) return -TakeError(file);
-    if (waiting_.empty()) return file.Wait(thread, POLLIN, into.flags);
+    if (waiting_.empty()) {
+      const bool waits = (into.flags & MSG_DONTWAIT) == 0 && file.IsBlocking();
+      if (!read_closed_ || !waits) return file.Wait(thread, POLLIN, into.flags);
+      into.SetSender(thread, "");
+      return 0;
+    }
     const Datagram& datagram = waiting_.front();
     const std::uint64_t size = datagram.bytes.size();
     if (!into.Scatter(thread, 0, datagram.bytes)) return -EFAULT;
@@ -168,6 +188,8 @@ class UdpSocket final : public InternetSocket {
 
   std::optional<Endpoint> peer_;
   int error_ = 0;
+  bool read_closed_ = false;
+  bool write_closed_ = false;
   std::deque<Datagram> waiting_;
 };
 

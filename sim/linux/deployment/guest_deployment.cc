@@ -245,6 +245,19 @@ void GuestDeployment::KeepNodes() {
   }
 }
 
+// A thread that never ends its turn holds back the events of its last lines.
+// They only go to the logs, because the run is over.
+void GuestDeployment::LogLastLines(
+    const std::vector<guest::OutputLine>& lines) {
+  if (loop().cut_short() != RunEnd::kWallLimit) return;
+  for (const guest::OutputLine& line : lines) {
+    const NodeId node = line.command.node;
+    Trace(node, kLogWord, line.text);
+    testbed().result.log.Add(node, world().now(), line.text);
+    output_[node].Add(line.at, line.text, !run_options_.keep_in.empty());
+  }
+}
+
 void GuestDeployment::AddRemarks() {
   auto& remarks = guest_result().remarks;
   if (const std::uint64_t loops = guests_->stats().spin_loops; loops > 0) {
@@ -276,7 +289,7 @@ void GuestDeployment::AddRemarks() {
 
 absl::Status GuestDeployment::Report() {
   Abort(BlackBox::Report());
-  guests_->EndRun();
+  LogLastLines(guests_->EndRun());
   RunResult& result = testbed().result;
   result.digest = Mix64(result.digest ^ guests_->audit().digest());
   guest_result().audit = guests_->audit();

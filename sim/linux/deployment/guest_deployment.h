@@ -87,6 +87,7 @@ class GuestDeployment : public BlackBox {
   void OnLine(const guest::OutputLine& line);
   bool OnFunction(const guest::FunctionEntry& entry);
   void OnCrash(const guest::ProcessCrash& crash);
+  void LogLastLines(const std::vector<guest::OutputLine>& lines);
   void AddRemarks();
   void AddHalt(Halt halt);
   void KeepNodes();

@@ -403,6 +403,17 @@ ThreadStatus Tracee::Status() const {
           .caught = StatusField(text, "\nSigCgt:", 16)};
 }
 
+std::vector<siginfo_t> Tracee::QueuedSignals(bool of_process) const {
+  __ptrace_peeksiginfo_args next{
+      0, of_process ? std::uint32_t{PTRACE_PEEKSIGINFO_SHARED} : 0, 1};
+  std::vector<siginfo_t> queued;
+  for (siginfo_t info; Ptrace(PTRACE_PEEKSIGINFO, id_, &next, &info) == 1;
+       ++next.off) {
+    queued.push_back(info);
+  }
+  return queued;
+}
+
 std::vector<std::string> Tracee::StatFields() const {
   const std::string text =
       ReadText(ProcPath(absl::StrCat("task/", id_, "/stat")));

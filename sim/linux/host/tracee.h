@@ -150,6 +150,8 @@ class Tracee {
   SignalSet SignalMask() const;
   void SetSignalMask(SignalSet mask);
   ThreadStatus Status() const;
+  // The signals that are queued for this thread, or else for its process.
+  std::vector<siginfo_t> QueuedSignals(bool of_process) const;
   // Real CPU time of the thread, in steps of 10 ms.
   Nanos CpuTime() const;
   std::string ProcPath(Slice name) const;  // "/proc/TID/name"

@@ -36,7 +36,9 @@ constexpr char kOtherDifferences[] = R"(
 |---|---|
 | terminals | There are no pseudo-terminals: opening `/dev/ptmx` is refused with `ENOENT`, so `openpty` fails. |
 | readiness of sockets | A TCP socket that is neither connected nor listening lacks `POLLHUP`. A UDP socket with a pending error shows `POLLIN` instead of `POLLERR`. |
-| `/proc` | Memory sizes (`statm`, `status`, `meminfo`) and I/O and network counters (`io`, `net/dev`, `net/snmp`) are constants. There is no `/proc/locks`; `F_GETLK` works. |
+| file types | `fstat` and `/proc/PID/fd` show a timerfd or signalfd as a socket. |
+| signals to a process | Any thread that does not block the signal may handle it, as POSIX allows. Linux prefers the main thread. |
+| `/proc` | Memory sizes (`statm`, `status`, `meminfo`) and I/O and network counters (`io`, `net/dev`, `net/snmp`) are constants. There is no `/proc/locks`; `F_GETLK` works. A write to `oom_score_adj` succeeds, but the value stays 0. |
 | sparse files | A hole counts toward `disk.capacity`, which is 1 GiB by default. Raise the capacity for programs that create large sparse files; holes use no memory on the host. |
 | preemption | Computing takes no simulated time, so no timer interrupts it. A thread that waits for another in a loop is preempted only if the loop makes simulated system calls, or [repeats its state](README.md#limits). `getpid`, `rt_sigaction` and similar calls go directly to the real kernel, and do not count. |
 )";
@@ -91,7 +93,8 @@ std::string CompatibilityPage(const CallTable& table) {
           "Socket options",
           "These apply to TCP, UDP and netlink sockets. Any other option is "
           "refused with `ENOPROTOOPT`.\nUnix sockets belong to the real "
-          "kernel, and support all its options except timestamps."),
+          "kernel, and support all its options except timestamps and "
+          "`SO_RCVLOWAT`."),
       features[Kind::kMessageFlag].Render(
           "Message flags",
           "These apply to TCP, UDP and netlink sockets. Any other flag is "

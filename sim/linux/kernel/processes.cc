@@ -82,6 +82,7 @@ Thread& Kernel::AddThread(const Tracee& tracee, Process& process) {
 void Kernel::Retire(Thread& thread) {
   thread.state = Thread::State::kGone;
   thread.awaited.clear();
+  thread.call.closed_files.clear();
   thread.timeout.Cancel();
   if (thread.call.disk != nullptr) thread.call.disk->on_done = nullptr;
   std::erase(runnable_, &thread);

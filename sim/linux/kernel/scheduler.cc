@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/linux/host/spin_probe.h"
+#include "sim/linux/kernel/closed_files.h"
 #include "sim/linux/kernel/kernel.h"
 #include "sim/linux/kernel/signal_delivery.h"
 
@@ -179,12 +180,14 @@ bool Kernel::Serve(Thread& thread) {
   const long number = thread.call.number;
   if (calls().before != nullptr) calls().before(thread);
   const CallTable::Handler handler = calls().HandlerOf(number);
-  const Outcome outcome = handler != nullptr
-                              ? handler(thread)
-                              : thread.Unsupported(CallName(number), ENOSYS);
+  const Outcome outcome =
+      handler == nullptr ? thread.Unsupported(CallName(number), ENOSYS)
+      : thread.call.closed_files.empty() ? handler(thread)
+                                         : HandleOnClosedFiles(thread, handler);
   network_.DeliverLoopback();
   if (thread.tracee.ended()) return false;
   if (outcome.blocks()) {
+    thread.call.has_blocked = true;
     Block(thread, thread.call.deadline.value_or(kNever));
     return false;
   }

@@ -32,7 +32,21 @@ bool StopsProcess(const Tracee& tracee, int signal) {
   return ((status.caught | status.ignored) & SignalBit(signal)) == 0;
 }
 
+bool IsOfIntervalTimer(int signal) {
+  return signal == SIGALRM || signal == SIGVTALRM || signal == SIGPROF;
+}
+
 }  // namespace
+
+void NormalizeSignalInfo(siginfo_t* info) {
+  if (info->si_signo == SIGCHLD) info->si_utime = info->si_stime = 0;
+  // The supervisor sends these with kill, and has no id in the sandbox.
+  if (IsOfIntervalTimer(info->si_signo) && info->si_code == SI_USER &&
+      info->si_pid == 0) {
+    info->si_code = SI_KERNEL;
+    info->si_uid = 0;
+  }
+}
 
 void RestoreSignalAction(Thread& thread, int signal,
                          const SignalAction& action) {
@@ -68,9 +82,9 @@ int SignalToDeliver(Thread& thread) {
     thread.kernel.Report(thread.process, "a signal that stops the process");
     return 0;
   }
-  if (signal == SIGCHLD) {
+  if (signal == SIGCHLD || IsOfIntervalTimer(signal)) {
     siginfo_t info = tracee.SignalInfo();
-    info.si_utime = info.si_stime = 0;
+    NormalizeSignalInfo(&info);
     tracee.SetSignalInfo(info);
   }
   NoteCrash(thread);

@@ -15,7 +15,11 @@ void RestoreSignalAction(Thread& thread, int signal,
 // simulated clock, and returns true.
 bool EmulateTimeStampCounter(Thread& thread);
 
-// Removes facts of the host from the signal, and returns its number. Returns 0
+// Removes facts of the host and traces of the supervisor from a signal that a
+// guest is about to see.
+void NormalizeSignalInfo(siginfo_t* info);
+
+// Applies NormalizeSignalInfo to the signal, and returns its number. Returns 0
 // if it must not be delivered.
 int SignalToDeliver(Thread& thread);
 

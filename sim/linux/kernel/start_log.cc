@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
 namespace wringer::sim::guest {
@@ -36,19 +37,47 @@ constexpr Slice kCrashMarkers[] = {"panic:",
                                    "segmentation",
                                    "\"s\":\"f\"",
                                    "boot failed"};
-// These are used only if no line has one of the above.
+// Each of the next two lists is used only if no line matches an earlier one.
+constexpr Slice kErrorLevels[] = {"error:", "[error]", "level=error",
+                                  "\"level\":\"error\""};
 constexpr Slice kErrorMarkers[] = {"error", "exception", "failed", "cannot"};
+
+// How libc, Go and Java report an unknown host name, in lower case.
+constexpr Slice kUnknownHostMarkers[] = {
+    "name or service not known", "failure in name resolution", "no such host",
+    "unknownhostexception"};
+// libc tries these in every process, and has a fallback.
+constexpr Slice kRoutineRefusals[] = {"rseq", "clone3", "/dev/tty"};
+constexpr Slice kWritableFolders[] = {kDataFolder, "/tmp",     "/run",
+                                      "/var/tmp",  "/var/run", "/dev/shm"};
+constexpr Slice kWritePrefix = "write to ";
+constexpr Slice kHiddenSuffix = ", which only the host has";
+
+// With `starts_word`, "sigsegv" does not match "libsigsegv".
+bool HasMarker(Slice line, Slice marker, bool starts_word) {
+  for (std::size_t at = line.find(marker); at != Slice::npos;
+       at = line.find(marker, at + 1)) {
+    if (!starts_word || at == 0 ||
+        !absl::ascii_isalpha(static_cast<unsigned char>(line[at - 1]))) {
+      return true;
+    }
+  }
+  return false;
+}
 
 template <std::size_t kCount>
 auto FindMarkedLine(const std::deque<std::string>& lines,
-                    const Slice (&markers)[kCount]) {
+                    const Slice (&markers)[kCount], bool starts_word) {
   return std::find_if(lines.begin(), lines.end(), [&](const std::string& line) {
     const std::string lower = absl::AsciiStrToLower(line);
     return std::any_of(markers, markers + kCount, [&](Slice marker) {
-      return absl::StrContains(lower, marker);
+      return HasMarker(lower, marker, starts_word);
     });
   });
 }
+
+// Interpreters try to cache compiled code beside their libraries.
+bool IsCodeCache(Slice path) { return absl::StrContains(path, "__pycache__"); }
 
 bool ExistsOnHost(const std::string& path) {
   return ::access(path.c_str(), F_OK) == 0;
@@ -71,6 +100,7 @@ void StartLog::AddLine(Slice line) {
   if (line.empty()) return;
   if (lines_.size() == kKeptLines) lines_.pop_front();
   lines_.emplace_back(line.substr(0, kKeptLineBytes));
+  sequence_at_last_line_ = sequence_;
 }
 
 void StartLog::AddRefusal(const std::string& program, Slice what, int error) {
@@ -94,9 +124,22 @@ void StartLog::AddMissingPath(const std::string& program,
     if (!IsAtOrUnder(path, "/dev/shm")) AddRefusal(program, path, ENOENT);
   } else if (!has_image_ && !IsAtOrUnder(path, "/run") &&
              !IsAtOrUnder(path, "/var/run") && ExistsOnHost(path)) {
-    AddRefusal(program, absl::StrCat(path, ", which only the host has"),
-               ENOENT);
+    AddRefusal(program, absl::StrCat(path, kHiddenSuffix), ENOENT);
   }
+}
+
+void StartLog::AddFailedWrite(const std::string& program,
+                              const std::string& path) {
+  const auto has_path = [&](Slice folder) { return IsAtOrUnder(path, folder); };
+  if (has_image_ || std::ranges::any_of(kWritableFolders, has_path)) return;
+  AddRefusal(program, absl::StrCat(kWritePrefix, path), ENOENT);
+}
+
+bool StartLog::IsHarmless(const Refusal& refusal) const {
+  if (refusal.what == kIpv6Refusal) {
+    return ipv4_servers_.contains(refusal.program);
+  }
+  return std::ranges::count(kRoutineRefusals, Slice(refusal.what)) != 0;
 }
 
 std::vector<Refusal> StartLog::refusals() const {
@@ -111,8 +154,9 @@ std::vector<Refusal> StartLog::refusals() const {
 }
 
 std::string StartLog::CrashHead() const {
-  auto line = FindMarkedLine(lines_, kCrashMarkers);
-  if (line == lines_.end()) line = FindMarkedLine(lines_, kErrorMarkers);
+  auto line = FindMarkedLine(lines_, kCrashMarkers, true);
+  if (line == lines_.end()) line = FindMarkedLine(lines_, kErrorLevels, true);
+  if (line == lines_.end()) line = FindMarkedLine(lines_, kErrorMarkers, false);
   // The caller shows the last lines anyway.
   if (lines_.end() - line <= std::ptrdiff_t{kCrashHeadLines}) return "";
   std::string text = "\n  The first error in the server's output:";
@@ -123,14 +167,14 @@ std::string StartLog::CrashHead() const {
 }
 
 std::string StartLog::RefusalList() const {
-  const std::vector<Refusal> all = refusals();
-  if (all.empty()) return "";
-  std::string text =
-      "\n  Wringer refused these requests (most recent first; many are "
-      "harmless):";
+  std::set<std::string> harmless;
   // Programs that met the same refusal share a line.
   std::vector<std::pair<std::string, std::string>> rows;
-  for (const Refusal& refusal : all) {
+  for (const Refusal& refusal : refusals()) {
+    if (IsHarmless(refusal)) {
+      harmless.insert(refusal.what);
+      continue;
+    }
     const std::string what =
         absl::StrCat(refusal.what, ": ", std::strerror(refusal.error));
     const auto row = std::find_if(rows.begin(), rows.end(), [&](auto& known) {
@@ -142,12 +186,22 @@ std::string StartLog::RefusalList() const {
       absl::StrAppend(&row->second, ", ", refusal.program);
     }
   }
+  std::string text;
+  if (!rows.empty()) {
+    text =
+        "\n  Wringer refused these requests (most recent first; many are "
+        "harmless):";
+  }
   for (std::size_t i = 0; i < std::min(rows.size(), kListedRefusals); ++i) {
     absl::StrAppend(&text, "\n    ", rows[i].first, " (", rows[i].second, ")");
   }
   if (rows.size() > kListedRefusals) {
     absl::StrAppend(&text, "\n    and ", rows.size() - kListedRefusals,
                     " earlier ones");
+  }
+  if (!harmless.empty()) {
+    absl::StrAppend(&text, "\n  Refused, but unlikely to matter: ",
+                    absl::StrJoin(harmless, ", "));
   }
   return text;
 }
@@ -168,7 +222,8 @@ std::string StartLog::AdviceForMissingProgram(const std::string& name) const {
   if (path.empty() || !ExistsOnHost(path)) {
     return absl::StrCat(name,
                         " is not installed on this machine. Install it, or "
-                        "correct the command");
+                        "correct the command. ",
+                        kInstallHint);
   }
   if (!IsVisible(path)) {
     return absl::StrCat("guests cannot see ", path, ". Add \"",
@@ -183,7 +238,7 @@ std::string StartLog::AdviceForMissingProgram(const std::string& name) const {
                       "target of its link. Add that directory to `folders`");
 }
 
-std::string StartLog::Advice() const {
+std::string StartLog::AdviceFromOutput() const {
   if (has_image_) return "";
   for (auto line = lines_.rbegin(); line != lines_.rend(); ++line) {
     if (absl::StrContains(*line, "error while loading shared libraries")) {
@@ -192,31 +247,73 @@ std::string StartLog::Advice() const {
     }
     // "/bin/sh: 1: exec: etcd: not found", or bash's "command not found".
     const std::vector<Slice> parts = absl::StrSplit(*line, ": ");
-    if (parts.size() >= 3 &&
-        (parts.back() == "command not found" ||
-         (parts.back() == "not found" && !parts[1].empty() &&
-          absl::ascii_isdigit(static_cast<unsigned char>(parts[1].back()))))) {
-      return AdviceForMissingProgram(std::string(parts[parts.size() - 2]));
+    if (parts.size() < 3) continue;
+    const std::string name(parts[parts.size() - 2]);
+    const bool has_line_number =
+        !parts[1].empty() &&
+        absl::ascii_isdigit(static_cast<unsigned char>(parts[1].back()));
+    if (parts.back() == "command not found" ||
+        (parts.back() == "not found" && has_line_number)) {
+      return AdviceForMissingProgram(name);
+    }
+    // A failed redirection reads "cannot create FILE: Permission denied".
+    if (parts.back() == "Permission denied" && has_line_number &&
+        absl::EndsWith(parts[0], "/sh") && !name.starts_with("cannot ")) {
+      return absl::StrCat(name,
+                          " is not executable. Run `chmod +x` on it, or start "
+                          "it through its interpreter");
     }
   }
+  return "";
+}
+
+std::string StartLog::AdviceFromRefusals() const {
+  if (has_image_) return "";
   for (const auto& [key, entry] : refusals_) {
     if (entry.error != ENOSPC) continue;
     return "the node's disk is full, and sparse files count with their whole "
            "size. Unless a fault has filled it, raise `disk.capacity`";
   }
   for (const auto& [key, entry] : refusals_) {
-    // Interpreters try to cache compiled code beside their libraries.
-    if (entry.error != EROFS || absl::StrContains(key.second, "__pycache__")) {
-      continue;
-    }
+    const bool is_read_only =
+        entry.error == EROFS ||
+        (entry.error == ENOENT && absl::StartsWith(key.second, kWritePrefix));
+    if (!is_read_only || IsCodeCache(key.second)) continue;
     return absl::StrCat("guests can write only to ", kDataFolder,
                         " (the disk), /tmp and /run. Configure ", key.first,
                         " to keep its files there");
   }
+  if (FindMarkedLine(lines_, kUnknownHostMarkers, false) != lines_.end()) {
+    return "there is no DNS and no internet. Guests can resolve only localhost "
+           "and the names and `aliases` of nodes";
+  }
+  return AdviceForLastRefusal();
+}
+
+// A refusal is a suspect only if there was no sign of life after it.
+std::string StartLog::AdviceForLastRefusal() const {
+  if (!ipv4_servers_.empty()) return "";
+  for (const Refusal& refusal : refusals()) {
+    if (IsHarmless(refusal) || IsCodeCache(refusal.what)) continue;
+    const Entry& entry = refusals_.at({refusal.program, refusal.what});
+    if (entry.sequence <= sequence_at_last_line_) break;
+    if (refusal.what == kIpv6Refusal) {
+      return absl::StrCat("there is no IPv6. If ", refusal.program,
+                          " needs an address to listen on, give it 0.0.0.0 or "
+                          "{ip}");
+    }
+    return absl::StrCat(
+        "nothing was printed after this refusal: ", refusal.what, ". If ",
+        refusal.program, " depends on it, ",
+        absl::EndsWith(refusal.what, kHiddenSuffix)
+            ? "add its directory to `folders`"
+            : "look for a setting that avoids it; "
+              "sim/linux/compatibility.md lists what is simulated");
+  }
   return "";
 }
 
-std::string StartLog::Explain() const {
+std::string StartLog::Explain(Slice advice) const {
   std::string text = CrashHead();
   if (last_crash_) {
     absl::StrAppend(&text, "\n  ", last_crash_->program, " (process ",
@@ -227,9 +324,10 @@ std::string StartLog::Explain() const {
     }
   }
   text += RefusalList();
-  if (const std::string advice = Advice(); !advice.empty()) {
-    absl::StrAppend(&text, kAdvicePrefix, advice);
-  }
+  std::string best = AdviceFromOutput();
+  if (best.empty()) best = std::string(advice);
+  if (best.empty()) best = AdviceFromRefusals();
+  if (!best.empty()) absl::StrAppend(&text, kAdvicePrefix, best);
   return text;
 }
 

@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,6 +18,8 @@
 #include "sim/linux/guests.h"
 
 namespace wringer::sim::guest {
+
+inline constexpr char kIpv6Refusal[] = "IPv6 socket";
 
 class StartLog {
  public:
@@ -33,11 +36,18 @@ class StartLog {
   // Records that `path` was not found, if the sandbox is the reason: the host
   // has the file, or it is in /proc, /sys or /dev.
   void AddMissingPath(const std::string& program, const std::string& path);
+  // Records that `path` could not be created or changed because a directory is
+  // missing, if guests cannot write there anyway.
+  void AddFailedWrite(const std::string& program, const std::string& path);
+  // The program listens on IPv4, so it copes with the refusal of IPv6.
+  void NoteIpv4Server(const std::string& program) {
+    ipv4_servers_.insert(program);
+  }
 
   // The most recent first.
   std::vector<Refusal> refusals() const;
   // See Guests::ExplainFailedStart.
-  std::string Explain() const;
+  std::string Explain(Slice advice) const;
 
  private:
   struct Entry {
@@ -47,10 +57,13 @@ class StartLog {
   };
 
   bool IsVisible(const std::string& path) const;
+  bool IsHarmless(const Refusal& refusal) const;
   std::string CrashHead() const;
   std::string RefusalList() const;
   // These return "" if they have no advice.
-  std::string Advice() const;
+  std::string AdviceFromOutput() const;
+  std::string AdviceFromRefusals() const;
+  std::string AdviceForLastRefusal() const;
   std::string AdviceForMissingProgram(const std::string& name) const;
 
   bool has_image_ = false;
@@ -60,6 +73,8 @@ class StartLog {
   // By program and what was refused.
   std::map<std::pair<std::string, std::string>, Entry> refusals_;
   std::uint64_t sequence_ = 0;
+  std::uint64_t sequence_at_last_line_ = 0;
+  std::set<std::string> ipv4_servers_;
 };
 
 }  // namespace wringer::sim::guest

@@ -34,7 +34,9 @@ struct Process;
 enum class Change : std::uint8_t {
   kNone,
   kSignal,  // a signal was sent to the process, or a child has ended
-  kUnlock,  // a file lock or a semaphore may have been released
+  // A file lock, a semaphore, a FIFO or the backlog of a Unix socket may have
+  // become available.
+  kUnlock,
   kAioCompletion,
 };
 
@@ -54,6 +56,11 @@ struct Call {
   bool idle = false;
   Change awaits = Change::kNone;
   std::shared_ptr<DiskRequest> disk{};
+  int lock_holder = 0;  // the process for which F_SETLKW waits
+  bool has_blocked = false;
+  // The files whose descriptors were closed after that, by the index of the
+  // argument. See closed_files.h.
+  std::map<std::size_t, Descriptor> closed_files{};
 
   struct FutexWait {
     std::uint64_t address = 0;
@@ -150,6 +157,7 @@ struct Process {
   // The first has the id of the process.
   std::vector<std::unique_ptr<Thread>> threads{};
   Thread* vfork_parent = nullptr;  // waits until our execve or end
+  int parent_thread = 0;           // its exit sends `parent_death_signal`
   int parent_death_signal = 0;
   // After F_SETOWN, the real kernel may send it SIGIO during any call of any
   // guest, so the supervisor looks at its pending signals after each turn.

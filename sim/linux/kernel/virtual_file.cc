@@ -38,11 +38,13 @@ void Drain(const Descriptor& socket) {
 // none.
 Descriptor FindDescriptor(const Kernel& kernel, const FileKey& key,
                           int likely_number) {
-  const auto copy_if_same = [&key](const Process& process, int number) {
-    Descriptor copy = CopyDescriptor(process.pidfd, number);
+  const auto is_same = [&key](const Descriptor& file) {
     struct stat status;
-    const bool same = ::fstat(copy.get(), &status) == 0 && KeyOf(status) == key;
-    return same ? std::move(copy) : Descriptor();
+    return ::fstat(file.get(), &status) == 0 && KeyOf(status) == key;
+  };
+  const auto copy_if_same = [&](const Process& process, int number) {
+    Descriptor copy = CopyDescriptor(process.pidfd, number);
+    return is_same(copy) ? std::move(copy) : Descriptor();
   };
   for (const auto& process : kernel.processes()) {
     Descriptor copy = copy_if_same(*process, likely_number);
@@ -50,6 +52,13 @@ Descriptor FindDescriptor(const Kernel& kernel, const FileKey& key,
   }
   for (const auto& process : kernel.processes()) {
     if (process->threads.empty()) continue;
+    for (const auto& thread : process->threads) {
+      for (const auto& [index, file] : thread->call.closed_files) {
+        if (is_same(file)) {
+          return Descriptor(::fcntl(file.get(), F_DUPFD_CLOEXEC, 0));
+        }
+      }
+    }
     std::error_code error;
     std::filesystem::directory_iterator entry(
         process->threads.front()->tracee.ProcPath("fd"), error);

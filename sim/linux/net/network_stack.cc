@@ -89,6 +89,12 @@ bool NetworkStack::IsListening(Endpoint local) const {
   return InUse(acceptors_, local);
 }
 
+std::vector<Endpoint> NetworkStack::Listeners() const {
+  std::vector<Endpoint> all;
+  for (const auto& [local, owners] : acceptors_) all.push_back(local);
+  return all;
+}
+
 bool NetworkStack::Listen(Endpoint local, Acceptor acceptor,
                           std::uint64_t owner) {
   if (owner == 0 && IsListening(local)) return false;

@@ -15,6 +15,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "sim/linux/net/packet.h"
 #include "sim/linux/net/tcp_connection.h"
@@ -57,6 +58,8 @@ class NetworkStack final : private env::MessageReceiver {
   bool Listen(Endpoint local, Acceptor acceptor, std::uint64_t owner = 0);
   void StopListening(Endpoint local, std::uint64_t owner = 0);
   bool IsListening(Endpoint local) const;
+  // All endpoints that accept connections, in ascending order.
+  std::vector<Endpoint> Listeners() const;
   bool Receive(Endpoint local, DatagramReceiver receiver,
                std::uint64_t owner = 0);
   void StopReceiving(Endpoint local, std::uint64_t owner = 0);

@@ -98,7 +98,8 @@ absl::StatusOr<std::vector<std::string>> FoldersToShow(
     if (path.ends_with('/')) path.pop_back();
     if (!std::filesystem::is_directory(view.RealPath(path) + "/", error)) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "the host folder '", view.RealPath(folder), "' does not exist"));
+          "the host folder '", view.RealPath(folder), "' does not exist",
+          kAdvicePrefix, "create it, or correct `folders`. ", kInstallHint));
     }
     if (HidesGuestDirectory(path)) {
       return absl::InvalidArgumentError(
@@ -148,7 +149,7 @@ class Supervisor final : public Guests {
   absl::Status Start(NodeId node) override;
   bool Up(NodeId node) const override { return Of(node).kernel != nullptr; }
   void Kill(NodeId node) override;
-  void EndRun() override { run_ended_ = true; }
+  std::vector<OutputLine> EndRun() override;
   void PowerOff(NodeId node, absl::FunctionRef<void(SimDisk&)> crash) override;
   void SyncDisk(NodeId node) override;
   void Pause(NodeId node) override { KernelOf(node).set_paused(true); }
@@ -198,8 +199,8 @@ class Supervisor final : public Guests {
   std::vector<Refusal> refusals(NodeId node) const override {
     return Of(node).log.refusals();
   }
-  std::string ExplainFailedStart(NodeId node) const override {
-    return Of(node).log.Explain();
+  std::string ExplainFailedStart(NodeId node, Slice advice) const override {
+    return Of(node).log.Explain(advice);
   }
   std::string DescribeBusyThread() const override {
     return run_.sampler ? run_.sampler->Describe() : "";
@@ -252,6 +253,8 @@ class Supervisor final : public Guests {
   std::uint64_t directories_ = 0;
   std::map<std::uint64_t, Notice> notices_;
   std::uint64_t last_notice_ = 0;
+  // The lines that wait for their notices, by the number of the notice.
+  std::map<std::uint64_t, OutputLine> pending_lines_;
 };
 
 Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
@@ -297,8 +300,11 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
   run_.on_line = [this](const OutputLine& line) {
     Of(line.command.node).log.AddLine(line.text);
     if (run_ended_ && options_.on_line) return options_.on_line(line);
-    Post(line.command.node, line.at, [this, line] {
-      if (options_.on_line) options_.on_line(line);
+    const std::uint64_t number = last_notice_ + 1;
+    pending_lines_[number] = line;
+    Post(line.command.node, line.at, [this, number] {
+      const auto pending = pending_lines_.extract(number);
+      if (options_.on_line) options_.on_line(pending.mapped());
     });
   };
   run_.on_record = [this](const OutputLine& record) {
@@ -519,6 +525,13 @@ void Supervisor::Stop(Machine& machine,
 void Supervisor::Kill(NodeId node) {
   WR_CHECK(Up(node));
   Stop(Of(node), [](SimDisk& disk) { disk.ProcessKill(); });
+}
+
+std::vector<OutputLine> Supervisor::EndRun() {
+  run_ended_ = true;
+  std::vector<OutputLine> lines;
+  for (const auto& [number, line] : pending_lines_) lines.push_back(line);
+  return lines;
 }
 
 void Supervisor::PowerOff(NodeId node,

@@ -29,6 +29,7 @@ wringer_library(
     spec/programs_checks.cc
     spec/programs_schema.cc
     spec/programs_spec.cc
+    start_advice.cc
   DEPS sim_drivers sim_image sim_guest_deployment sim_guest_client sim_scenario_format
   PRIVATE_DEPS absl::strings)
 target_link_options(sim_programs INTERFACE

@@ -24,6 +24,7 @@
 #include "sim/systems/programs/health_checks.h"
 #include "sim/systems/programs/operator_commands.h"
 #include "sim/systems/programs/program_restarts.h"
+#include "sim/systems/programs/start_advice.h"
 
 namespace wringer::sim {
 namespace {
@@ -265,9 +266,14 @@ std::string ProgramsDeployment::StartGroups() {
     for (const std::string& name : row.nodes) {
       const NodeId node = ParseNodeName(name);
       if (AwaitStep([&] { return WhyNotStarted(node).empty(); })) continue;
+      const std::uint32_t port = row.ready.port;
+      const std::string advice =
+          port == 0 || IsListening(node, port)
+              ? ""
+              : AdviceAboutPort(guests(), node, port, "ready.port");
       return absl::StrCat(name, " ", WhyNotStarted(node), kStepLimitText,
                           ". Its last lines:", output(node).Tail(),
-                          guests().ExplainFailedStart(node));
+                          guests().ExplainFailedStart(node, advice));
     }
   }
   return "";
@@ -286,7 +292,14 @@ std::string ProgramsDeployment::AwaitFirstWrite() {
     absl::StrAppend(&text, "\n  The last lines of ", NodeName(node), ":",
                     output(node).Tail());
   }
-  return text + guests().ExplainFailedStart(shown.front());
+  const NodeId server = shown.front();
+  const std::string advice =
+      clients_are_guests()
+          ? AdviceAboutPort(guests(), server, group(server).ready.port,
+                            "ready.port")
+          : AdviceAboutPort(guests(), server, spec_.client->port,
+                            "client.port");
+  return text + guests().ExplainFailedStart(server, advice);
 }
 
 absl::Status ProgramsDeployment::Boot() {
@@ -300,10 +313,11 @@ absl::Status ProgramsDeployment::Boot() {
   }
   if (problem.empty()) problem = AwaitFirstWrite();
   if (const std::optional<Halt>& exit = last_exit()) {
-    problem = absl::StrCat(NodeName(exit->node), " did not start: ",
-                           exit->why.substr(0, exit->why.find(" after: ")),
+    const std::string why = exit->why.substr(0, exit->why.find(" after: "));
+    const Slice advice = why.ends_with(" code 0") ? kForegroundAdvice : "";
+    problem = absl::StrCat(NodeName(exit->node), " did not start: ", why,
                            ". Its last lines:", output(exit->node).Tail(),
-                           guests().ExplainFailedStart(exit->node));
+                           guests().ExplainFailedStart(exit->node, advice));
   }
   if (!problem.empty() && !loop().over()) {
     return absl::FailedPreconditionError(problem);

@@ -236,6 +236,14 @@ class Functions(Programs):
         self.assertIn("of real time (run.limits.wall)", output)
         self.assertRegex(output, r'busy thread .* n\d, thread 2 "guest_debuggee", function work::Compute')
 
+    def test_the_last_line_before_a_busy_loop_is_in_the_log(self):
+        scenario = self.scenario("i=0; echo last words; while :; do i=$((i + 1)); done")
+        for limit in ["300ms", "3s", "20s"]:
+            output = self.run_once(4, scenario, "--set", f"run.limits.wall={limit}", "--log", "node")
+            if "last words" in output:
+                break
+        self.assertRegex(output, r"node\.log +last words")
+
     def test_a_busy_thread_is_named_in_the_record_of_a_sweep(self):
         for limit in ["300ms", "3s", "20s"]:
             code, report = self.sweep_json(self.scenario("exec DEBUGGEE retry"), "--seeds", "1..1", "--run-limit", limit)

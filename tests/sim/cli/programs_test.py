@@ -69,6 +69,71 @@ timeline = [{ at = "1s", do = "power-loss", node = "n1", keep = "0%", for = "100
         self.assertIn("help: no-such-server is not installed", said)
         self.assertNotIn("change the scenario", said)
 
+    def test_a_missing_directory_points_to_the_install_comment(self):
+        self.assertRegex(self.run_text(2, IDLE + 'folders = ["{here}/env"]\n'), "env' does not exist = help: .*`# Install:`")
+
+    def test_a_daemon_is_told_to_stay_in_the_foreground(self):
+        ready = 'ready = { port = 1 }\n'
+        self.assertIn("help: `run` must stay in the foreground", self.run_text(2, SHELL + 'run = "sleep 99 &"\n' + ready))
+        self.assertNotIn("help:", self.run_text(2, SHELL + 'run = "exit 10"\n' + ready))
+
+    def test_a_server_on_the_wrong_address_or_port_is_told_where_it_listens(self):
+        def start(address, ready, client):
+            return self.run_text(2, SHELL + f"""run = '''exec python3 -Sc '
+import _socket, time
+try: _socket.socket(_socket.AF_INET6)
+except OSError: listener = _socket.socket()
+listener.bind(("{address}", 7000)), listener.listen(), time.sleep(999)' '''
+ready = {{ port = {ready} }}
+[client]
+protocol = "redis"
+port = {client}
+""")
+        self.assertIn("help: n1 listens on 127.0.0.1:7000, which other machines cannot reach", start("127.0.0.1", 7000, 7000))
+        self.assertIn("but not on port 7001. Correct `client.port`", start("0.0.0.0", 7000, 7001))
+        said = start("0.0.0.0", 7001, 7000)
+        self.assertIn("help: n1 listens on 0.0.0.0:7000, but not on port 7001. Correct `ready.port`", said)
+        self.assertRegex(said, "unlikely to matter: [^=]*IPv6 socket")
+
+    def test_a_client_that_lacks_a_method_is_an_error_in_the_scenario(self):
+        text = IDLE + """[client]
+protocol = "command"
+run = "exec python3 /files/client.py {servers}"
+[workload]
+clients = 1
+mix = { get = 1, put = 1, cas = 8 }
+[[files]]
+name = "client.py"
+text = '''
+from wringer_client import serve
+class Client(dict):
+    def __init__(self, server): pass
+    def get(self, key): return super().get(key)
+    def put(self, key, value): self[key] = value
+serve(Client)
+'''
+"""
+        self.assertRegex(self.run_text(2, text), r'c1 cannot execute {"op":"cas".* help: define Client.cas\(\)')
+
+    def test_the_python_helper_checks_parameters_and_return_values(self):
+        client = self.write("client.py", """
+from wringer_client import serve
+class Client:
+    def __init__(self, server): pass
+    def put(self, key, value, retries=0): return object()
+    def get(self, key): return object()
+    def delete(self, name): pass
+serve(Client)
+""")
+        operations = [{"op": "put", "key": "k", "value": "v"}, {"op": "get", "key": "k"}, {"op": "delete", "key": "k"}]
+        done = subprocess.run([sys.executable, "-B", client, "n1"], capture_output=True, text=True,
+                              input="".join(json.dumps(operation) + "\n" for operation in operations), check=True,
+                              env=house.environment({"PYTHONPATH": house.SOURCE + "/sim/linux"}))
+        put, get, delete = map(json.loads, done.stdout.splitlines())
+        self.assertEqual([put["type"], get["type"], delete["type"]], ["ok", "fatal", "fatal"])
+        self.assertIn("Client.get() must return", get["error"])
+        self.assertIn("parameter 'name'", delete["error"])
+
     def test_the_python_helper_reports_each_kind_of_outcome(self):
         client = self.write("client.py", """
 from wringer_client import NoEffect, serve

@@ -102,8 +102,8 @@ TEST_P(PythonProbe, PrintsTheSameAsOnTheRealKernel) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Guests, PythonProbe,
-                         testing::Values("aio", "file", "ipc", "netlink",
-                                         "process", "tcp", "udp"),
+                         testing::Values("aio", "blocking", "file", "ipc",
+                                         "netlink", "process", "tcp", "udp"),
                          [](const auto& test) { return test.param; });
 
 // -------------------------------------------------------------- determinism
@@ -292,6 +292,17 @@ TEST(GuestCompatibility, LeasesAndDirectoryNotificationsAreOptional) {
   EXPECT_TRUE(cluster.guests().unsupported().empty());
 }
 
+TEST(GuestCompatibility, AUnixSocketRefusesALowWaterMark) {
+  GuestCluster cluster(1, {{}});
+  EXPECT_EQ(cluster.Shell(kN1, R"(/usr/bin/python3 -BSc '
+from socket import *
+for mark in 1, 2:
+    try: print(socket(AF_UNIX).setsockopt(SOL_SOCKET, SO_RCVLOWAT, mark))
+    except OSError as error: print(error.strerror)')"),
+            "None\nProtocol not available\n");
+  EXPECT_TRUE(cluster.guests().unsupported().empty());
+}
+
 // This is no probe, because root may do it on the real kernel.
 TEST(GuestCompatibility, TheNiceValueCannotBeLowered) {
   GuestCluster cluster(1, {{}});
@@ -343,11 +354,11 @@ TEST(GuestCompatibility, JoinsThePartsOfAMapping) {
 
 // ----------------------------------------------------------- failed starts
 
-std::string ExplainStartOf(const std::string& command) {
+std::string ExplainStartOf(const std::string& command, Slice advice = "") {
   GuestCluster cluster(1, {{.command = command}});
   cluster.Finish(cluster.guests().MainCommand(kN1));
   cluster.guests().Kill(kN1);
-  return cluster.guests().ExplainFailedStart(kN1);
+  return cluster.guests().ExplainFailedStart(kN1, advice);
 }
 
 TEST(GuestFailedStart, ShowsTheHeadOfTheCrashTheSignalAndTheRefusals) {
@@ -377,6 +388,43 @@ TEST(GuestFailedStart, SaysWhatToDoAboutLibrariesAndRelativePaths) {
       ExplainStartOf("echo 'db: loading: snapshot: not found'"), "help:"));
 }
 
+TEST(GuestFailedStart, HasAdviceForEachKindOfObstacle) {
+  for (const auto& [command, advice] :
+       {std::pair("touch db; exec ./db", "help: ./db is not executable"),
+        std::pair("mkdir /var/lib/db", "help: guests can write only to /data"),
+        std::pair("exec bash -c ': < /dev/tcp/example.com/80'",
+                  "help: there is no DNS"),
+        std::pair("exec bash -c ': < /dev/tcp/::1/80' 2> /dev/null",
+                  "help: there is no IPv6"),
+        std::pair("echo starting; cat /sys/missing 2> /dev/null",
+                  "after this refusal: /sys/missing. If cat depends on it")}) {
+    const std::string text = ExplainStartOf(command);
+    EXPECT_TRUE(absl::StrContains(text, advice)) << command << text;
+  }
+}
+
+TEST(GuestFailedStart, GivesNoAdviceWithoutAClue) {
+  for (const char* command :
+       {"exit 1", "mkdir /data/a/b /tmp/a/b", "cat /sys/missing; echo bad key",
+        "touch db; chmod 0 db; echo > db"}) {
+    const std::string text = ExplainStartOf(command);
+    EXPECT_FALSE(absl::StrContains(text, "help:")) << command << text;
+  }
+}
+
+TEST(GuestFailedStart, TheCallersAdviceReplacesOnlyGuesses) {
+  EXPECT_TRUE(absl::EndsWith(ExplainStartOf("mkdir /var/db", "mine"), "mine"));
+  EXPECT_TRUE(absl::StrContains(ExplainStartOf("no-such-server", "mine"),
+                                "help: no-such-server is not installed"));
+}
+
+TEST(GuestFailedStart, PrefersALoggedErrorToANoteThatMentionsAFailure) {
+  const std::string text = ExplainStartOf(
+      "echo loaded libsigsegv; echo '[Note] restore failed'; "
+      "echo 'ERROR: 1064 bad syntax'; seq 20");
+  EXPECT_TRUE(absl::StrContains(text, "output:\n    ERROR: 1064")) << text;
+}
+
 TEST(GuestFailedStart, SaysThatASparseFileHasFilledTheDisk) {
   const std::string text = ExplainStartOf("truncate -s 2G log; touch lock");
   for (const char* part : {"more space on the node's disk: No space left",
@@ -389,9 +437,9 @@ TEST(GuestFailedStart, ForgetsTheEarlierStart) {
   GuestCluster cluster(1, {{}});
   cluster.Shell(kN1, "cat /sys/missing");
   cluster.guests().Kill(kN1);
-  EXPECT_NE(cluster.guests().ExplainFailedStart(kN1), "");
+  EXPECT_NE(cluster.guests().ExplainFailedStart(kN1, ""), "");
   cluster.Start(kN1);
-  EXPECT_EQ(cluster.guests().ExplainFailedStart(kN1), "");
+  EXPECT_EQ(cluster.guests().ExplainFailedStart(kN1, ""), "");
 }
 
 TEST(GuestFailedStart, SaysWhyAProgramIsMissing) {

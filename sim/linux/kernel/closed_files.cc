@@ -1,0 +1,178 @@
+#include "sim/linux/kernel/closed_files.h"
+
+#include <sys/socket.h>
+#include <sys/syscall.h>
+
+#include <array>
+#include <cerrno>
+#include <cstddef>
+#include <cstring>
+#include <vector>
+
+#include "sim/linux/kernel/kernel.h"
+
+namespace wringer::sim::guest {
+namespace {
+
+// The arguments that a blocked call looks up again as descriptors. poll and
+// select are missing because Linux, too, looks up their numbers again.
+std::vector<std::size_t> DescriptorArguments(long number) {
+  switch (number) {
+    case SYS_read:
+    case SYS_readv:
+    case SYS_pread64:
+    case SYS_preadv:
+    case SYS_preadv2:
+    case SYS_recvfrom:
+    case SYS_recvmsg:
+    case SYS_recvmmsg:
+    case SYS_write:
+    case SYS_writev:
+    case SYS_pwrite64:
+    case SYS_pwritev:
+    case SYS_pwritev2:
+    case SYS_sendto:
+    case SYS_sendmsg:
+    case SYS_sendmmsg:
+    case SYS_accept:
+    case SYS_accept4:
+    case SYS_connect:
+    case SYS_epoll_wait:
+    case SYS_epoll_pwait:
+    case SYS_flock:
+    case SYS_fcntl:
+    case SYS_ftruncate:
+    case SYS_fallocate:
+      return {0};
+    case SYS_sendfile:
+      return {0, 1};
+    case SYS_copy_file_range:
+      return {0, 2};
+    default:
+      return {};
+  }
+}
+
+// An empty datagram with one descriptor.
+struct FileMessage {
+  msghdr header;
+  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+};
+static_assert(sizeof(FileMessage) <= sizeof(SharedPage::scratch));
+
+// Gives the guest a new descriptor for `file`, and returns it or an error. It
+// is not the lowest free one, which the call may have to return. The thread
+// moves from kEntry to kExit.
+std::int64_t InstallDescriptor(Thread& thread, const Descriptor& file) {
+  Tracee& tracee = thread.tracee;
+  char* const scratch = thread.kernel.sandbox().page().scratch;
+  const std::int64_t paired =
+      tracee.RunAs(SYS_socketpair, {AF_UNIX, SOCK_DGRAM, 0, kScratchAddress});
+  if (paired < 0) return paired;
+  std::array<int, 2> ends;
+  std::memcpy(ends.data(), scratch, sizeof ends);
+
+  FileMessage message{};
+  message.header.msg_control = message.control;
+  message.header.msg_controllen = sizeof message.control;
+  const cmsghdr rights{CMSG_LEN(sizeof(int)), SOL_SOCKET, SCM_RIGHTS};
+  int number = file.get();
+  std::memcpy(message.control, &rights, sizeof rights);
+  std::memcpy(message.control + sizeof rights, &number, sizeof number);
+  ::sendmsg(CopyDescriptor(thread.process.pidfd, ends[0]).get(),
+            &message.header, MSG_DONTWAIT);
+
+  message.header.msg_control =
+      reinterpret_cast<void*>(kScratchAddress + offsetof(FileMessage, control));
+  std::memcpy(scratch, &message, sizeof message);
+  const std::int64_t received =
+      tracee.Inject(kSyscallInstruction, SYS_recvmsg,
+                    {std::uint64_t(ends[1]), kScratchAddress, MSG_DONTWAIT});
+  std::memcpy(&message, scratch, sizeof message);
+  std::memcpy(&number, message.control + sizeof rights, sizeof number);
+  for (const int end : ends) {
+    tracee.Inject(kSyscallInstruction, SYS_close, {std::uint64_t(end)});
+  }
+  if (received < 0) return received;
+  return (message.header.msg_flags & MSG_CTRUNC) != 0 ? -EMFILE : number;
+}
+
+// Changes the call both for handlers and for the real kernel.
+void SetArguments(Thread& thread, const Arguments& arguments) {
+  thread.call.arguments = arguments;
+  thread.tracee.LoadRegisters();
+  user_regs_struct registers = thread.tracee.registers();
+  registers.rdi = arguments[0];
+  registers.rsi = arguments[1];
+  registers.rdx = arguments[2];
+  thread.tracee.SetRegisters(registers);
+}
+
+// Adds the descriptors that it has installed to `temporary`.
+Outcome RunOnTemporaryDescriptors(Thread& thread, CallTable::Handler handler,
+                                  std::vector<std::uint64_t>* temporary) {
+  Arguments arguments = thread.call.arguments;
+  for (const auto& [index, file] : thread.call.closed_files) {
+    const std::int64_t number = InstallDescriptor(thread, file);
+    if (number < 0) {
+      return thread.Refuse("a call on a closed file, with no free descriptor",
+                           EBADF);
+    }
+    temporary->push_back(arguments[index] = std::uint64_t(number));
+    SetArguments(thread, arguments);
+    thread.tracee.Reenter();
+  }
+  const Outcome outcome = handler(thread);
+  return outcome.kind == Outcome::Kind::kPass ? thread.tracee.Run() : outcome;
+}
+
+Outcome RunAndRestore(Thread& thread, CallTable::Handler handler) {
+  Tracee& tracee = thread.tracee;
+  // The real call is over, and the thread only waits for the disk.
+  if (tracee.stop() != Tracee::Stop::kEntry) return handler(thread);
+  // No call can be injected after an interruption under a temporary mask.
+  if (thread.call.signal_mask != 0 && thread.HasSignal()) {
+    return thread.Interrupt(/*restarts=*/false);
+  }
+  const Arguments own = thread.call.arguments;
+  std::vector<std::uint64_t> temporary;
+  const Outcome outcome =
+      RunOnTemporaryDescriptors(thread, handler, &temporary);
+  const bool is_at_entry = tracee.stop() == Tracee::Stop::kEntry;
+  if (is_at_entry) tracee.RunAs(SYS_getpid, {});
+  for (const std::uint64_t number : temporary) {
+    tracee.Inject(kSyscallInstruction, SYS_close, {number});
+  }
+  SetArguments(thread, own);
+  if (is_at_entry && outcome.blocks()) tracee.Reenter();
+  return outcome;
+}
+
+}  // namespace
+
+void HoldFilesOfBlockedCalls(Process& process, std::uint32_t first,
+                             std::uint32_t last) {
+  for (const auto& thread : process.threads) {
+    Call& call = thread->call;
+    if (!call.has_blocked) continue;
+    for (const std::size_t index : DescriptorArguments(call.number)) {
+      const auto number = std::uint32_t(call.arguments[index]);
+      if (number < first || number > last) continue;
+      // After a first close, the number belongs to another file.
+      if (call.closed_files.contains(index)) continue;
+      Descriptor file = CopyDescriptor(process.pidfd, int(number));
+      if (file.valid()) call.closed_files[index] = std::move(file);
+    }
+  }
+}
+
+Outcome HandleOnClosedFiles(Thread& thread, CallTable::Handler handler) {
+  const Outcome outcome = RunAndRestore(thread, handler);
+  if (outcome.blocks()) return outcome;
+  thread.call.closed_files.clear();
+  thread.kernel.files().RemoveClosed();
+  thread.kernel.WakeAll(Change::kUnlock);
+  return outcome;
+}
+
+}  // namespace wringer::sim::guest
