@@ -193,6 +193,7 @@ constexpr Slice kOfHistories[] = {
     "safety/late-convergence",  // replicas converged later than allowed
     // Of operations that are recorded with their values:
     "safety/malformed-message",  // a line is no message, or a wrong reply
+    "safety/wrong-response",     // a client got the result of another request
     "safety/no-init",            // a node does not answer `init`
     "safety/disagreement",       // two statements of one fact differ
     "safety/wrong-echo",         // another payload came back

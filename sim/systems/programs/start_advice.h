@@ -14,8 +14,7 @@ namespace wringer::sim {
 // For a server whose `run` has exited with code 0.
 inline constexpr char kForegroundAdvice[] =
     "`run` must stay in the foreground: remove a trailing `&`, and turn off "
-    "the "
-    "program's daemon mode. For a program that is meant to end, set role = "
+    "the program's daemon mode. For a program that is meant to end, set role = "
     "\"job\"";
 
 // Says why other machines cannot connect to `port` of the node, which the

@@ -220,16 +220,18 @@ TEST(DriverSupport, RestartMainKeepsTheFilesInMemory) {
   EXPECT_EQ(cluster.Finish(guests.MainCommand(kN1)), "setup\nstart\nstart\n");
 }
 
-TEST(DriverSupport, ADirectoryOfReportsGivesOnlyRegularFiles) {
+TEST(DriverSupport, OnlyTheRegularFilesOfReportsAreRead) {
   GuestCluster cluster(1, {{}});
   Guests& guests = cluster.guests();
   const std::string directory = guests.NewDirectory(kN1);
   EXPECT_NE(guests.NewDirectory(kN1), directory);
-  cluster.Shell(kN1,
-                "cd " + directory +
-                    "; echo 1 > a; ln -s /etc/passwd b; mkfifo c; mkdir d");
+  cluster.Shell(
+      kN1,
+      "cd " + directory +
+          "; echo 1 > a; ln -s /etc/passwd b; mkfifo c; mkdir d; echo 2 > d/e");
   EXPECT_EQ(guests.ReadDirectory(kN1, directory),
-            (StringMap<std::string>{{"a", "1\n"}}));
+            (StringMap<std::string>{
+                {"a", "1\n"}, {"b", ""}, {"c", ""}, {"d/e", "2\n"}}));
   guests.Kill(kN1);
   EXPECT_TRUE(guests.ReadDirectory(kN1, directory).empty());
   cluster.Start(kN1);
