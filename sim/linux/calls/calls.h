@@ -11,6 +11,8 @@
 
 namespace wringer::sim::guest {
 
+inline constexpr long kFchmodat2 = 452;  // older headers lack it
+
 // The table with the handlers of all topics.
 CallTable MakeCallTable();
 // The same for nodes with an image, whose processes can change their user.

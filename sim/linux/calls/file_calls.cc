@@ -20,8 +20,6 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr long kFchmodat2 = 452;
-
 // The path on the node's disk; nothing if `path` is not in the data folder.
 std::optional<std::string> PathOnDisk(const Thread& thread, Slice path) {
   const Container* const container = thread.kernel.sandbox().container();
@@ -504,9 +502,8 @@ void AddFileCalls(CallTable* table) {
                 Partial("`FALLOC_FL_COLLAPSE_RANGE` and "
                         "`FALLOC_FL_INSERT_RANGE` are refused, as on Btrfs."));
   table->Handle(
-      {SYS_fsync, SYS_fdatasync, SYS_msync, SYS_chmod, SYS_fchmod, SYS_fchmodat,
-       kFchmodat2, SYS_setxattr, SYS_lsetxattr, SYS_fsetxattr, SYS_removexattr,
-       SYS_lremovexattr, SYS_fremovexattr},
+      {SYS_fsync, SYS_fdatasync, SYS_msync, SYS_setxattr, SYS_lsetxattr,
+       SYS_fsetxattr, SYS_removexattr, SYS_lremovexattr, SYS_fremovexattr},
       on_disk);
   table->Handle({SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat}, ChangeOwner);
   table->Handle({SYS_sync, SYS_syncfs}, SyncEverything,

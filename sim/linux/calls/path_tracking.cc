@@ -26,7 +26,6 @@ struct PathArgument {
 constexpr auto kPathArguments = [] {
   using enum PathArgument::Form;
   using enum PathArgument::Use;
-  constexpr long kChangeModeAt2 = 452;
   return std::to_array<PathArgument>({{SYS_openat, kAt, kOpens},
                                       {SYS_newfstatat, kAt},
                                       {SYS_statx, kAt},
@@ -62,7 +61,7 @@ constexpr auto kPathArguments = [] {
                                       {SYS_chmod, kFirst, kChanges},
                                       {SYS_fchmod, kDescriptor, kChanges},
                                       {SYS_fchmodat, kAt, kChanges},
-                                      {kChangeModeAt2, kAt, kChanges},
+                                      {kFchmodat2, kAt, kChanges},
                                       {SYS_chown, kFirst, kChanges},
                                       {SYS_lchown, kFirst, kChanges},
                                       {SYS_fchown, kDescriptor, kChanges},

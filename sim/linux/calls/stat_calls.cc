@@ -30,7 +30,8 @@ struct FileIdentity {
   dev_t device = 0;
   std::uint64_t inode = 0;
   timespec modified{};
-  // These two equal `modified` if they are unset.
+  // These three equal `modified` if they are unset.
+  std::optional<timespec> changed{};
   std::optional<timespec> accessed{};
   std::optional<timespec> created{};
   // Of the host's users, a sandbox knows only the one who runs the supervisor.
@@ -62,6 +63,11 @@ FileIdentity IdentityOf(Kernel& kernel, const struct stat& status) {
       assigned != kernel.assigned_times().end()) {
     identity.accessed = assigned->second.accessed;
     identity.modified = assigned->second.modified.value_or(identity.modified);
+    const std::optional<timespec>& changed = assigned->second.changed;
+    if (changed && (assigned->second.modified ||
+                    ToNanos(*changed) > ToNanos(identity.modified))) {
+      identity.changed = changed;
+    }
   }
   // Files of the host keep their times, because caches such as Python's compare
   // them. Those of directories differ between copies, and a file that a
@@ -113,7 +119,8 @@ Outcome Stat(Thread& thread) {
   status.st_ino = identity.inode;
   status.st_nlink = identity.links;
   SetOwner(thread, identity, status.st_uid, status.st_gid);
-  status.st_ctim = status.st_mtim = identity.modified;
+  status.st_mtim = identity.modified;
+  status.st_ctim = identity.changed.value_or(identity.modified);
   status.st_atim = identity.accessed.value_or(identity.modified);
   thread.tracee.Write(at, status);
   return 0;
@@ -147,7 +154,8 @@ Outcome StatExtended(Thread& thread) {
     const timespec value = time.value_or(identity.modified);
     return statx_timestamp{value.tv_sec, std::uint32_t(value.tv_nsec), 0};
   };
-  extended.stx_ctime = extended.stx_mtime = stamp(identity.modified);
+  extended.stx_mtime = stamp(identity.modified);
+  extended.stx_ctime = stamp(identity.changed);
   extended.stx_atime = stamp(identity.accessed);
   extended.stx_btime = stamp(identity.created);
   // The id of the mount, and newer fields, follow the device.
@@ -177,6 +185,37 @@ std::optional<timespec> RequestedTime(const Thread& thread, std::uint64_t times,
   return ToTimespec(thread.kernel.clocks().Read(CLOCK_REALTIME));
 }
 
+// Updates the change time of the file, and returns its times. Returns null if
+// it is missing, or on a file system that may reuse its inode number.
+AssignedTimes* NoteChange(Kernel& kernel,
+                          const std::optional<struct stat>& status) {
+  const Sandbox& sandbox = kernel.sandbox();
+  if (!status || (sandbox.NumberOfDevice(status->st_dev) == 0 &&
+                  sandbox.container() == nullptr)) {
+    return nullptr;
+  }
+  AssignedTimes& times = kernel.assigned_times()[KeyOf(*status)];
+  times.changed = ToTimespec(kernel.clocks().Read(CLOCK_REALTIME));
+  return &times;
+}
+
+// Some servers use the change time of a file as the heartbeat of a worker.
+Outcome ChangeMode(Thread& thread) {
+  Outcome outcome = RunOnDisk(thread);
+  if (outcome.kind == Outcome::Kind::kPass) outcome = thread.tracee.Run();
+  if (outcome.blocks() || outcome.result != 0) return outcome;
+  const long number = thread.call.number;
+  NoteChange(
+      thread.kernel,
+      number == SYS_fchmod
+          ? OpenFile(thread, thread.int_arg(0)).status
+          : thread.kernel.sandbox().Stat(
+                number == SYS_chmod
+                    ? GuestPath(thread, AT_FDCWD, thread.arg(0))
+                    : GuestPath(thread, thread.int_arg(0), thread.arg(1))));
+  return outcome;
+}
+
 // utimensat, futimesat, utimes and utime.
 Outcome SetTimes(Thread& thread) {
   Kernel& kernel = thread.kernel;
@@ -194,10 +233,10 @@ Outcome SetTimes(Thread& thread) {
       path == 0 ? OpenFile(thread, folder).status
                 : kernel.sandbox().Stat(GuestPath(thread, folder, path),
                                         follows ? 0 : O_NOFOLLOW);
-  // Only the sandbox's own file systems never reuse an inode number.
-  if (!status || kernel.sandbox().NumberOfDevice(status->st_dev) == 0) return 0;
+  AssignedTimes* const noted = NoteChange(kernel, status);
+  if (noted == nullptr) return 0;
   const FileIdentity before = IdentityOf(kernel, *status);
-  AssignedTimes& assigned = kernel.assigned_times()[KeyOf(*status)];
+  AssignedTimes& assigned = *noted;
   assigned.accessed = RequestedTime(thread, times, 0)
                           .value_or(before.accessed.value_or(before.modified));
   const std::optional<timespec> modified = RequestedTime(thread, times, 1);
@@ -332,13 +371,15 @@ Outcome ReadLink(Thread& thread) {
 void AddStatCalls(CallTable* table) {
   constexpr Support kSimulatedTimes = Partial(
       "Writes update the modification time only on the disk, not in `/tmp`. "
-      "The change time equals it. So does the access time until a program "
-      "sets it, and again after a restart.");
+      "The change time equals it, unless `chmod` or `utimensat` came later. So "
+      "does the access time until a program "
+      "sets it. A restart forgets both.");
   table->Handle({SYS_stat, SYS_lstat, SYS_fstat, SYS_newfstatat}, Stat,
                 kSimulatedTimes);
   table->Handle({SYS_statx}, StatExtended, kSimulatedTimes);
   table->Handle({SYS_utimensat, SYS_futimesat, SYS_utimes, SYS_utime},
                 SetTimes);
+  table->Handle({SYS_chmod, SYS_fchmod, SYS_fchmodat, kFchmodat2}, ChangeMode);
   table->Handle(
       {SYS_statfs, SYS_fstatfs}, StatFileSystem,
       Partial("Every file system looks like the node's disk, with ext4."));

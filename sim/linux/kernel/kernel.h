@@ -64,11 +64,12 @@ struct RunState {
   std::optional<BusySampler> sampler;  // once the run is out of time
 };
 
-// The times that guests have set with utimensat.
+// The times that guests have set with utimensat or chmod.
 struct AssignedTimes {
   std::optional<timespec> accessed;
   // Not for files on the disk, whose time is in the DataFolder.
   std::optional<timespec> modified;
+  std::optional<timespec> changed;
 };
 
 class Kernel {

@@ -53,6 +53,18 @@ def probe_one_time_is_omitted(path):
 
 
 @on_disk_and_in_tmp
+def probe_chmod_and_utime_advance_the_change_time(path):
+    seen = []
+    with open(path, "rb") as file:
+        for change in lambda: os.chmod(path, 0o600), lambda: os.fchmod(file.fileno(), 0o644), lambda: os.utime(path, (1, 2)):
+            before = os.stat(path).st_ctime_ns
+            time.sleep(0.05)
+            change()
+            seen.append(os.fstat(file.fileno()).st_ctime_ns > before)
+    return seen
+
+
+@on_disk_and_in_tmp
 def probe_the_current_time(path):
     os.utime(path, (1, 2))
     os.utime(path)
