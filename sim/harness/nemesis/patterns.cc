@@ -51,7 +51,7 @@ class Schedule {
       AddStragglers();
     }
     std::erase_if(faults_, [this](const FaultSpec& fault) {
-      return fault.trigger.at >= s_.run.length;
+      return fault.trigger.from.value_or(fault.trigger.at) >= s_.run.length;
     });
     DropDependents(&faults_);
     return std::move(faults_);
@@ -70,10 +70,18 @@ class Schedule {
     return all;
   }
 
+  std::vector<Site> SocketSites() const {
+    std::vector<Site> found;
+    absl::c_copy_if(sites_, std::back_inserter(found),
+                    [](const Site& site) { return site.file == "socket"; });
+    return found;
+  }
+
   std::vector<Pattern> NodePatterns() const {
     std::vector<Pattern> all = {&Schedule::KillOne, &Schedule::KillInRecovery,
                                 &Schedule::Pause};
     if (facts_.has_connections) all.push_back(&Schedule::ResetConnections);
+    if (!SocketSites().empty()) all.insert(all.end(), 2, &Schedule::StallOften);
     if (only_victim_) return all;
     all.insert(all.end(), {&Schedule::KillAll, &Schedule::KillAllAtAck});
     if (!sites_.empty()) {
@@ -225,6 +233,26 @@ class Schedule {
                             site, round, now_, scaled),
                  std::back_inserter(faults_));
     return scale_ / 8;
+  }
+
+  // Requests race if one thread is delayed between two remote calls, while the
+  // others go on. An outage would stop them all.
+  Nanos StallOften() {
+    const std::vector<Site> sites = SocketSites();
+    const Site& site = sites[Index(sites.size())];
+    const Nanos length = draw_.LogUniform(scale_ / 300, scale_ / 15);
+    const Nanos count = draw_.Between(4, 12);
+    for (Nanos i = 0; i < count; ++i) {
+      FaultSpec& stall = Add(FaultKind::kStall, 0, length);
+      stall.nodes = {Target::Of(Role::kSame)};
+      stall.trigger = {};
+      stall.trigger.kind = FaultTrigger::Kind::kCall;
+      stall.trigger.text = site.call;
+      stall.trigger.file = site.file;
+      stall.trigger.from = now_ + i * length * 3 / 2;
+      stall.trigger.count = draw_.Count(1, 4);
+    }
+    return count * length * 3 / 2;
   }
 
   Nanos Pause() {

@@ -143,11 +143,24 @@ TEST(Patterns, FrequentFileOperationsGetMostStrikes) {
   std::map<std::string, int> strikes;
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     for (const FaultSpec& f : DrawPatterns(seed, kFacts, sites, Cluster(1))) {
-      ++strikes[f.trigger.file];
+      strikes[f.trigger.file] += f.kind != FaultKind::kStall;
     }
   }
   EXPECT_GT(strikes["30"], 3 * strikes["20"]);
   EXPECT_GT(strikes["30"], 3 * strikes["socket"]);
+}
+
+TEST(Patterns, SomeSeedsOnlyStallThreadsAtSockets) {
+  const std::vector<Site> sites = {{Site::Phase::kLoad, "write", "socket", 99}};
+  int only_stalls = 0;
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    const auto faults = DrawPatterns(seed, kFacts, sites, Cluster(3));
+    only_stalls += faults.size() >= 8 &&
+                   std::ranges::all_of(faults, [](const FaultSpec& fault) {
+                     return fault.kind == FaultKind::kStall;
+                   });
+  }
+  EXPECT_GE(only_stalls, 3);
 }
 
 TEST(Patterns, SomeSeedsUseOnlyOneKindOfDeath) {
