@@ -128,13 +128,19 @@ class Judgement {
   }
 
   // True if `cause` must be listed before `effect`. A lost write causes stale
-  // reads. A program that has exited causes an outage, or unfinished work.
+  // reads. A program that has exited causes an outage, unfinished work, or a
+  // later false assertion.
   bool Explains(const Violation& cause, const Violation& effect) const {
     if (cause.id == kLostAckId) return IsOfCheck(effect.result);
-    return cause.result.rule == Rule::kNoHalt &&
-           !TraitsOf(scenario_).transparent &&
-           (IsAboutOutage(effect.result.rule) ||
-            effect.result.rule == Rule::kInTheEnd);
+    if (cause.result.rule != Rule::kNoHalt || TraitsOf(scenario_).transparent) {
+      return false;
+    }
+    if (effect.result.rule == Rule::kAlways) {
+      const auto& failure = result_.invariants[effect.result.evidence].failure;
+      return failure && failure->at > result_.halts[cause.result.evidence].at;
+    }
+    return IsAboutOutage(effect.result.rule) ||
+           effect.result.rule == Rule::kInTheEnd;
   }
 
   // ---- whether the run proves anything ----

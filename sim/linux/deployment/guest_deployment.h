@@ -63,6 +63,7 @@ class GuestDeployment : public BlackBox {
   virtual void OnExit(const guest::CommandExit& exit);
   // True if a running server's own command has ended, and no fault asked it to.
   bool IsUnexpectedExit(const guest::CommandExit& exit) const;
+  bool IsShuttingDown(NodeId node) const { return terminated_.contains(node); }
 
   void StartServer(Machine* host) override;
   DeathReport StopServer(Machine* host, Death death,

@@ -26,12 +26,15 @@ bool IsRandom(const CommandSpec& spec) {
 
 }  // namespace
 
-OperatorCommands::OperatorCommands(const Scenario* scenario, BlackBox* run,
-                                   guest::Guests* guests, Later* later)
-    : scenario_(*scenario),
+OperatorCommands::OperatorCommands(const Testbed* testbed, BlackBox* run,
+                                   guest::Guests* guests, Later* later,
+                                   std::function<bool(NodeId)> is_ready)
+    : testbed_(*testbed),
+      scenario_(testbed->scenario),
       run_(*run),
       guests_(*guests),
       later_(*later),
+      is_ready_(std::move(is_ready)),
       random_(run->world().seed(), Purpose("programs.commands")) {
   for (const CommandSpec& spec : Programs(scenario_).commands) {
     for (const NodeId node : spec.node == "all"
@@ -105,12 +108,15 @@ void OperatorCommands::Launch(Command* command) {
   if (command->state != State::kDue) return;
   const CommandSpec& spec = *command->spec;
   const NodeId node = NodeFor(*command);
-  if (node == kNoNode || !guests_.Up(node)) {
+  if (node == kNoNode || !guests_.Up(node) ||
+      (command->interrupted && !is_ready_(node))) {
     if (IsRandom(spec)) return ScheduleAtRandom(command);
     return Schedule(command, kLookForNodeEvery);
   }
   command->node = node;
   ++command->starts;
+  command->interrupted = false;
+  command->fault_changes = testbed_.driver->changes();
   run_.Log(node, absl::StrCat("[wringer] \"", spec.name, "\" begins"));
   if (spec.timeout && (IsRandom(spec) || command->starts == 1)) {
     later_.Call(*spec.timeout, [this, command, start = command->starts] {
@@ -204,7 +210,8 @@ void OperatorCommands::OnLine(const guest::OutputLine& line) {
   }
 }
 
-void OperatorCommands::OnExit(const guest::CommandExit& exit) {
+void OperatorCommands::OnExit(const guest::CommandExit& exit,
+                              bool in_shutdown) {
   const auto found = absl::c_find_if(commands_, [&](const Command& command) {
     return command.id == exit.command.id;
   });
@@ -214,6 +221,10 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit) {
                                      "\" ends with exit code ", exit.code));
   // A fault has just taken the reports away, and the command runs again.
   if (!found->reports.empty() && found->state != State::kRunning) return;
+  // Set-up commands are not written to expect faults, not even on other nodes.
+  const bool disturbed = spec.at.phase == CommandTime::Phase::kStart &&
+                         found->fault_changes != testbed_.driver->changes();
+  if (exit.code != 0 && (in_shutdown || disturbed)) return Interrupt(&*found);
   const absl::StatusOr<std::vector<JUnitTest>> tests = TestsOf(*found);
   const std::vector<JUnitTest> reported =
       tests.value_or(std::vector<JUnitTest>());
@@ -248,11 +259,17 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit) {
 
 void OperatorCommands::OnNodeStopped(NodeId node) {
   for (Command& command : commands_) {
-    if (command.state != State::kRunning || command.node != node) continue;
-    command.result = "a fault has killed it";
-    IsRandom(*command.spec) ? ScheduleAtRandom(&command)
-                            : Schedule(&command, kLookForNodeEvery);
+    if (command.state == State::kRunning && command.node == node) {
+      Interrupt(&command);
+    }
   }
+}
+
+void OperatorCommands::Interrupt(Command* command) {
+  command->result = "a fault has killed it";
+  if (IsRandom(*command->spec)) return ScheduleAtRandom(command);
+  command->interrupted = true;
+  Schedule(command, kLookForNodeEvery);
 }
 
 std::string OperatorCommands::FirstProblem(CommandTime::Phase phase) const {

@@ -5,6 +5,7 @@
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_OPERATOR_COMMANDS_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_OPERATOR_COMMANDS_H_
 
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,8 +23,10 @@ namespace wringer::sim {
 class OperatorCommands {
  public:
   // All arguments must outlive this object.
-  OperatorCommands(const Scenario* scenario, BlackBox* run,
-                   guest::Guests* guests, Later* later);
+  // A command that a fault has interrupted runs again once `is_ready` holds for
+  // its node.
+  OperatorCommands(const Testbed* testbed, BlackBox* run, guest::Guests* guests,
+                   Later* later, std::function<bool(NodeId)> is_ready);
 
   // The commands of the load begin at their times, counted from now. Those
   // before and after it begin at once, one after the other. Before the load,
@@ -43,7 +46,8 @@ class OperatorCommands {
   std::optional<Nanos> EndOfLoad() const;
 
   void OnLine(const guest::OutputLine& line);
-  void OnExit(const guest::CommandExit& exit);
+  // `in_shutdown`: a fault has sent SIGTERM to the node's processes.
+  void OnExit(const guest::CommandExit& exit, bool in_shutdown);
   void OnNodeStopped(NodeId node);
 
   // Records the commands as invariants of the run, except those that have
@@ -61,7 +65,9 @@ class OperatorCommands {
     guest::CommandId id{};
     int starts = 0;
     int successes = 0;
-    Nanos ended = kNever;   // with success, since the load began
+    std::uint64_t fault_changes = 0;  // at its last start
+    bool interrupted = false;         // its last start, by a fault
+    Nanos ended = kNever;             // with success, since the load began
     std::string reports{};  // the directory of its JUnit files, if it has one
     NodeOutput output{};
     std::string result{};  // of its last start: "exit code 1"
@@ -73,15 +79,18 @@ class OperatorCommands {
   void Launch(Command* command);
   void Succeed(Command* command);
   void Fail(Command* command);
+  void Interrupt(Command* command);
   void TimeOut(Command* command);
   // Returns the tests that the command has reported, or what is wrong with its
   // JUnit files.
   absl::StatusOr<std::vector<JUnitTest>> TestsOf(const Command& command) const;
 
+  const Testbed& testbed_;
   const Scenario& scenario_;
   BlackBox& run_;
   guest::Guests& guests_;
   Later& later_;
+  const std::function<bool(NodeId)> is_ready_;
   RandomStream random_;
   std::vector<Command> commands_;
 };

@@ -1,5 +1,6 @@
 #include "sim/systems/programs/programs_deployment.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -108,6 +109,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   bool HasSaidReady(NodeId node) const {
     return group(node).ready.says.empty() || said_ready_.contains(node);
   }
+  bool IsReadyForCommands(NodeId node) const;
   // These return what is wrong, or "".
   std::string WhyNotStarted(NodeId node) const;
   std::string StartGroups();
@@ -227,7 +229,8 @@ absl::Status ProgramsDeployment::Create(SetupCache* setups,
         {.runtime = &machine(client).runtime(), .environment = environment});
   }
   WR_RETURN_IF_ERROR(CreateGuests(std::move(nodes), std::move(options)));
-  commands_.emplace(&scenario(), this, &guests(), &later_);
+  commands_.emplace(&testbed(), this, &guests(), &later_,
+                    [this](NodeId node) { return IsReadyForCommands(node); });
   health_.emplace(&testbed(), &guests(), &later_);
   restarts_.emplace(&testbed(), this, &guests(), &later_, status());
   if (testbed().options.trace_sink) network().AddWatcher(&connections_);
@@ -256,6 +259,16 @@ std::string ProgramsDeployment::WhyNotStarted(NodeId node) const {
                         " (ready.port)");
   }
   return health_->WhyUnhealthy(node);
+}
+
+bool ProgramsDeployment::IsReadyForCommands(NodeId node) const {
+  if (IsShuttingDown(node)) return false;
+  if (testbed().driver->started()) {
+    return WhyNotReady(node).value_or("").empty();
+  }
+  return std::ranges::all_of(Replicas(), [this](NodeId one) {
+    return Up(one) && WhyNotStarted(one).empty();
+  });
 }
 
 std::string ProgramsDeployment::StartGroups() {
@@ -507,7 +520,7 @@ void ProgramsDeployment::OnExit(const guest::CommandExit& exit) {
   const NodeId node = exit.command.node;
   if (IsClient(node)) return client_programs_[node]->OnExit(exit);
   if (health_->TakeExit(exit)) return;
-  commands_->OnExit(exit);
+  commands_->OnExit(exit, IsShuttingDown(node));
   if (!TakeProgramExit(exit)) GuestDeployment::OnExit(exit);
 }
 

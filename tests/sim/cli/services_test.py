@@ -243,6 +243,22 @@ class Drivers(WithScenarios):
         self.assertIn("short load", self.run_text(0, STACK + command("true", at="0s") + CHECK))
         self.assertNotIn("short load", self.run_text(0, STACK + command("sleep 0.9", at="0s") + CHECK))
 
+    def test_an_interrupted_command_runs_again_once_its_node_is_ready(self):
+        db = guests("db", run="sleep 0.4; >/tmp/up; echo ready; " + IDLE, ready={"says": "ready"})
+        for kind in "crash", "shutdown":
+            self.run_text(0, db + command("test -e /tmp/up && sleep 0.3", at="0s", node="db", name="work") + CHECK +
+                          faults({"at": "100ms", "do": kind, "node": "db", "for": "100ms"}))
+
+    def test_a_set_up_command_is_repeated_after_a_fault_elsewhere(self):
+        once = "test -e /tmp/tried && exit; >/tmp/tried; echo begins; sleep 0.1; false"
+        crash = faults({"when": {"log": "begins"}, "do": "crash", "node": "db", "for": "10ms"})
+        self.run_text(0, STACK + command(once, at="start", name="schema") + CHECK + crash)
+        self.run_text(2, STACK + command(once, at="start", name="schema") + CHECK)
+
+    def test_an_exit_is_reported_before_the_check_that_fails_later(self):
+        said = self.run_text(1, guests("worker", run="sleep 0.5; exit 3") + guests("test") + command("false"))
+        self.assertIn("FAIL liveness/halt", said)
+
     def test_copies_run_at_once(self):
         self.run_text(0, STACK + command("copy=x; >/tmp/c{copy}${copy}; sleep 0.1; test -e /tmp/c1x -a -e /tmp/c3x", at="0s", copies=3) + CHECK)
 
