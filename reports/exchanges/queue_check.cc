@@ -32,7 +32,7 @@ class QueueChecker {
                                      "have taken the other ",
                                      missing_));
     if (drained_ == nullptr) {
-      SetUntested("the queue was never drained", &result_);
+      NoteMissingFinalRead(calls_, "the queue was never drained", &result_);
     } else if (result_.coverage == 0) {
       SetUntested("nothing was dequeued", &result_);
     }

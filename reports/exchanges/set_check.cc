@@ -44,7 +44,7 @@ class SetChecker {
     result_.summary = absl::StrCat(CountOf(result_.coverage, "value"), ", ",
                                    CountOf(final_reads, "final read"));
     if (final_reads == 0 || result_.coverage == 0) {
-      SetUntested("no final read followed an add", &result_);
+      NoteMissingFinalRead(calls_, "no final read followed an add", &result_);
     }
     return std::move(result_);
   }

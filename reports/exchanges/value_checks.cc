@@ -8,6 +8,17 @@
 
 namespace wringer::reports {
 
+void NoteMissingFinalRead(const CallsOfType& calls, std::string why,
+                          CheckResult* result) {
+  for (const Exchange& call : calls) {
+    if (call.kind != ExchangeKind::kWrite || !call.ok()) continue;
+    result->status = CheckStatus::kInconclusive;
+    result->notes.insert(result->notes.begin(), std::move(why));
+    return;
+  }
+  SetUntested(std::move(why), result);
+}
+
 CheckResult CheckEcho(const CallsOfType& calls) {
   CheckResult result{.name = "echo", .id = "workload"};
   for (const Exchange& call : calls) {
@@ -135,7 +146,7 @@ CheckResult CheckCounter(const CallsOfType& calls) {
   result.summary = absl::StrCat(CountOf(adds.size(), "add"), ", ",
                                 CountOf(result.coverage, "final read"));
   if (adds.empty() || result.coverage == 0) {
-    SetUntested("no final read followed an add", &result);
+    NoteMissingFinalRead(calls, "no final read followed an add", &result);
   }
   return result;
 }

@@ -86,6 +86,11 @@ CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level);
 // Every read of a set or counter includes the adds acknowledged before it.
 CheckResult CheckFreshReads(const CallsOfType& calls, Collection model);
 
+// For a check whose final read is missing. If a write has been acknowledged,
+// the result is inconclusive, because no other check would notice its loss.
+void NoteMissingFinalRead(const CallsOfType& calls, std::string why,
+                          CheckResult* result);
+
 }  // namespace wringer::reports
 
 #endif  // WR_REPORTS_EXCHANGES_WORKLOAD_CHECKS_H_

@@ -64,11 +64,6 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
       return Undecided(
           "planted", UnreachedText(run.result.mutants[result.evidence].first));
     default:
-      if (const auto check =
-              absl::c_find_if(run.verdict.checks, IsUncheckedWorkload);
-          check != run.verdict.checks.end()) {
-        return Undecided("checks", check->summary);
-      }
       return Undecided("checks",
                        absl::c_any_of(run.result.invariants,
                                       [](const Invariant& one) {

@@ -198,10 +198,6 @@ class Judgement {
   void JudgeEvidence() {
     if (!verdict_.violations.empty() || verdict_.inconclusive) return;
     if (expect_.violation || expect_.converges) return;
-    // Other checks say nothing about a queue that was never drained.
-    if (absl::c_any_of(verdict_.checks, IsUncheckedWorkload)) {
-      return Untested(Rule::kHasEvidence);
-    }
     const auto had_evidence = [](const CheckResult& check) {
       return check.status == CheckStatus::kHolds ||
              check.status == CheckStatus::kViolated;

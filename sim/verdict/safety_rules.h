@@ -33,12 +33,6 @@ std::string ViolationIdOf(const reports::CheckResult& check);
 std::vector<reports::CheckResult> MeasureGuarantees(const Scenario& scenario,
                                                     const RunResult& result);
 
-// True if clients have used a data type, but its check lacked the evidence.
-inline bool IsUncheckedWorkload(const reports::CheckResult& check) {
-  return check.id == ShortName(Rule::kWorkload) &&
-         check.status == reports::CheckStatus::kNotApplicable;
-}
-
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_VERDICT_SAFETY_RULES_H_

@@ -142,6 +142,11 @@ std::optional<std::string> OpenBundle(const CommonOptions&,
 }
 
 int Bundle(const CommonOptions& common, const BundleOptions& options) {
+  if (sim::image::IsBundle(options.finding)) {
+    return Complain(
+        absl::StrCat("\"", options.finding, "\" is a bundle already"),
+        "name a finding, such as results/latest");
+  }
   const std::optional<std::string> file = CapsuleNamed(common, options.finding);
   if (!file) return sim::kUsage;
   std::optional<sim::Scenario> capsule = LoadOrComplain(common, *file, {});

@@ -1,6 +1,7 @@
 #include "sim/harness/black_box/black_box_system.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sim/harness/black_box/probe.h"
@@ -105,6 +106,19 @@ void FireWithoutAcks(Scenario* s) {
   }
 }
 
+// Unlike our clients, a user's set-up and final checks do not retry.
+void LimitLossToLoad(bool may_add_fault, Scenario* s) {
+  const Ppm loss = std::exchange(s->network.quality.loss, 0);
+  if (loss == 0 || !may_add_fault || s->cluster.nodes < 2) return;
+  FaultSpec fault;
+  fault.id = "packet-loss";
+  fault.kind = FaultKind::kLink;
+  fault.duration = NanosRange{s->run.length, s->run.length};
+  fault.link.from = fault.link.to = {Target::Of(Role::kAll)};
+  fault.link.loss = loss;
+  s->faults.timeline.push_back(std::move(fault));
+}
+
 }  // namespace
 
 const Table& BlackBoxSystem::table() const { return BlackBoxTable(); }
@@ -160,6 +174,10 @@ Scenario BlackBoxSystem::DrawSwarm(const Scenario& base, std::uint64_t seed,
     DropUnwantedKinds(choice, &s);
   }
   if (faults.drawn && s.workload.clients == 0) FireWithoutAcks(&s);
+  if (s.workload.clients == 0 && NemesisFactsOf(s).has_guests &&
+      base.network == NetworkSpec{}) {
+    LimitLossToLoad(faults.drawn, &s);
+  }
   FinishSwarm(seed, faults, &s);
   // All faults may have been dropped. The judge must not take that for a
   // scenario that wants none.

@@ -142,7 +142,11 @@ Outcome Open(Thread& thread) {
   if (status && S_ISFIFO(status->st_mode)) return OpenFifo(thread, at, flags);
   if ((flags & O_TRUNC) != 0 || (flags & O_TMPFILE) == O_TMPFILE ||
       ((flags & O_CREAT) != 0 && !status)) {
-    return ChangeName(thread, path);
+    const Outcome outcome = ChangeName(thread, path);
+    if (!outcome.blocks() && outcome.result >= 0) {
+      NoteRewrite(thread.kernel, OpenFile(thread, int(outcome.result)).status);
+    }
+    return outcome;
   }
   const std::int64_t result = NotePathError(thread, path, thread.tracee.Run());
   if (result >= 0 &&

@@ -368,9 +368,21 @@ Outcome ReadLink(Thread& thread) {
 
 }  // namespace
 
+void NoteRewrite(Kernel& kernel, const struct stat& status) {
+  const DataFolder* const data = kernel.data();
+  if (!S_ISREG(status.st_mode) ||
+      (data != nullptr && data->Find(status) != nullptr)) {
+    return;
+  }
+  if (AssignedTimes* const times = NoteChange(kernel, status)) {
+    times->modified = times->changed;
+  }
+}
+
 void AddStatCalls(CallTable* table) {
   constexpr Support kSimulatedTimes = Partial(
-      "Writes update the modification time only on the disk, not in `/tmp`. "
+      "Writes update the modification time only on the disk, not in `/tmp`, "
+      "where only creating or truncating a file at `open` does. "
       "The change time equals it, unless `chmod` or `utimensat` came later. So "
       "does the access time until a program "
       "sets it. A restart forgets both.");

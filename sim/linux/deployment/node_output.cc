@@ -27,6 +27,7 @@ std::string NodeOutput::LastWords(Nanos now) const {
 }
 
 std::string NodeOutput::ReasonForExit(Nanos now) const {
+  if (lines_of_process_ == 0) return "";
   const bool is_routine =
       absl::StrContains(absl::AsciiStrToLower(LastLine()), "info");
   if (!crash_.Text(now).empty() || !is_routine) return LastWords(now);

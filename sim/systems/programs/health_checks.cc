@@ -9,7 +9,6 @@ namespace wringer::sim {
 namespace {
 
 constexpr Nanos kHealthInterval = 250 * kMillisecond;
-constexpr Nanos kHealthTimeout = 10 * kSecond;
 
 }  // namespace
 
@@ -24,29 +23,12 @@ HealthChecks::HealthChecks(const Testbed* testbed, guest::Guests* guests,
   if (!checks_.empty()) later_.Call(kHealthInterval, [this] { Poll(); });
 }
 
-// A node may become sick at any time, so the end of the load needs a new check.
 bool HealthChecks::HasPassed(const Check& check) const {
-  const Nanos load_end =
-      testbed_.result.load_began + testbed_.scenario.run.length;
-  const bool outdated = testbed_.driver->started() &&
-                        check.started < load_end &&
-                        testbed_.world.now() >= load_end;
-  return check.passed && !outdated &&
-         check.fault_changes == testbed_.driver->changes();
+  return check.passed && check.fault_changes == testbed_.driver->changes();
 }
 
 void HealthChecks::Poll() {
   later_.Call(kHealthInterval, [this] { Poll(); });
-  StartDueChecks();
-}
-
-// The wait for the next poll must not count as a slow recovery.
-void HealthChecks::OnLoadBegins() {
-  if (checks_.empty()) return;
-  later_.Call(testbed_.scenario.run.length, [this] { StartDueChecks(); });
-}
-
-void HealthChecks::StartDueChecks() {
   const FaultDriver& faults = *testbed_.driver;
   if (faults.started() && !faults.InForce().empty()) return;
   const Nanos now = testbed_.world.now();
@@ -55,7 +37,7 @@ void HealthChecks::StartDueChecks() {
     if (check.running != guest::CommandId{}) {
       // An attempt that has met a fault may hang, and would prove nothing.
       const bool stale = check.fault_changes != faults.changes();
-      if (!stale && now < check.started + kHealthTimeout) continue;
+      if (!stale && now < check.started + kMaxHealthCheckTime) continue;
       guests_.KillCommand(node, check.running);
       if (!stale) check.failure = "no result within 10 s";
     }
@@ -86,6 +68,10 @@ void HealthChecks::Reset(NodeId node) {
     guests_.KillCommand(node, check.running);
   }
   check = {check.command};
+}
+
+void HealthChecks::ResetAll() {
+  for (const auto& [node, check] : checks_) Reset(node);
 }
 
 HealthChecks::Check* HealthChecks::Find(const guest::Command& command) {

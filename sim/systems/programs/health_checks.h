@@ -2,7 +2,7 @@
 //
 // Starting a process costs real time, so a check does not run all the time. It
 // is repeated until it passes: after each start of its program, whenever the
-// faults have ended, and after the load.
+// faults have ended, and before the final checks.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_HEALTH_CHECKS_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_HEALTH_CHECKS_H_
 
@@ -17,18 +17,20 @@
 
 namespace wringer::sim {
 
+inline constexpr Nanos kMaxHealthCheckTime = 10 * kSecond;
+
 class HealthChecks {
  public:
   // All arguments must outlive this object.
   HealthChecks(const Testbed* testbed, guest::Guests* guests, Later* later);
-
-  void OnLoadBegins();
 
   // Returns "" if the node is healthy or has no check; otherwise a phrase such
   // as "fails its health check (exit code 1)".
   std::string WhyUnhealthy(NodeId node) const;
   // Call it when the node's program has stopped.
   void Reset(NodeId node);
+  // Makes all checks run again.
+  void ResetAll();
   // Both return true if the argument belongs to a check.
   bool TakeLine(const guest::OutputLine& line);
   bool TakeExit(const guest::CommandExit& exit);
@@ -46,7 +48,6 @@ class HealthChecks {
   };
 
   void Poll();
-  void StartDueChecks();
   Check* Find(const guest::Command& command);
   bool HasPassed(const Check& check) const;
 

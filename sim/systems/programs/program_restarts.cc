@@ -13,7 +13,7 @@ namespace {
 
 constexpr Nanos kMinRestartDelay = 100 * kMillisecond;
 constexpr Nanos kMaxRestartDelay = kSecond;
-// After this uptime, the delay is reset, as in Docker.
+// After this uptime, earlier exits no longer count, as in Docker.
 constexpr Nanos kStableUptime = 10 * kSecond;
 constexpr int kFailuresOfCrashLoop = 3;
 
@@ -35,11 +35,13 @@ bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
       program.failed && !last_words.empty()
           ? absl::StrCat(how, " after: ", reports::PrintableText(last_words))
           : how;
+  const bool was_stable = exit.at - program.restarted_at >= kStableUptime;
+  if (was_stable || !program.failed) program.failures_without_fault = 0;
   if (program.failed && CountFailure(&program)) {
     program.in_crash_loop = true;
     return false;
   }
-  if (exit.at - program.restarted_at >= kStableUptime) program.delay = 0;
+  if (was_stable) program.delay = 0;
   program.exited = exit.command.id;
   program.delay =
       std::clamp(2 * program.delay, kMinRestartDelay, kMaxRestartDelay);

@@ -3,8 +3,8 @@
 // again after a delay that grows from 100 ms to 1 s. The node stays up.
 //
 // A program in a crash loop is not restarted, so its exit fails the run. It is
-// in one if it has failed three times since the last fault ended, and the
-// recovery time has passed.
+// in one if it has failed three times in a row since the last fault ended, each
+// time within 10 s, and the recovery time has passed.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_PROGRAM_RESTARTS_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_PROGRAM_RESTARTS_H_
 

@@ -97,6 +97,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   // `extra_time`, or if the start has failed.
   bool AwaitStep(absl::FunctionRef<bool()> done, Nanos extra_time = 0);
   void AwaitCommands(Phase phase);
+  void RecheckNodes();
   void NoteSparedNodes();
   void OnRecord(const guest::OutputLine& record);
   void ReadOtherRecords(NodeId node);
@@ -351,7 +352,6 @@ void ProgramsDeployment::OnLoadBegins() {
       service_ports_[node] = client_port;
     }
   }
-  health_->OnLoadBegins();
   commands_->Begin(Phase::kLoad);
   commands_->Begin(Phase::kRandom);
 }
@@ -554,14 +554,35 @@ void ProgramsDeployment::AwaitCommands(Phase phase) {
 
 void ProgramsDeployment::AwaitConvergence() {
   AwaitCommands(Phase::kLoad);
-  restarts_->AwaitStablePrograms();
   // Without clients, the programs' own assertions are the whole test.
   if (Clients().empty()) loop().RunTo(world().now() + scenario().run.settle);
 }
 
+// A node may have become ready after the faults, and sick again since.
+void ProgramsDeployment::RecheckNodes() {
+  LivenessFacts& facts = testbed().result.liveness;
+  if (!facts.unready.empty()) return;
+  const auto is_ready = [this](NodeId node) {
+    return WhyNotReady(node).value_or("").empty();
+  };
+  health_->ResetAll();
+  const auto all_ready = [&] {
+    return std::ranges::all_of(Replicas(), is_ready);
+  };
+  if (all_ready()) return;
+  loop().RunFor(scenario().run.settle + kMaxHealthCheckTime, all_ready);
+  for (const NodeId node : Replicas()) {
+    if (loop().over() || is_ready(node)) continue;
+    facts.unready.push_back(
+        {node, *WhyNotReady(node), world().scenario_now() - facts.healed});
+  }
+}
+
 void ProgramsDeployment::RunFinalChecks() {
+  RecheckNodes();
   commands_->Begin(Phase::kEnd);
   AwaitCommands(Phase::kEnd);
+  restarts_->AwaitStablePrograms();
 }
 
 // An explicit role needs no reminder.

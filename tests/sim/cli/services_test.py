@@ -138,6 +138,16 @@ class Restarts(WithScenarios):
                     self.assertIn("liveness/halt", said)
                     self.assertIn("crash loop", said)
 
+    def test_a_loop_that_begins_late_is_watched_without_delaying_the_final_checks(self):
+        loop = "test -e ran || { >ran; sync; exec sleep 999; }; sleep 1.2; exit 1"
+        crash = faults({"at": "100ms", "do": "crash", "node": "api", "for": "100ms"})
+        self.assertIn("crash loop", self.run_text(1, guests("api", run=loop, restart="always") + guests("test") + command("true") + crash))
+        self.run_text(0, guests("api", run=self.ONCE.format(1), restart="always") + command("test $(date +%S) -lt 5", node="api"))
+
+    def test_successes_between_failures_are_no_crash_loop(self):
+        job = "echo >> runs; sleep 0.1; n=$(wc -l < runs); test $n -lt 12 || exec sleep 999; exit $((n % 2))"
+        self.run_text(0, guests("cron", run=job, restart="always") + CHECK, "--set", "run.length=12s")
+
     def test_failures_within_the_recovery_time_are_no_crash_loop(self):
         text = guests("api", run="echo >> tries; test $(wc -l < tries) -gt 4 && exec sleep 999; echo no database; exit 1",
                       restart="on-failure") + CHECK
@@ -178,7 +188,7 @@ class Readiness(WithScenarios):
         self.assertIn("migrate did not start", self.run_text(2, STACK + guests("migrate", role="job", run="exit 4")))
 
     def test_health_is_checked_again_after_the_load(self):
-        text = guests("db", run="sleep 0.6; >/tmp/sick; " + IDLE, ready={"command": "! test -e /tmp/sick || { sleep 2; false; }"})
+        text = guests("db", run="sleep 1.6; >/tmp/sick; " + IDLE, ready={"command": "! test -e /tmp/sick || { sleep 2; false; }"})
         self.assertIn("fails its health check", self.run_text(1, text + CHECK))
 
     def test_health_is_checked_again_after_a_fault(self):
@@ -220,6 +230,13 @@ class Drivers(WithScenarios):
 
     def test_a_swarm_whose_faults_are_all_spared_proves_nothing(self):
         self.assertIn("no fault was generated", self.sweep(4, guests("db", run=IDLE, spare_from=["*"]) + CHECK))
+
+    def test_packet_loss_ends_with_the_load(self):
+        scenario = self.write("s.toml", HEAD + STACK)
+        drawn = [tomllib.loads(house.wringer("scenario", "dump", scenario, "--swarm", "--seed", str(seed)).stdout)
+                 for seed in range(1, 17)]
+        self.assertEqual({one["network"]["loss"] for one in drawn}, {"0%"})
+        self.assertIn("packet-loss", str(drawn))
 
     def test_no_fault_waits_for_a_write_without_clients(self):
         scenario = self.write("s.toml", HEAD + STACK)
@@ -350,7 +367,7 @@ class Operations(WithScenarios):
         free = "with op('release', key='l', owner=1): pass\n"
         refused = take(3).replace("True", "False")
         self.assertIn("1 never released", self.log(0, take(1) + refused + free + take(2)))
-        self.assertIn("no lock was released", self.log(4, take(1) + refused + take(2)))
+        self.assertIn("not checked: no lock was released", self.log(0, take(1) + refused + take(2)))
         self.assertIn("safety/mutual-exclusion", self.log(1, take(1) + take(2) + free))
 
     def test_counter(self):

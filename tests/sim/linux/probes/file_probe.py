@@ -65,6 +65,15 @@ def probe_chmod_and_utime_advance_the_change_time(path):
 
 
 @on_disk_and_in_tmp
+def probe_rewriting_a_file_advances_its_time(path):
+    before = times(path)[1]
+    time.sleep(0.05)
+    with open(path, "wb") as file:
+        file.write(b"alive")
+    return times(path)[1] > before
+
+
+@on_disk_and_in_tmp
 def probe_the_current_time(path):
     os.utime(path, (1, 2))
     os.utime(path)
