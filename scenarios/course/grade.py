@@ -19,6 +19,7 @@ import sys
 WRINGER = os.environ.get("WRINGER") or str(pathlib.Path(__file__).resolve().parents[2] / "scripts" / "wringer")
 BAD_NETWORK = "partition,one-way,loss,duplicate,delay"
 CUT = 'do = "partition", isolate = "leader"'
+CRASH_ALL = 'do = "crash", node = "all"'
 PAUSE = 'do = "pause", node = "leader"'
 
 
@@ -73,7 +74,7 @@ def crashing_voters(seed):
     for node in ("n1", "n2", "n3"):
         for vote in seed.sample(range(1, 5), 3):
             faults.append(f'{{ id = "{node}-vote-{vote}", do = "crash", node = "{node}", for = "1ms", when = '
-                          f'{{ log = "the vote of", node = "{node}", count = {vote}, after = "1ms" }} }}')
+                          f'{{ log = "vote", node = "{node}", count = {vote}, after = "1ms" }} }}')
     return timeline(faults)
 
 
@@ -100,9 +101,9 @@ def store(text, *more):
     return options("-w lin-kv " + text, "--set", "workload.timeout=200ms", *more)
 
 
-def backups(text, *more):
+def backups(text, *more, changes=150):
     """The service is for the configuration, not for the data."""
-    return store(text + " --max-service-writes 150", *more)
+    return store(f"{text} --max-service-writes {changes}", *more)
 
 
 def raft(seed, text, *more, nodes=None):
@@ -118,6 +119,8 @@ def takeover(seed):
         [f'{{ id = "gone", {at_election(1, 200)}, do = "crash", node = "leader", for = "{RAFT_SECONDS}s" }}']))
 
 
+ROLES_HINT = ("Most faults aim at the leader, and some at votes. Does the leader print `wringer-state leader`, the others\n"
+              "`wringer-state follower`, and in step 6 each voter its `wringer-agree` line? Does another node take over?")
 RAFT_SECONDS = 4
 SLOW_DISK = ["--set", "disk.flush=2ms..8ms", "--set", "disk.file_system=posix-strict"]
 
@@ -141,10 +144,14 @@ STEPS = {
             f"--node-count 3 --time-limit 3 --rate 150 --latency {seed.choice([1, 3, 10])}",
             *strikes((PAUSE, 300, 700), (CUT, 300, 800), (PAUSE, 1600, 700), (CUT, 1600, 800)))),
         "a backup takes over": Trial(3, 1, lambda seed: backups(
-            "--node-count 3 --time-limit 3 --rate 40 --latency 3 --availability 0.15", *strikes((PAUSE, 200, 2800)))),
+            "--node-count 3 --time-limit 3 --rate 40 --latency 3 --availability 0.15", *strikes((PAUSE, 200, 2800)),
+            changes=15)),
         "the backups are silent": Trial(3, 1, lambda seed: backups(
             "--node-count 3 --time-limit 3 --rate 40 --latency 3 --availability 0.15",
-            *strikes(('do = "pause", node = "followers"', 200, 2800))))},
+            *strikes(('do = "pause", node = "followers"', 200, 2800)), changes=15)),
+        "patient clients": Trial(8, 2, lambda seed: backups(
+            "--node-count 3 --time-limit 2 --rate 60 --latency 3 --key-count 1", "--set", "workload.timeout=5s",
+            *strikes(('do = "link", from = "others", to = "leader", loss = "100%"', 300, 500), (PAUSE, 450, 600))))},
     5: {"crashes and power losses": Trial(50, 1, lambda seed: store(
             f"--node-count 1 --concurrency {seed.randint(1, 5)} --time-limit 1.5 --rate {seed.choice([100, 300, 300])} "
             "--nemesis crash,power-loss --nemesis-interval 0.15", *SLOW_DISK)),
@@ -152,7 +159,9 @@ STEPS = {
             "--node-count 1 --concurrency 5 --time-limit 2 --rate 300", *SLOW_DISK, *losses_at_syncs(seed))),
         "a power loss during recovery": Trial(12, 2, lambda seed: store(
             "--node-count 1 --time-limit 0.6 --rate 300", *SLOW_DISK, "--set", "disk.flush=20ms..30ms",
-            *loss_in_recovery(seed)))},
+            *loss_in_recovery(seed))),
+        "a long log": Trial(1, 1, lambda seed: store(
+            "--node-count 1 --concurrency 5 --time-limit 3 --rate 1200", *strikes((CRASH_ALL, 2900, 20))))},
     6: {"another node takes over": Trial(3, 1, takeover),
         "a bad network, and pauses": Trial(12, 1, lambda seed: raft(
             seed, f"--nemesis {BAD_NETWORK},pause --nemesis-interval 0.6")),
@@ -162,7 +171,12 @@ STEPS = {
         "the leader is cut off for long": Trial(8, 1, lambda seed: raft(
             seed, "--key-count 1", *strikes((CUT, 600, 1200), (CUT, 2400, 1200)))),
         "late messages": Trial(40, 3, lambda seed: raft(seed, "", *late_messages(seed))),
-        "restarts during elections": Trial(5, 3, lambda seed: raft(seed, "", *crashing_voters(seed), nodes=3))},
+        "restarts during elections": Trial(5, 3, lambda seed: raft(seed, "", *crashing_voters(seed), nodes=3)),
+        "a restart after a partition": Trial(3, 2, lambda seed: raft(
+            seed, "--time-limit 2.5 --rate 60", *strikes((CUT, 700, 800), (CRASH_ALL, 2000, 20)), nodes=3)),
+        "duplicates in a minority": Trial(4, 2, lambda seed: raft(seed, "--time-limit 1.5", *strikes(
+            ('do = "partition", isolate = ["n1", "n2"]', 0, 1200),
+            ('do = "link", from = "all", to = "all", duplicate = "60%"', 0, 1200)), nodes=5))},
 }
 
 
@@ -184,13 +198,14 @@ def run_trial(trial, count, program, workers, passed_on):
                 if done.returncode != 0:
                     print("FAIL:\n" if done.returncode == 1 else "no verdict:\n", flush=True)
                     subprocess.run([*command(trial, program, seed), *passed_on], check=False)
+                    if done.returncode == 4 and trial.faults:
+                        print(ROLES_HINT)
                     return done.returncode
                 survived += json.loads(done.stdout)["faults"]["effective"] >= trial.faults
                 if survived == count:
                     print("pass")
                     return 0
-    print(f"no verdict: the faults had an effect in only {survived} of {2 * count} runs.\n"
-          "Most faults aim at the leader. Does each node print its role, and does another one take over?")
+    print(f"no verdict: the faults had an effect in only {survived} of {2 * count} runs.\n{ROLES_HINT}")
     return 4
 
 

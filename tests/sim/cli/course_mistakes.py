@@ -50,6 +50,12 @@ MISTAKES = {
         ["safety/non-linearizable", "becomes leader", "answered `read_ok"]),
     "no takeover": Mistake(
         4, "        change([])", "        pass", 2, ["expectation/exercise-limits", "of the requests were served"]),
+    "waiting requests are refused": Mistake(
+        4, "        waiting.clear()\n",
+        '        for _, request, _ in waiting:\n            node.refuse(request, UNAVAILABLE, "deposed")\n        waiting.clear()\n', 4,
+        ["safety/(dirty-read|wrong-refusal)"]),
+    "recovery reads only the beginning": Mistake(
+        5, "for line in file:", "for line in file.readlines(65536):", 3, ["safety/non-linearizable"]),
     "a silent backup stays": Mistake(
         4, 'if wanted != config["backups"]:', "if False:", 3, ["expectation/exercise-limits", "EXPECTATION"]),
     "the service keeps the data": Mistake(
@@ -77,6 +83,12 @@ MISTAKES = {
     "a vote that is not recovered": Mistake(
         6, 'self.term, self.voted_for = record["term"], record["voted_for"]', 'self.term = record["term"]', 6,
         ["safety/disagreement", "first wrong step .* has already voted for .* is it recovered"]),
+    "a truncation that is not recovered": Mistake(
+        6, 'self.entries[record["index"]:] = record["entries"]', 'self.entries += record["entries"]', 7,
+        ["safety/disagreement", "the committed entry at index"]),
+    "a vote that counts twice": Mistake(
+        6, "self.votes.add(voter)", "self.votes.add((voter, len(self.votes)))", 8,
+        ["the leader of term \\d+ has two values", "Rule: a leader needs granted votes"]),
     "a commit of an older term": Mistake(
         6, 'if self.entries[index]["term"] == self.term:', "if True:", 3,
         ["safety/disagreement", r"the committed entry at index \d+ has two values",
