@@ -64,9 +64,9 @@ void TrackPath(Thread& thread);
 // an image.
 void NoteHostPath(const Thread& thread, StringSet HostUse::* part,
                   const std::string& path);
-// Updates the times of a file outside the disk that has just been created or
-// truncated.
-void NoteRewrite(Kernel& kernel, const struct stat& status);
+// Updates the times of a file that has just been created or truncated, even to
+// its old size.
+void NoteRewrite(Kernel& kernel, const std::string& path);
 // Runs getsockopt(SO_PEERCRED) in a container.
 Outcome GetPeerCredentials(Thread& thread);
 

@@ -31,6 +31,12 @@ std::optional<std::string> PathOnDisk(const Thread& thread, Slice path) {
   return std::string(path);
 }
 
+bool SetsModificationTime(long number) {
+  constexpr long kCalls[] = {SYS_open,  SYS_openat,  SYS_creat,
+                             SYS_mkdir, SYS_mkdirat, SYS_truncate};
+  return std::ranges::count(kCalls, number) != 0;
+}
+
 Outcome ChangeName(Thread& thread, const std::string& guest_path) {
   const Outcome outcome =
       RunOnDisk(thread, [&](DataFolder& data, const TracedCall& call) {
@@ -43,6 +49,9 @@ Outcome ChangeName(Thread& thread, const std::string& guest_path) {
                                   : outcome.result;
   if (result == -ENOENT) {
     thread.kernel.log().AddFailedWrite(thread.process.program, guest_path);
+  }
+  if (result >= 0 && SetsModificationTime(thread.call.number)) {
+    NoteRewrite(thread.kernel, guest_path);
   }
   return NotePathError(thread, guest_path, result);
 }
@@ -142,11 +151,7 @@ Outcome Open(Thread& thread) {
   if (status && S_ISFIFO(status->st_mode)) return OpenFifo(thread, at, flags);
   if ((flags & O_TRUNC) != 0 || (flags & O_TMPFILE) == O_TMPFILE ||
       ((flags & O_CREAT) != 0 && !status)) {
-    const Outcome outcome = ChangeName(thread, path);
-    if (!outcome.blocks() && outcome.result >= 0) {
-      NoteRewrite(thread.kernel, OpenFile(thread, int(outcome.result)).status);
-    }
-    return outcome;
+    return ChangeName(thread, path);
   }
   const std::int64_t result = NotePathError(thread, path, thread.tracee.Run());
   if (result >= 0 &&

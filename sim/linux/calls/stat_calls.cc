@@ -199,6 +199,18 @@ AssignedTimes* NoteChange(Kernel& kernel,
   return &times;
 }
 
+// The disk keeps the time of a file for as long as that has a name.
+void SetModified(Kernel& kernel, const struct stat& status, timespec time,
+                 AssignedTimes* assigned) {
+  DataFolder* const data = kernel.data();
+  const MirrorFile* const file = data == nullptr ? nullptr : data->Find(status);
+  if (file != nullptr && status.st_nlink > 0) {
+    data->SetModified(*file, ToNanos(time));
+  } else {
+    assigned->modified = time;
+  }
+}
+
 // Some servers use the change time of a file as the heartbeat of a worker.
 Outcome ChangeMode(Thread& thread) {
   Outcome outcome = RunOnDisk(thread);
@@ -241,13 +253,7 @@ Outcome SetTimes(Thread& thread) {
                           .value_or(before.accessed.value_or(before.modified));
   const std::optional<timespec> modified = RequestedTime(thread, times, 1);
   if (!modified) return 0;
-  DataFolder* data = kernel.data();
-  if (const MirrorFile* file =
-          data == nullptr ? nullptr : data->Find(*status)) {
-    data->SetModified(*file, ToNanos(*modified));
-  } else {
-    assigned.modified = modified;
-  }
+  SetModified(kernel, *status, *modified, &assigned);
   return 0;
 }
 
@@ -368,24 +374,21 @@ Outcome ReadLink(Thread& thread) {
 
 }  // namespace
 
-void NoteRewrite(Kernel& kernel, const struct stat& status) {
-  const DataFolder* const data = kernel.data();
-  if (!S_ISREG(status.st_mode) ||
-      (data != nullptr && data->Find(status) != nullptr)) {
-    return;
-  }
+void NoteRewrite(Kernel& kernel, const std::string& path) {
+  const std::optional<struct stat> status = kernel.sandbox().Stat(path);
+  if (!status || S_ISCHR(status->st_mode)) return;
   if (AssignedTimes* const times = NoteChange(kernel, status)) {
-    times->modified = times->changed;
+    SetModified(kernel, *status, *times->changed, times);
   }
 }
 
 void AddStatCalls(CallTable* table) {
   constexpr Support kSimulatedTimes = Partial(
-      "Writes update the modification time only on the disk, not in `/tmp`, "
-      "where only creating or truncating a file at `open` does. "
-      "The change time equals it, unless `chmod` or `utimensat` came later. So "
-      "does the access time until a program "
-      "sets it. A restart forgets both.");
+      "Writes update the modification time only for named files on the disk. "
+      "Elsewhere, as in `/tmp`, only `mkdir`, `truncate`, and an `open` that "
+      "creates or truncates do. The change time follows it, `chmod` and "
+      "`utimensat`, but not `chown`, links or renames. The access time equals "
+      "it until a program sets it. A restart forgets both.");
   table->Handle({SYS_stat, SYS_lstat, SYS_fstat, SYS_newfstatat}, Stat,
                 kSimulatedTimes);
   table->Handle({SYS_statx}, StatExtended, kSimulatedTimes);

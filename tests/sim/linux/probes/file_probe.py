@@ -68,9 +68,19 @@ def probe_chmod_and_utime_advance_the_change_time(path):
 def probe_rewriting_a_file_advances_its_time(path):
     before = times(path)[1]
     time.sleep(0.05)
-    with open(path, "wb") as file:
-        file.write(b"alive")
-    return times(path)[1] > before
+    open(path, "wb").close()
+    os.mkdir(path + b".lock")
+    seen = times(path)[1] > before, times(path + b".lock")[1] > before
+    os.rmdir(path + b".lock")
+    return seen
+
+
+@on_disk_and_in_tmp
+def probe_an_unlinked_file_has_times(path):
+    with open(path + b".gone", "wb") as file:
+        os.unlink(path + b".gone")
+        os.utime(file.fileno(), (5, 6))
+        return os.fstat(file.fileno()).st_mtime_ns
 
 
 @on_disk_and_in_tmp
