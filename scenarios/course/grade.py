@@ -120,7 +120,8 @@ def takeover(seed):
 
 
 ROLES_HINT = ("Most faults aim at the leader, and some at votes. Does the leader print `wringer-state leader`, the others\n"
-              "`wringer-state follower`, and in step 6 each voter its `wringer-agree` line? Does another node take over?")
+              "`wringer-state follower`, and in step 6 each voter its `wringer-agree` line? Does another node take over,\n"
+              "after a timeout of about 0.3 s?")
 RAFT_SECONDS = 4
 SLOW_DISK = ["--set", "disk.flush=2ms..8ms", "--set", "disk.file_system=posix-strict"]
 

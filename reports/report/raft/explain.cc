@@ -58,7 +58,7 @@ ReportSection StateSection(std::string title, const ClusterState& nodes) {
 std::vector<bool> RoutineMessages(const std::vector<Message>& messages,
                                   const Protocol& protocol) {
   std::vector<bool> routine(messages.size());
-  std::map<std::tuple<Slice, Slice, Rpc::Kind>, const Rpc*> previous;
+  std::map<std::tuple<Slice, Slice, Rpc::Kind>, MessageIndex> previous;
   std::map<std::pair<Slice, std::optional<std::int64_t>>, MessageIndex> calls;
   for (MessageIndex i = 0; i < messages.size(); ++i) {
     const Rpc& rpc = protocol.rpcs[i];
@@ -71,12 +71,16 @@ std::vector<bool> RoutineMessages(const std::vector<Message>& messages,
       if (call != calls.end()) routine[call->second] = true;
     } else if (rpc.kind == Rpc::kAppendRequest ||
                rpc.kind == Rpc::kAppendResponse) {
-      const Rpc* last =
-          std::exchange(previous[{message.from, message.to, rpc.kind}], &rpc);
-      routine[i] = last != nullptr && last->term == rpc.term &&
-                   last->end() == rpc.end() && last->ok == rpc.ok &&
-                   last->match == rpc.match &&
-                   last->entries.size() >= rpc.entries.size();
+      const auto [known, is_first] =
+          previous.try_emplace({message.from, message.to, rpc.kind}, i);
+      const MessageIndex before = std::exchange(known->second, i);
+      const Rpc& last = protocol.rpcs[before];
+      const bool replaces_lost_one =
+          messages[before].arrivals_ns.empty() && !message.arrivals_ns.empty();
+      routine[i] = !is_first && !replaces_lost_one && last.term == rpc.term &&
+                   last.end() == rpc.end() && last.ok == rpc.ok &&
+                   last.match == rpc.match &&
+                   last.entries.size() >= rpc.entries.size();
     }
   }
   return routine;
@@ -112,6 +116,11 @@ class RaftExplainer {
     sections.push_back(
         StateSection("Raft: the nodes at " + MomentText(messages_[end - 1].ns),
                      replay.last));
+    if (!replay.deviations.empty()) {
+      sections.back().paragraphs = {
+          "These are the entries that each node has acknowledged or sent. "
+          "After a wrong step, its real log may differ."};
+    }
     sections.push_back(InferenceSection());
     return std::move(result_);
   }

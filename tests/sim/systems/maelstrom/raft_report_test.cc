@@ -143,6 +143,19 @@ TEST_F(RaftReport, AnExitLongAfterTheLastMessageBlamesNone) {
   EXPECT_EQ(Broken(), "");
 }
 
+TEST_F(RaftReport, TheFirstCopyThatArrivesIsNoRepeat) {
+  StartWithTwoEntries();
+  const std::string append = Append(1, {}, {1, 1});
+  Post("n1", "n3", append);
+  const MessageIndex lost = Post("n1", "n3", append);
+  const MessageIndex arrived = Send("n1", "n3", append);
+  const MessageIndex again = Send("n1", "n3", append);
+  const std::vector<bool> routine = Explain(history_, messages_.size()).routine;
+  EXPECT_TRUE(routine[lost]);
+  EXPECT_FALSE(routine[arrived]);
+  EXPECT_TRUE(routine[again]);
+}
+
 TEST_F(RaftReport, RecognizesOtherFieldNames) {
   for (const char* members :
        {"'term':3,'prevLogIndex':4,'prevLogTerm':2,'entries':[{'Term':3}],"
