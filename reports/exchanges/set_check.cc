@@ -92,7 +92,11 @@ class SetChecker {
       if (element.last_read == &read) continue;
       // The length of the recovery phase must not change the latencies.
       if (read.phase != Phase::kRecovery) element.last_absent = read.call_ns;
-      if (read.phase == Phase::kFinal) element.missed = &read;
+      // A user's services may go on adding during the final reads.
+      const Exchange& add = *element.add;
+      const bool came_first =
+          (add.ok() ? add.return_seq : add.call_seq) < read.call_seq;
+      if (read.phase == Phase::kFinal && came_first) element.missed = &read;
     }
   }
 

@@ -87,7 +87,7 @@ std::string ProgramRestarts::PendingFailure(NodeId node) const {
              : "";
 }
 
-void ProgramRestarts::AwaitStablePrograms() const {
+bool ProgramRestarts::AwaitStablePrograms() const {
   const auto is_settled = [this](const auto& entry) {
     const auto& [node, program] = entry;
     return program.failures_without_fault == 0 || program.in_crash_loop ||
@@ -96,10 +96,12 @@ void ProgramRestarts::AwaitStablePrograms() const {
            (!IsWaiting(node, program) &&
             testbed_.world.now() >= program.restarted_at + kStableUptime);
   };
+  if (std::ranges::all_of(programs_, is_settled)) return false;
   const Nanos limit = testbed_.scenario.run.settle +
                       kFailuresOfCrashLoop * (kStableUptime + kMaxRestartDelay);
   testbed_.loop.RunFor(
       limit, [&] { return std::ranges::all_of(programs_, is_settled); });
+  return true;
 }
 
 std::map<NodeId, std::string> ProgramRestarts::Summaries() const {

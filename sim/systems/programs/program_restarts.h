@@ -37,8 +37,8 @@ class ProgramRestarts {
   std::string PendingFailure(NodeId node) const;
 
   // Runs the world until each program that has failed since the last fault has
-  // stayed up for 10 s, or is in a crash loop.
-  void AwaitStablePrograms() const;
+  // stayed up for 10 s, or is in a crash loop. Returns false if there was none.
+  bool AwaitStablePrograms() const;
   // For each node whose program has exited, how often and how.
   std::map<NodeId, std::string> Summaries() const;
 

@@ -129,6 +129,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   std::optional<HealthChecks> health_;
   std::optional<ProgramRestarts> restarts_;
   OperationLog operations_{&calls()};
+  bool history_closed_ = false;  // the final checks are over
   std::set<NodeId> finished_jobs_;
   std::vector<guest::Audit> setup_audits_;  // of cached setups
   std::set<NodeId> running_clients_;
@@ -475,7 +476,7 @@ void ProgramsDeployment::ReadOtherRecords(NodeId node) {
 
 void ProgramsDeployment::OnOperation(const guest::OutputLine& line,
                                      Slice json) {
-  if (Aborted()) return;
+  if (Aborted() || history_closed_) return;
   const absl::Status added =
       spec_.client
           ? absl::InvalidArgumentError(
@@ -582,7 +583,12 @@ void ProgramsDeployment::RunFinalChecks() {
   RecheckNodes();
   commands_->Begin(Phase::kEnd);
   AwaitCommands(Phase::kEnd);
-  restarts_->AwaitStablePrograms();
+  history_closed_ = true;
+  if (operations_.HasUnreadWrites()) {
+    testbed().result.liveness.final_reads.status =
+        FinalReadFacts::Status::kIncomplete;
+  }
+  if (restarts_->AwaitStablePrograms()) RecheckNodes();
 }
 
 // An explicit role needs no reminder.

@@ -144,6 +144,11 @@ class Restarts(WithScenarios):
         self.assertIn("crash loop", self.run_text(1, guests("api", run=loop, restart="always") + guests("test") + command("true") + crash))
         self.run_text(0, guests("api", run=self.ONCE.format(1), restart="always") + command("test $(date +%S) -lt 5", node="api"))
 
+    def test_a_program_that_hangs_after_a_late_restart_is_not_ready(self):
+        server = "test -e /tmp/ran && exec sleep 999; >/tmp/ran; echo ready; sleep 2.5; exit 1"
+        self.assertIn("liveness/not-ready", self.run_text(
+            1, guests("api", run=server, restart="always", ready={"says": "ready"}) + guests("test") + command("sleep 1")))
+
     def test_successes_between_failures_are_no_crash_loop(self):
         job = "echo >> runs; sleep 0.1; n=$(wc -l < runs); test $n -lt 12 || exec sleep 999; exit $((n % 2))"
         self.run_text(0, guests("cron", run=job, restart="always") + CHECK, "--set", "run.length=12s")
@@ -359,6 +364,7 @@ class Operations(WithScenarios):
         read = "with op('get', key='k') as o: o.value = {!r}\n".format
         self.assertIn("✓ linearizable", self.log(0, load, read([2])))
         self.log(1, load, read("a"))
+        self.assertIn("could not be completed", self.log(4, load, "pass\n"))
         self.log(0, load + "with op('cas', key='k', expected='x', value='y') as o: o.value = False\n", read([2]))
         self.assertIn("phantom", self.log(1, load, read("b")))
 
@@ -395,6 +401,14 @@ class Operations(WithScenarios):
         text = STACK + command(self.echo(*lines))
         self.run_text(1, text)
         self.assertIn("1 duplicate", self.run_text(0, text, "--set", "expect.consistency=eventual"))
+
+    def test_an_add_after_the_final_read_is_not_lost(self):
+        def add(value):
+            return self.echo({"type": "invoke", "op": "set-add", "value": value}, {"type": "ok"})
+        read = self.echo({"type": "invoke", "op": "set-read"}, {"type": "ok", "value": [1]})
+        for late, verdict in ("2.5", 0), ("1.5", 1):
+            self.run_text(verdict, guests("db", run=f"{add(1)}; sleep {late}; {add(2)}; {IDLE}") + guests("test") +
+                          command(read + "; sleep 1"))
 
     def test_a_mistake_gives_no_verdict(self):
         self.assertIn("unique values", self.log(2, "with op('enqueue', value=1): pass\n" * 2))

@@ -222,7 +222,9 @@ absl::Status OperationLog::Succeed(const Pending& call, const Json& line) {
     Fail(call, NoEffect(kConflictError));
   } else if (call.op != "get") {
     calls_.Written(reports::OpIndex(call.index), kNoNode);
+    wrote_ = true;
   } else if (value != nullptr) {
+    read_after_write_ = wrote_;
     calls_.Read(reports::OpIndex(call.index), kNoNode,
                 RecordedValue(call.key, *value));
   } else {

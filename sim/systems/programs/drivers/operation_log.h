@@ -34,6 +34,9 @@ class OperationLog {
   // format.
   absl::Status Add(std::uint64_t source, Slice text, reports::Phase phase);
 
+  // True if registers were written, but none was read afterwards.
+  bool HasUnreadWrites() const { return wrote_ && !read_after_write_; }
+
  private:
   struct Pending {
     std::string op;
@@ -65,6 +68,8 @@ class OperationLog {
   std::map<std::pair<std::string, std::string>, std::string> written_;
   std::set<std::pair<reports::DataType, std::int64_t>> elements_;
   std::map<reports::DataType, std::string> keys_;  // of the only set, and so on
+  bool wrote_ = false;
+  bool read_after_write_ = false;
 };
 
 }  // namespace wringer::sim
