@@ -372,5 +372,20 @@ TEST(WalRecovery, RandomEditScriptsAreHarmless) {
   }
 }
 
+// After a failed sync, the page cache may drop the tail between the two steps.
+TEST(WalRepair, WritesTheBytesThatRecoveryHasRead) {
+  const auto disk = FuzzBase();
+  const std::string last = disk->Files().back();
+  const std::string bytes = disk->Contents(last);
+  FuzzSink sink(/*only_ours=*/true);
+  const auto found = RecoverWal(disk.get(), kFuzzDirectory, std::nullopt,
+                                Tail::kRewrite, &sink);
+  ASSERT_TRUE(found.ok()) << found.status();
+  disk->SetContents(last,
+                    bytes.substr(0, bytes.size() - 8) + std::string(8, '\0'));
+  ASSERT_TRUE(RepairWal(disk.get(), kFuzzDirectory, *found).ok());
+  EXPECT_EQ(disk->Contents(last), bytes);
+}
+
 }  // namespace
 }  // namespace wringer::wal

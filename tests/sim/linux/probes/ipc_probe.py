@@ -17,10 +17,12 @@ libc = ctypes.CDLL(None, use_errno=True)
 
 def soon(action):
     """Runs the action in a child, while the parent probably waits."""
-    if os.fork() == 0:
+    pid = os.fork()
+    if pid == 0:
         time.sleep(0.02)
         action()
         os._exit(0)
+    return pid
 
 
 def interrupt(*_):
@@ -33,11 +35,14 @@ def probe_sigio_interrupts_a_sleep():
     fcntl.ioctl(ours, termios.FIOASYNC, struct.pack("i", 1))
     fcntl.fcntl(ours, fcntl.F_SETOWN, os.getpid())
     began = time.monotonic()
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGIO])
+    sender = soon(lambda: (theirs.send(b"x"), time.sleep(60)))  # its exit would end the sleep too
     try:
-        soon(lambda: (theirs.send(b"x"), time.sleep(0.1)))
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGIO])
         time.sleep(60)
     except InterruptedError:
         signal.signal(signal.SIGIO, signal.SIG_IGN)
+    os.kill(sender, signal.SIGKILL)
     return time.monotonic() - began < 30, os.wait()[1]
 
 
