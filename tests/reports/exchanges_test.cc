@@ -190,7 +190,7 @@ TEST(Exchanges, EveryNodeEndsWithEveryKnownValue) {
   EXPECT_EQ(reads("[]", "[1]", "[1,2]"), "lost-ack");
   EXPECT_EQ(reads("[3]", "[1]", "[1]"), "dirty-read");
   EXPECT_EQ(reads("['1']", "[1]", "[1]"), "phantom");
-  EXPECT_EQ(Broadcasts().Verdict(), "not applicable");
+  EXPECT_EQ(Broadcasts().Verdict(), "inconclusive");
 }
 
 TEST(Exchanges, LimitsJudgeTheLoad) {
@@ -279,13 +279,13 @@ TEST(Exchanges, OnlyAnAtLeastOnceQueueMayRepeatAnElement) {
   EXPECT_EQ(calls.Verdict(), "duplicate-apply");
 }
 
-TEST(Exchanges, AQueueThatWasNotDrainedIsUntested) {
+TEST(Exchanges, AQueueThatWasNotDrainedIsInconclusive) {
   EXPECT_EQ(CallSequence(DataType::kQueue)
                 .Ask("enqueue", "'element':1", kAck)
                 .Ask("enqueue", "'element':2", kAck)
                 .Ask("dequeue", "", "'value':1")
                 .Verdict(),
-            "not applicable");
+            "inconclusive");
 }
 
 // A step is "+1": the owner 1 is granted the lock, "x1": it is refused, "?1":

@@ -161,11 +161,11 @@ ReportStory StoryOfNodes(const JudgedRun& run, const Incident& incident,
   story.from_ns = std::max<Nanos>(
       0, incident.waited_from.value_or(incident.at - kBeforeViolation));
   if (incident.of_oracle != nullptr) return story;
-  story.rule =
-      incident.invariant != nullptr
-          ? absl::StrCat("The check \"", incident.invariant->name, "\" passes.")
-          : Capital(absl::StrCat(
-                Info(incident.violation->result.rule).guarantee, "."));
+  story.rule = incident.invariant != nullptr
+                   ? absl::StrCat("The check \"", incident.invariant->name,
+                                  "\" must pass.")
+                   : Capital(absl::StrCat(
+                         Info(incident.violation->result.rule).guarantee, "."));
   story.steps.push_back(OwnStep(run, incident, report));
   return story;
 }

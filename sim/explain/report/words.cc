@@ -326,7 +326,9 @@ ReportEvidence CheckEvidence(const PrintedRun& run) {
 }  // namespace
 
 std::string Capital(std::string text) {
-  const bool name = text.size() > 1 && text[1] >= '0' && text[1] <= '9';
+  const bool name =
+      (text.size() > 1 && text[1] >= '0' && text[1] <= '9') ||
+      ParseNodeName(text.substr(0, text.find_first_of(" ,"))) != kNoNode;
   if (!name && !text.empty() && text[0] >= 'a' && text[0] <= 'z')
     text[0] -= 'a' - 'A';
   return text;

@@ -1,7 +1,6 @@
 #include "sim/harness/workloads/store_workload.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -185,8 +184,8 @@ void StoreWorkload::AddNodesThatServedLater() {
   const Nanos until = FirstFaultTime();
   if (PinnedNodes().empty()) return;
   for (const Request request : PingRequests()) {
-    std::vector<NodeId> responders;  // the latest first
-    for (const reports::Operation& op : history.ops() | std::views::reverse) {
+    std::vector<NodeId> responders;
+    for (const reports::Operation& op : history.ops()) {
       if (op.kind != KindOf(request) || op.outcome != reports::Outcome::kOk ||
           op.return_ns > until) {
         continue;
