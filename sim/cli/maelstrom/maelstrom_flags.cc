@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/slice.h"
 #include "sim/cli/campaign_flags.h"
 #include "sim/cli/maelstrom/maelstrom_command.h"
 
