@@ -231,8 +231,8 @@ int TestMaelstrom(const CommonOptions& common,
   if (!path.ok()) return FailTool(path.status());
   if (options.sweep.last_seed) {
     if (options.log_stderr || options.log_messages) {
-      Out("Several tests print no logs, but each finding is saved with "
-          "them.\n");
+      Err("note: logs are not printed when several tests run. They are saved "
+          "with each finding.\n");
     }
     SweepOptions sweep = options.sweep;
     sweep.scenarios = {*path};
