@@ -164,7 +164,7 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
     absl::StrAppend(&text, DisturbanceText(run, outage.time),
                     CauseText(run, outage));
   } else {
-    absl::StrAppend(&text, "; the outage remains in a rerun without ",
+    absl::StrAppend(&text, "; the outage remains when a rerun removes ",
                     ListText(outage.remains_without),
                     ", and nothing else waives it");
   }

@@ -225,16 +225,17 @@ std::vector<Intervention> InterventionsFor(const Outage& outage,
                                            const Ledger& ledger) {
   // The faults that cause an outage may follow each other closely, so wait a
   // moment before the intervention.
-  const Nanos at = outage.time.from_ns + outage.recovery_time / 8;
+  const Nanos moment = outage.recovery_time / 8;
+  const Nanos at = outage.time.from_ns + moment;
   Intervention mild{at};
-  std::vector<std::string> hard;
+  std::vector<const LedgerEntry*> hard;
   bool changes_something = false;
   for (const LedgerEntry& entry : ledger.entries()) {
     if (IsRepair(entry.fault)) continue;
     const bool later = !entry.fired || entry.fired_at > at;
     const bool active = !later && (entry.ended_at < 0 || entry.ended_at > at);
     if (active && IsHard(entry.fault)) {
-      hard.push_back(entry.fault.id);
+      hard.push_back(&entry);
     } else if (active || later) {
       mild.withdrawn.push_back(entry.fault.id);
       changes_something |= entry.fired && entry.fired_at < outage.time.to_ns;
@@ -245,9 +246,15 @@ std::vector<Intervention> InterventionsFor(const Outage& outage,
   // A single hard fault is the obvious cause, unless the waiver does not say
   // that the system needed what the fault took away.
   if (hard.size() == 1 && outage.waiver != Waiver::kFaultActive) return all;
-  for (const std::string& id : hard) {
+  for (const LedgerEntry* entry : hard) {
     if (all.size() == kMaxInterventions) break;
-    all.emplace_back(mild).withdrawn.push_back(id);
+    Intervention& change = all.emplace_back(mild);
+    change.withdrawn.push_back(entry->fault.id);
+    // This fault may have caused the outage. Ending it early would only test
+    // the recovery from a shorter fault, which the scenario does not have.
+    if (entry->fired_at >= outage.time.from_ns - moment) {
+      change.omitted.push_back(entry->fault.id);
+    }
   }
   return all;
 }

@@ -1,8 +1,8 @@
 // Reruns that test what a run seems to show. Runs are deterministic, so a rerun
 // differs from the original only in the faults that it leaves out.
 //
-//   waiver     Faults seem to waive a long outage. The rerun ends them, or
-//              leaves them out, as soon as the outage has begun. If the outage
+//   waiver     Faults seem to waive a long outage. The rerun ends them as soon
+//              as the outage has begun, or leaves them out. If the outage
 //              remains and nothing else waives it, it is a violation.
 //   control    The service is down or degraded although it must serve. A run
 //              without any fault shows whether the load is simply too high, or

@@ -128,6 +128,7 @@ absl::Status Runner::RunWithIntervention(const Intervention& intervention,
                                          const Outage& outage) {
   constexpr Nanos kSample = 500 * kMillisecond;
   WR_RETURN_IF_ERROR(Deploy());
+  driver_->Withdraw(intervention.omitted);
   WR_RETURN_IF_ERROR(Boot());
   Nanos next = intervention.at;
   on_look_ = [&, intervened = false]() mutable {

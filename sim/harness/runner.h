@@ -23,12 +23,13 @@
 
 namespace wringer::sim {
 
-// A change to the faults in a rerun. Up to its time, the rerun is identical to
-// the original run.
+// A change to the faults in a rerun. Up to its time, or until an omitted fault
+// would fire, the rerun is identical to the original run.
 struct Intervention {
   Nanos at = 0;  // since the start of the load
   // The ids of the faults that end at that time, or never begin.
   std::vector<std::string> withdrawn{};
+  std::vector<std::string> omitted{};  // those of them that never begin
 };
 
 // Makes one run. Call exactly one of the Run functions, once.

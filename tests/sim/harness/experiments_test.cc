@@ -59,6 +59,17 @@ TEST_F(InterventionsTest, EachOfSeveralHardFaultsIsTried) {
   EXPECT_EQ(Withdrawn(), (std::vector<Ids>{{"cut"}, {"crash"}}));
 }
 
+// PostgreSQL's standbys notice a rebooted primary 10 s after their last
+// message, however short the power loss was.
+TEST_F(InterventionsTest, AFaultThatBeganWithTheOutageIsOmittedNotShortened) {
+  AddFault("cut", FaultKind::kPartition, 1, 30);
+  AddFault("crash", FaultKind::kCrash, 10, 30);
+  const std::vector<Intervention> all = InterventionsFor(outage_, ledger_);
+  ASSERT_EQ(all.size(), 2);
+  EXPECT_EQ(all[0].omitted, Ids{});
+  EXPECT_EQ(all[1].omitted, Ids{"crash"});
+}
+
 TEST_F(InterventionsTest, LastingDamageIsNotTested) {
   std::vector<Outage> outages = {outage_, outage_};
   outages[0].waiver = Waiver::kSilentLoss;
