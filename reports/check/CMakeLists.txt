@@ -8,6 +8,7 @@ wringer_library(
     convergence.cc
     explain_zones.cc
     facts/classify.cc
+    facts/collections.cc
     facts/index.cc
     facts/newer_versions.cc
     foreign_zones.cc

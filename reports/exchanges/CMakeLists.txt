@@ -4,10 +4,12 @@ wringer_library(
   reports_exchanges
   SOURCES
     check_exchanges.cc
+    collection_checks.cc
     jepsen_checks.cc
-    lock_check.cc log_check.cc queue_check.cc refusal_check.cc
+    lock_check.cc
+    log_check.cc
     proof.cc
-    set_check.cc
+    refusal_check.cc
     value_checks.cc
   HEADERS
     workload_checks.h

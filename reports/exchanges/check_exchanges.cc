@@ -149,10 +149,10 @@ void AddDataTypeChecks(const CallsOfType& calls,
                        std::vector<CheckResult>* checks) {
   const Requirements& required = calls.history().requirements();
   // A lost write also makes reads stale, so report only the loss.
-  const auto add_collection = [&](CheckResult final_reads, Collection model) {
+  const auto add_collection = [&](CheckResult final_reads) {
     checks->push_back(std::move(final_reads));
     if (required.fresh_reads && checks->back().findings.empty()) {
-      checks->push_back(CheckFreshReads(calls, model));
+      checks->push_back(CheckFreshReads(calls));
     }
   };
   std::vector<std::int64_t> latencies;
@@ -164,10 +164,9 @@ void AddDataTypeChecks(const CallsOfType& calls,
     case DataType::kBroadcast:
       return checks->push_back(CheckSet(calls, &latencies));
     case DataType::kSet:
-      return add_collection(CheckSet(calls, &latencies),
-                            Collection::kLinearizableSet);
+      return add_collection(CheckSet(calls, &latencies));
     case DataType::kCounter:
-      return add_collection(CheckCounter(calls), Collection::kCounter);
+      return add_collection(CheckCounter(calls));
     case DataType::kLog:
       return checks->push_back(CheckLog(calls));
     case DataType::kQueue:

@@ -1,130 +1,327 @@
-// The check of sets. It follows Jepsen's set-full, but requires each element
-// on every node, and stops at its first finding.
+// The checks of sets, counters and queues. The models find the anomalies
+// (reports/check/facts/collections.h), and this file shows the calls that prove
+// them.
 #include <algorithm>
-#include <map>
+#include <set>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "reports/check/facts/collections.h"
 #include "reports/exchanges/proof.h"
 #include "reports/exchanges/workload_checks.h"
 
 namespace wringer::reports {
 namespace {
 
-class SetChecker {
- public:
-  explicit SetChecker(const CallsOfType& calls)
-      : calls_(calls), broadcast_(calls.type() == DataType::kBroadcast) {}
+using AnomalyKind = ElementAnomaly::Kind;
+using CallKind = CollectionCall::Kind;
 
-  CheckResult Run(std::vector<std::int64_t>* stable_latencies_ns) {
-    for (const Exchange& call : calls_) {
-      if (call.kind != ExchangeKind::kWrite) continue;
-      const std::int64_t value =
-          *IntegerMember(RequestOf(call), broadcast_ ? "message" : "element");
-      elements_[value] = {&call, call.ok() ? &call : nullptr};
+constexpr char kRefusalRule[] = "a request with a definite error has no effect";
+
+CollectionCall ToCollectionCall(const Exchange& exchange) {
+  const bool adds = exchange.kind == ExchangeKind::kWrite;
+  CollectionCall call{.kind = adds                   ? CallKind::kAdd
+                              : exchange.ReadsOnly() ? CallKind::kRead
+                                                     : CallKind::kDequeue,
+                      .outcome = exchange.outcome,
+                      .call = exchange.call_seq,
+                      .ret = exchange.return_seq,
+                      .final = exchange.phase == Phase::kFinal};
+  if (!adds && !call.ok()) return call;
+  const bool broadcast = exchange.type == DataType::kBroadcast;
+  const bool counter = exchange.type == DataType::kCounter;
+  const Json body = adds ? RequestOf(exchange) : ResponseOf(exchange);
+  const Json& value = Member(body, !adds ? (broadcast ? "messages" : "value")
+                                   : broadcast ? "message"
+                                   : counter   ? "delta"
+                                               : "element");
+  if (counter) {
+    call.number = *IntegerOf(value);
+  } else if (call.kind == CallKind::kRead) {
+    for (const Json& item : value.items) {
+      call.elements.push_back(CanonicalText(item));
     }
-    std::size_t final_reads = 0;
-    for (const Exchange& call : calls_) {
-      if (call.kind != ExchangeKind::kRead || !call.ok()) continue;
-      Read(call);
-      final_reads += call.phase == Phase::kFinal;
-    }
-    for (const auto& [value, element] : elements_) {
-      if (element.known == nullptr || element.add->phase == Phase::kFinal)
-        continue;
-      if (element.missed && result_.holds())
-        Lost(value, element, *element.missed);
-      ++result_.coverage;
-      if (element.add->phase != Phase::kLoad) continue;
-      stable_latencies_ns->push_back(std::max<std::int64_t>(
-          0, element.last_absent - element.known->return_ns));
-    }
-    absl::c_sort(*stable_latencies_ns);
-    if (!result_.holds()) return std::move(result_);
-    result_.summary = absl::StrCat(CountOf(result_.coverage, "value"), ", ",
-                                   CountOf(final_reads, "final read"));
-    if (final_reads == 0 || result_.coverage == 0) {
-      NoteMissingFinalRead(calls_, "no final read followed an add", &result_);
-    }
-    return std::move(result_);
+  } else if (IntegerOf(value)) {
+    call.elements = {CanonicalText(value)};
+    call.final &= adds;  // the queue may have more
   }
+  return call;
+}
 
- private:
-  struct Element {
-    const Exchange* add = nullptr;
-    const Exchange* known = nullptr;      // the first answer that proves it
-    const Exchange* last_read = nullptr;  // that has it
-    const Exchange* missed = nullptr;     // a final read that lacks it
-    std::int64_t last_absent = 0;         // when the last read without it began
-  };
+std::vector<CollectionCall> ToCollectionCalls(const CallsOfType& calls) {
+  std::vector<CollectionCall> all;
+  for (const Exchange& call : calls) all.push_back(ToCollectionCall(call));
+  return all;
+}
 
-  void Read(const Exchange& read) {
-    const Json reply = ResponseOf(read);
-    for (const Json& item :
-         Member(reply, broadcast_ ? "messages" : "value").items) {
-      if (!result_.holds()) return;
-      const auto found = elements_.find(IntegerOf(item).value_or(-1));
-      if (found == elements_.end() ||
-          found->second.add->call_seq > read.return_seq) {
-        Proof(
-            &calls_.history(),
-            {.kind = "phantom", .title = "a read has a value that nobody sent"})
-            .Show(read)
-            .Say("No client had sent ", Excerpt(JsonText(item)), ".")
-            .Breaks("a read has only values that clients sent", &result_);
-        continue;
-      }
-      Element& element = found->second;
-      element.last_read = &read;
-      if (element.add->outcome == Outcome::kFail) {
-        Proof(&calls_.history(),
-              {.kind = "dirty-read",
-               .title = "a read has a value that was refused"})
-            .Show(*element.add)
-            .Show(read)
-            .Breaks("a request with a definite error has no effect", &result_);
-      } else if (!element.known ||
-                 read.return_seq < element.known->return_seq) {
-        element.known = &read;
-      }
-    }
-    for (auto& [value, element] : elements_) {
-      if (element.last_read == &read) continue;
-      // The length of the recovery phase must not change the latencies.
-      if (read.phase != Phase::kRecovery) element.last_absent = read.call_ns;
-      // A user's services may go on adding during the final reads.
-      const Exchange& add = *element.add;
-      const bool came_first =
-          (add.ok() ? add.return_seq : add.call_seq) < read.call_seq;
-      if (read.phase == Phase::kFinal && came_first) element.missed = &read;
-    }
+Proof Prove(const CallsOfType& calls, const char* kind, std::string title) {
+  return Proof(&calls.history(), {.kind = kind, .title = std::move(title)});
+}
+
+// ---- sets ----
+
+SetFacts FactsOfSet(const CallsOfType& calls) {
+  SetOptions options{.converged = true};
+  // The length of the recovery phase must not change the latencies.
+  for (const Exchange& call : calls) {
+    options.timed.push_back(call.phase != Phase::kRecovery);
   }
+  return AnalyzeSet(ToCollectionCalls(calls), options);
+}
 
-  void Lost(std::int64_t value, const Element& element, const Exchange& read) {
-    Proof proof(&calls_.history(),
-                {.kind = "lost-ack",
-                 .title = absl::StrCat(ServerName(calls_.history(), read),
-                                       " ends without ", value)});
-    proof.Show(*element.add);
-    if (!element.add->ok()) proof.Show(*element.known);
-    proof.Show(read).Say("That was a final read, and it lacks ", value, ".");
-    proof.Breaks(
-        "after the faults, every node has every value that was "
-        "acknowledged or read",
-        &result_);
+void AddSetFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
+                   CheckResult* result) {
+  const Exchange& read = calls[anomaly.call];
+  const std::string element = Excerpt(anomaly.element);
+  if (anomaly.kind == AnomalyKind::kPhantom) {
+    return Prove(calls, "phantom", "a read has a value that nobody sent")
+        .Show(read)
+        .Say("No client had sent ", element, ".")
+        .Breaks("a read has only values that clients sent", result);
   }
+  const Exchange& add = calls[anomaly.add];
+  if (anomaly.kind == AnomalyKind::kDirty) {
+    return Prove(calls, "dirty-read", "a read has a value that was refused")
+        .Show(add)
+        .Show(read)
+        .Breaks(kRefusalRule, result);
+  }
+  const Slice server = ServerName(calls.history(), read);
+  if (anomaly.kind == AnomalyKind::kStale) {
+    return Prove(calls, "stale-read",
+                 absl::StrCat("a read from ", server, " lacks ", element))
+        .Show(calls[anomaly.witness])
+        .Show(read)
+        .Breaks("a read has every element that was in the set when it began",
+                result);
+  }
+  Proof proof =
+      Prove(calls, "lost-ack", absl::StrCat(server, " ends without ", element));
+  proof.Show(add);
+  if (!add.ok()) proof.Show(calls[anomaly.witness]);
+  proof.Show(read).Say("That was a final read, and it lacks ", element, ".");
+  proof.Breaks(
+      "after the faults, every node has every value that was acknowledged or "
+      "read",
+      result);
+}
 
-  const CallsOfType& calls_;
-  const bool broadcast_;
-  std::map<std::int64_t, Element> elements_;
-  CheckResult result_{.name = "final sets", .id = "workload"};
-};
+// ---- counters ----
+
+// A read may miss any add, but can count only those that have been sent.
+void CheckEarlyReads(const CallsOfType& calls, CheckResult* result) {
+  const std::vector<CollectionCall> model = ToCollectionCalls(calls);
+  for (const auto& [index, possible, fresh] : AnalyzeCounter(model)) {
+    const std::int64_t sum = model[index].number;
+    if (possible.Has(sum)) continue;
+    return Prove(calls, "wrong-sum",
+                 absl::StrCat("a read returns ", sum,
+                              ", which no adds can sum to"))
+        .Show(calls[index])
+        .Say(absl::StrFormat(
+            "The adds that had been sent by then allow %d to %d.", possible.low,
+            possible.high))
+        .Stricter()
+        .Breaks("a read counts each add at most once", result);
+  }
+}
+
+void CheckFreshSums(const CallsOfType& calls, CheckResult* result) {
+  const std::vector<CollectionCall> model = ToCollectionCalls(calls);
+  for (const auto& [index, possible, fresh] : AnalyzeCounter(model)) {
+    const std::int64_t sum = model[index].number;
+    if (fresh.Has(sum)) continue;
+    Prove(
+        calls, "stale-read",
+        absl::StrCat("a read from ", ServerName(calls.history(), calls[index]),
+                     " misses an acknowledged add"))
+        .Show(calls[index])
+        .Say(
+            absl::StrFormat("It must be from %d to %d.", fresh.low, fresh.high))
+        .Breaks("a read counts every add that was acknowledged before it began",
+                result);
+  }
+}
+
+// ---- queues ----
+
+void AddQueueFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
+                     CheckResult* result) {
+  const Exchange& dequeue = calls[anomaly.call];
+  if (anomaly.kind == AnomalyKind::kPhantom) {
+    Prove(calls, "phantom", "nobody enqueued an element")
+        .Show(dequeue)
+        .Breaks("a queue has only the elements that were enqueued", result);
+  } else if (anomaly.kind == AnomalyKind::kDirty) {
+    Prove(calls, "dirty-read", "a refused element was dequeued")
+        .Show(calls[anomaly.add])
+        .Show(dequeue)
+        .Breaks(kRefusalRule, result);
+  } else if (anomaly.kind == AnomalyKind::kDuplicate &&
+             calls.history().requirements().fresh_reads) {
+    Prove(calls, "duplicate-apply", "an element was dequeued twice")
+        .Show(calls[anomaly.witness])
+        .Show(dequeue)
+        .Say(
+            "If the queue delivers at least once, set expect.consistency = "
+            "\"eventual\".")
+        .Breaks("each element is dequeued once", result);
+  }
+}
+
+void AddQueueLoss(const CallsOfType& calls, const QueueFacts& facts,
+                  CheckResult* result) {
+  Prove(calls, "lost-ack", "an acknowledged element is missing from the queue")
+      .Show(calls[facts.anomalies.back().add])
+      .Show(calls[facts.drained])
+      .Say(CountOf(facts.missing, "acknowledged element"), " never came out",
+           facts.unknown_dequeues == 0
+               ? "."
+               : absl::StrCat(". Dequeues with an unknown outcome can have "
+                              "taken only ",
+                              facts.unknown_dequeues, "."))
+      .Breaks("every acknowledged element is dequeued", result);
+}
 
 }  // namespace
 
 CheckResult CheckSet(const CallsOfType& calls,
                      std::vector<std::int64_t>* stable_latencies_ns) {
-  return SetChecker(calls).Run(stable_latencies_ns);
+  CheckResult result{.name = "final sets", .id = "workload"};
+  const SetFacts facts = FactsOfSet(calls);
+  for (const auto& [add, witness, last_absent] : facts.present) {
+    result.coverage += calls[add].phase != Phase::kFinal;
+    if (calls[add].phase != Phase::kLoad) continue;
+    const std::int64_t absent =
+        last_absent == kNoCall ? 0 : calls[last_absent].call_ns;
+    stable_latencies_ns->push_back(
+        std::max<std::int64_t>(0, absent - calls[witness].return_ns));
+  }
+  absl::c_sort(*stable_latencies_ns);
+  if (!facts.anomalies.empty() &&
+      facts.anomalies[0].kind != AnomalyKind::kStale) {
+    AddSetFinding(calls, facts.anomalies[0], &result);
+    return result;
+  }
+  const auto final_reads = absl::c_count_if(calls, [](const Exchange& call) {
+    return call.ReadsOnly() && call.ok() && call.phase == Phase::kFinal;
+  });
+  result.summary =
+      absl::StrCat(CountOf(result.coverage, "value"), ", ",
+                   CountOf(std::uint64_t(final_reads), "final read"));
+  if (final_reads == 0 || result.coverage == 0) {
+    NoteMissingFinalRead(calls, "no final read followed an add", &result);
+  }
+  return result;
+}
+
+CheckResult CheckCounter(const CallsOfType& calls) {
+  CheckResult result{.name = "final sums", .id = "workload"};
+  std::int64_t sure = 0;
+  std::set<std::int64_t> unsure = {0};  // what the unknown adds may sum to
+  std::vector<const Exchange*> adds;
+  for (const Exchange& call : calls) {
+    const std::optional<std::int64_t> delta =
+        call.ReadsOnly() ? std::nullopt
+                         : IntegerMember(RequestOf(call), "delta");
+    if (delta && call.outcome == Outcome::kUnknown) {
+      const std::set<std::int64_t> before = unsure;
+      for (const std::int64_t sum : before) unsure.insert(sum + *delta);
+    }
+    if (!call.ok()) continue;
+    if (delta) {
+      sure += *delta;
+      if (*delta != 0) adds.push_back(&call);
+      continue;
+    }
+    if (call.phase != Phase::kFinal) continue;
+    ++result.coverage;
+    const std::int64_t read = *IntegerMember(ResponseOf(call), "value");
+    const std::int64_t low = sure + *unsure.begin();
+    const std::int64_t high = sure + *unsure.rbegin();
+    if (read >= low && read <= high && unsure.contains(read - sure)) continue;
+    Proof proof(&calls.history(),
+                {.kind = "wrong-sum",
+                 .title = absl::StrCat(ServerName(calls.history(), call),
+                                       " ends with ", read, ", not ", sure)});
+    constexpr std::size_t kAddsShown = 3;
+    for (std::size_t i = 0; i < adds.size() && i < kAddsShown; ++i) {
+      proof.Show(*adds[i]);
+    }
+    proof.Say("In all, ", CountOf(adds.size(), "acknowledged add"),
+              " changed the counter by ", sure, ".");
+    if (low < high) {
+      proof.Say(
+          "With some of the adds that got no answer, the sum may be "
+          "between ",
+          low, " and ", high,
+          read > low && read < high
+              ? absl::StrCat(", but no choice of them gives ", read, ".")
+              : ".");
+    }
+    proof.Show(call).Breaks(
+        "after the faults, every node counts each add exactly once", &result);
+  }
+  if (result.holds()) CheckEarlyReads(calls, &result);
+  if (!result.holds()) return result;
+  result.summary = absl::StrCat(CountOf(adds.size(), "add"), ", ",
+                                CountOf(result.coverage, "final read"));
+  if (adds.empty() || result.coverage == 0) {
+    NoteMissingFinalRead(calls, "no final read followed an add", &result);
+  }
+  return result;
+}
+
+CheckResult CheckFreshReads(const CallsOfType& calls) {
+  CheckResult result{
+      .name = absl::StrCat("fresh reads of the ", DataTypeName(calls.type())),
+      .id = "workload"};
+  if (calls.type() == DataType::kCounter) {
+    CheckFreshSums(calls, &result);
+  } else {
+    for (const ElementAnomaly& anomaly : FactsOfSet(calls).anomalies) {
+      AddSetFinding(calls, anomaly, &result);
+    }
+  }
+  bool added = false;
+  for (const Exchange& call : calls) {
+    added |= call.ok() && !call.ReadsOnly();
+    result.coverage += added && call.ok() && call.ReadsOnly();
+  }
+  if (!result.holds()) return result;
+  result.summary = CountOf(result.coverage, "read");
+  if (result.coverage == 0) SetUntested("no read followed an add", &result);
+  return result;
+}
+
+CheckResult CheckQueue(const CallsOfType& calls) {
+  CheckResult result{.name = "queue", .id = "workload"};
+  const QueueFacts facts = AnalyzeQueue(ToCollectionCalls(calls));
+  std::size_t duplicates = 0;
+  for (const ElementAnomaly& anomaly : facts.anomalies) {
+    duplicates += anomaly.kind == AnomalyKind::kDuplicate;
+    AddQueueFinding(calls, anomaly, &result);
+  }
+  if (facts.missing > facts.unknown_dequeues) {
+    AddQueueLoss(calls, facts, &result);
+  }
+  result.coverage = facts.dequeued - duplicates;
+  if (!result.holds()) return result;
+  result.summary = absl::StrCat(
+      CountOf(result.coverage, "element"), " dequeued",
+      duplicates == 0 ? "" : ", " + CountOf(duplicates, "duplicate"),
+      facts.missing == 0
+          ? ""
+          : absl::StrCat(
+                "; dequeues with an unknown outcome may have taken the other ",
+                facts.missing));
+  if (facts.drained == kNoCall) {
+    NoteMissingFinalRead(calls, "the queue was never drained", &result);
+  } else if (result.coverage == 0) {
+    SetUntested("nothing was dequeued", &result);
+  }
+  return result;
 }
 
 }  // namespace wringer::reports

@@ -1,4 +1,4 @@
-// Judges registers, transactions and fresh reads with the checkers for Jepsen's
+// Judges registers and transactions with the checkers for Jepsen's
 // histories. These name operations by process and line, so their sentences are
 // translated into clients and times.
 #include <algorithm>
@@ -54,7 +54,7 @@ std::string JepsenValue(const Json& request, const Json& reply) {
   const Json none;
   const bool reads = request.Find("value") == nullptr;
   for (const Json* body : {reads ? &reply : &none, &request}) {
-    for (const Slice name : {"txn", "value", "element", "delta"}) {
+    for (const Slice name : {"txn", "value"}) {
       if (const Json* value = body->Find(name)) return CanonicalText(*value);
     }
   }
@@ -210,21 +210,6 @@ CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level) {
     result->status = CheckStatus::kInconclusive;
     result->notes.insert(result->notes.begin(),
                          "no transaction has read a write of another one");
-  }
-  return Translator(calls).Translate(*std::move(result), nullptr);
-}
-
-CheckResult CheckFreshReads(const CallsOfType& calls, Collection model) {
-  const auto history =
-      ImportCalls(JepsenHistory(calls), EdnDialect::kJson, EventOrder::kLines);
-  if (!history.ok()) return NotImported("workload", history.status());
-  auto result = CheckCollection(*history, model, /*initial=*/0);
-  if (!result.ok()) return NotImported("workload", result.status());
-  result->name =
-      absl::StrCat("fresh reads of the ", DataTypeName(calls.type()));
-  result->id = "workload";
-  for (Finding& finding : result->findings) {
-    finding.title = "a read does not match the adds before it";
   }
   return Translator(calls).Translate(*std::move(result), nullptr);
 }

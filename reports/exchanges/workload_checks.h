@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "reports/check/check_result.h"
-#include "reports/transactions/collections.h"
 #include "reports/transactions/levels.h"
 
 namespace wringer::reports {
@@ -27,6 +26,7 @@ class CallsOfType {
   const History& history() const { return history_; }
   DataType type() const { return type_; }
   bool empty() const { return calls_.empty(); }
+  const Exchange& operator[](std::size_t i) const { return calls_[i]; }
   auto begin() const { return calls_.begin(); }
   auto end() const { return calls_.end(); }
 
@@ -39,18 +39,25 @@ class CallsOfType {
 // ---- value_checks.cc ----
 CheckResult CheckEcho(const CallsOfType& calls);
 CheckResult CheckUniqueIds(const CallsOfType& calls);
-// The final read of each node is the sum of all acknowledged adds and of some
-// whose outcome is unknown. Any other read is within the range that the adds
-// before it allow.
-CheckResult CheckCounter(const CallsOfType& calls);
 
-// ---- set_check.cc ----
+// ---- collection_checks.cc ----
 // The final read of each node has every element that was acknowledged or read,
 // and no read has an element that nobody added. Fills `stable_latencies_ns`,
 // ascending: for each element of the load, the time from when it was first
 // known to be in the set until the last read began that lacked it.
 CheckResult CheckSet(const CallsOfType& calls,
                      std::vector<std::int64_t>* stable_latencies_ns);
+// The final read of each node is the sum of all acknowledged adds and of some
+// whose outcome is unknown. Any other read is within the range that the adds
+// before it allow.
+CheckResult CheckCounter(const CallsOfType& calls);
+// Every read of a set or counter includes the adds acknowledged before it.
+CheckResult CheckFreshReads(const CallsOfType& calls);
+// Only enqueued elements are dequeued. If a final dequeue finds the queue
+// empty, every acknowledged element has come out, except one for each dequeue
+// with an unknown outcome. With Requirements::fresh_reads, no element comes out
+// twice. The order is not checked.
+CheckResult CheckQueue(const CallsOfType& calls);
 
 // ---- log_check.cc ----
 // Each offset has one message, and each message one offset. A poll returns
@@ -59,13 +66,6 @@ CheckResult CheckSet(const CallsOfType& calls,
 // has trimmed the entries before that offset. The final polls return every
 // acknowledged message, and some node lists each committed offset in the end.
 CheckResult CheckLog(const CallsOfType& calls);
-
-// ---- queue_check.cc ----
-// Only enqueued elements are dequeued. If a final dequeue finds the queue
-// empty, every acknowledged element has come out, except one for each dequeue
-// with an unknown outcome. With Requirements::fresh_reads, no element comes out
-// twice. The order is not checked.
-CheckResult CheckQueue(const CallsOfType& calls);
 
 // ---- lock_check.cc ----
 // An owner holds a lock from the response that grants it until its first
@@ -83,8 +83,6 @@ CheckResult CheckRegisters(const CallsOfType& calls);
 // Inconclusive if many writes were acknowledged, and no transaction has read a
 // write of another one. The weakest levels would allow that.
 CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level);
-// Every read of a set or counter includes the adds acknowledged before it.
-CheckResult CheckFreshReads(const CallsOfType& calls, Collection model);
 
 // For a check whose final read is missing. If a write has been acknowledged,
 // the result is inconclusive, because no other check would notice its loss.

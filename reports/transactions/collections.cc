@@ -1,6 +1,7 @@
 #include "reports/transactions/collections.h"
 
 #include <algorithm>
+#include <initializer_list>
 #include <iterator>
 #include <map>
 #include <optional>
@@ -9,19 +10,21 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/flat_hash_set.h"
 #include "absl/numeric/int128.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/types/span.h"
 #include "reports/check/check_foreign.h"
+#include "reports/check/facts/collections.h"
 #include "reports/history/op_pairing.h"
-#include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
 
 namespace wringer::reports {
 namespace {
+
+using AnomalyKind = ElementAnomaly::Kind;
+using CallKind = CollectionCall::Kind;
 
 constexpr Slice kNames[] = {"bank", "set", "counter", "queue",
                             "linearizable set"};
@@ -240,51 +243,73 @@ class CollectionChecker {
         taken_as_empty.size(), ", such as ", *taken_as_empty.begin()));
   }
 
-  // ---- set ----
+  // ---- set, counter and queue ----
 
-  using Adds = std::map<std::string, std::vector<const ForeignCall*>>;
+  // Converts the calls for the models. `names` has the :f of each
+  // CollectionCall::Kind. The last successful read is final.
+  absl::StatusOr<std::vector<CollectionCall>> Convert(
+      std::initializer_list<Slice> names) const {
+    std::vector<CollectionCall> all;
+    CallIndex last_read = kNoCall;
+    for (const ForeignCall& call : calls_) {
+      const auto* const name = absl::c_find(names, call.f);
+      if (name == names.end()) return Unknown(call);
+      CollectionCall& one = all.emplace_back(CollectionCall{
+          CallKind(name - names.begin()), call.outcome, call.call, call.ret});
+      if (one.kind == CallKind::kRead && one.ok()) last_read = all.size() - 1;
+      const absl::Status converted = ConvertValue(call, &one);
+      if (!converted.ok()) return converted;
+    }
+    if (last_read != kNoCall) all[last_read].final = true;
+    return all;
+  }
+
+  absl::Status ConvertValue(const ForeignCall& call,
+                            CollectionCall* out) const {
+    const bool adds = out->kind == CallKind::kAdd;
+    const Edn& value = call.value;
+    if (!adds && !out->ok()) return absl::OkStatus();
+    if (collection_ == Collection::kCounter) {
+      out->number = value.integer;
+      if (value.type == Edn::Type::kInteger || call.outcome == Outcome::kFail) {
+        return absl::OkStatus();
+      }
+      return LineError(call.line, "the counter adds and reads whole numbers");
+    }
+    if (out->kind == CallKind::kRead) {
+      for (const Edn& item : value.items)
+        out->elements.push_back(EdnText(item));
+      return NeedElements(call);
+    }
+    if (call.f == "enqueue" && out->ok() && value.IsNil()) {
+      return LineError(call.line, "an enqueue needs a :value other than nil");
+    }
+    // A dequeue of nil has found the queue empty.
+    if (adds || !value.IsNil()) out->elements = {EdnText(value)};
+    return absl::OkStatus();
+  }
 
   absl::Status Set() {
-    const ForeignCall* last = nullptr;
-    Adds added;
-    for (const ForeignCall& call : calls_) {
-      if (call.f == "add") {
-        added[EdnText(call.value)].push_back(&call);
-      } else if (call.f != "read") {
-        return Unknown(call);
-      } else if (call.outcome == Outcome::kOk) {
-        if (absl::Status read = NeedElements(call); !read.ok()) return read;
-        last = &call;
-      }
-    }
-    std::set<std::string> found;
-    if (last != nullptr) {
-      for (const Edn& item : last->value.items) found.insert(EdnText(item));
-    }
-    NoteLateAdds(last == nullptr ? 0 : last->call, found);
-    if (last == nullptr) {
+    const auto calls = Convert({"add", "read"});
+    if (!calls.ok()) return calls.status();
+    const auto last = absl::c_find_if(*calls, [](auto& c) { return c.final; });
+    if (last == calls->end()) {
+      NoteLateAdds(0, {});
       SetUntested("the set was never read", &result_);
       return absl::OkStatus();
     }
-    const auto sure = [last](const ForeignCall* add) {
-      return add->outcome == Outcome::kOk && add->ret < last->call;
-    };
-    std::set<std::string> reported;
-    for (const auto& [element, adds] : added) {
-      if (found.contains(element)) continue;
-      if (const auto add = absl::c_find_if(adds, sure); add != adds.end()) {
-        reported.insert(element);
-        Add("lost-ack", *add, "The last read of the set does not have it.",
-            "an element that was added stays");
-      }
-    }
-    if (const std::size_t extra = last->value.items.size() - found.size();
-        extra > 0) {
+    const std::set<std::string> found(last->elements.begin(),
+                                      last->elements.end());
+    NoteLateAdds(last->call, found);
+    if (const std::size_t extra = last->elements.size() - found.size()) {
       result_.notes.push_back(
           absl::StrCat("duplicate elements in the last read: ", extra));
     }
-    CheckElementsRead(added, *last, found, &reported);
-    FindStaleReads(reported);
+    AddSetFindings(AnalyzeSet(*calls).anomalies);
+    std::set<Slice> added;
+    for (const CollectionCall& call : *calls) {
+      if (call.kind == CallKind::kAdd) added.insert(call.elements.front());
+    }
     result_.summary = absl::StrCat(added.size(), " adds attempted, ",
                                    found.size(), " elements in the last read");
     if (found.empty()) SetUntested("nothing was added before a read", &result_);
@@ -314,86 +339,37 @@ class CollectionChecker {
         "adds not checked, because no read after them succeeded: ", late));
   }
 
-  // Finds the elements that were read but not added, and those that were read
-  // and then lost. `found` has the elements of the read `last`. Reports each
-  // element once, at the first read that has it.
-  void CheckElementsRead(const Adds& added, const ForeignCall& last,
-                         const std::set<std::string>& found,
-                         std::set<std::string>* reported) {
-    for (const ForeignCall& read : calls_) {
-      if (read.f != "read" || read.outcome != Outcome::kOk) continue;
-      const auto possible = [&read](const ForeignCall* add) {
-        return add->outcome != Outcome::kFail && add->call < read.ret;
-      };
-      for (const Edn& item : read.value.items) {
-        const std::string element = EdnText(item);
-        const auto adds = added.find(element);
-        const bool known =
-            adds != added.end() && absl::c_any_of(adds->second, possible);
-        const bool lost = read.ret < last.call && !found.contains(element);
-        if ((known && !lost) || !reported->insert(element).second) continue;
-        if (known) {
-          Add("lost-ack", &read,
-              absl::StrCat("The last read of the set no longer has ",
-                           PrintableText(element), "."),
-              "an element that was added stays");
-          continue;
-        }
-        Add("phantom", &read,
-            absl::StrCat("No client added ", PrintableText(element),
-                         " before this read returned."),
-            "the set has only what was added");
-      }
-    }
-  }
-
-  // Returns for each element the operation that first proved it to be in the
-  // set, sorted by the time of its answer. Leaves out the elements of `except`.
-  std::vector<std::pair<std::string, const ForeignCall*>> Proofs(
-      const std::set<std::string>& except) const {
-    std::map<std::string, const ForeignCall*> first;
-    for (const ForeignCall& call : calls_) {
-      if (call.outcome != Outcome::kOk) continue;
-      const auto note = [&](const Edn& element) {
-        const ForeignCall*& known = first[EdnText(element)];
-        if (known == nullptr || call.ret < known->ret) known = &call;
-      };
-      if (call.f == "add") {
-        note(call.value);
-      } else {
-        absl::c_for_each(call.value.items, note);
-      }
-    }
-    for (const std::string& element : except) first.erase(element);
-    std::vector<std::pair<std::string, const ForeignCall*>> proofs(
-        first.begin(), first.end());
-    StableSortBy(proofs, [](const auto& proof) { return proof.second->ret; });
-    return proofs;
-  }
-
-  // Finds the reads that lack an element which was in the set before they
-  // began. The elements of `reported` have another finding already.
-  void FindStaleReads(const std::set<std::string>& reported) {
-    const auto proofs = Proofs(reported);
+  void AddSetFindings(const std::vector<ElementAnomaly>& anomalies) {
     std::size_t stale = 0;
     std::string example;
-    for (const ForeignCall& read : calls_) {
-      if (read.f != "read" || read.outcome != Outcome::kOk) continue;
-      absl::flat_hash_set<std::string> has;
-      for (const Edn& item : read.value.items) has.insert(EdnText(item));
-      for (const auto& [element, proof] : proofs) {
-        if (proof->ret >= read.call) break;
-        if (has.contains(element)) continue;
-        const std::string lack =
-            absl::StrCat("lacks ", PrintableText(element), ", although the ",
-                         proof->f, " of line ", proof->line, " had returned");
-        if (collection_ == Collection::kLinearizableSet) {
-          Add("stale-read", &read, absl::StrCat("It ", lack, " before."),
-              "a read has every element that was in the set when it began");
-        } else if (stale++ == 0) {
-          example = absl::StrCat("the read of line ", read.line, " ", lack);
-        }
-        break;
+    for (const ElementAnomaly& anomaly : anomalies) {
+      const ForeignCall& read = calls_[anomaly.call];
+      const std::string element = PrintableText(anomaly.element);
+      if (anomaly.kind != AnomalyKind::kLost &&
+          anomaly.kind != AnomalyKind::kStale) {
+        Add("phantom", &read,
+            absl::StrCat("No client added ", element,
+                         " before this read returned."),
+            "the set has only what was added");
+        continue;
+      }
+      const ForeignCall& witness = calls_[anomaly.witness];
+      if (anomaly.kind == AnomalyKind::kLost) {
+        Add("lost-ack", &witness,
+            witness.f == "add"
+                ? "The last read of the set does not have it."
+                : "The last read of the set no longer has " + element + ".",
+            "an element that was added stays");
+        continue;
+      }
+      const std::string lack =
+          absl::StrCat("lacks ", element, ", although the ", witness.f,
+                       " of line ", witness.line, " had returned");
+      if (collection_ == Collection::kLinearizableSet) {
+        Add("stale-read", &read, absl::StrCat("It ", lack, " before."),
+            "a read has every element that was in the set when it began");
+      } else if (stale++ == 0) {
+        example = absl::StrCat("the read of line ", read.line, " ", lack);
       }
     }
     if (stale == 0) return;
@@ -402,183 +378,83 @@ class CollectionChecker {
                      "; --model set-full --level linearizable forbids this"));
   }
 
-  // ---- counter ----
-
-  // A read must include each :add that returned before the read was called. It
-  // may include any other :add that was called before the read returned.
   absl::Status Counter() {
-    struct Event {
-      std::uint64_t at;
-      const ForeignCall* call;
-      bool returns;
-    };
-    std::vector<Event> events;
-    for (const ForeignCall& call : calls_) {
-      if (call.f != "add" && call.f != "read") return Unknown(call);
-      if (call.outcome == Outcome::kFail) continue;
-      if (call.outcome == Outcome::kUnknown && call.f == "read") continue;
-      if (call.value.type != Edn::Type::kInteger) {
-        return LineError(call.line, "the counter adds and reads whole numbers");
-      }
-      events.push_back({call.call, &call, false});
-      if (call.outcome == Outcome::kOk)
-        events.push_back({call.ret, &call, true});
-    }
-    absl::c_stable_sort(
-        events, [](const Event& a, const Event& b) { return a.at < b.at; });
-    struct Sums {
-      absl::int128 up = 0;    // sum of the positive numbers
-      absl::int128 down = 0;  // sum of the negative numbers
-    };
-    Sums called;
-    Sums returned;
-    std::map<const ForeignCall*, Sums> returned_at_call;
-    std::size_t reads = 0;
+    const auto calls = Convert({"add", "read"});
+    if (!calls.ok()) return calls.status();
+    const std::vector<CounterRead> reads = AnalyzeCounter(*calls);
     std::int64_t start = initial_.value_or(0);
-    for (const auto& [at, call, returns] : events) {
-      const std::int64_t number = call->value.integer;
-      if (call->f == "add") {
-        Sums& sums = returns ? returned : called;
-        (number >= 0 ? sums.up : sums.down) += number;
-        continue;
-      }
-      if (!returns) {
-        returned_at_call[call] = returned;
-        continue;
-      }
-      ++reads;
-      // A read before the first add shows the initial value.
-      if (reads == 1 && !initial_ && called.up == called.down) start = number;
-      const absl::int128 low = start + returned_at_call[call].up + called.down;
-      const absl::int128 high = start + returned_at_call[call].down + called.up;
-      if (number >= low && number <= high) continue;
-      Add("stale-read", call,
-          absl::StrFormat("It must be from %d to %d.", low, high),
+    // A read before the first add shows the initial value.
+    if (!initial_ && !reads.empty() &&
+        reads[0].possible.low == reads[0].possible.high) {
+      start = (*calls)[reads[0].call].number;
+    }
+    for (const CounterRead& read : reads) {
+      const SumRange allowed{start + read.fresh.low, start + read.fresh.high};
+      if (allowed.Has((*calls)[read.call].number)) continue;
+      Add("stale-read", &calls_[read.call],
+          absl::StrFormat("It must be from %d to %d.", allowed.low,
+                          allowed.high),
           "a read counts what was added before it, and nothing that came "
           "later");
     }
-    result_.summary = absl::StrCat(reads, " reads of the counter");
+    result_.summary = absl::StrCat(reads.size(), " reads of the counter");
     if (start != initial_.value_or(0)) {
       if (result_.holds()) result_.status = CheckStatus::kInconclusive;
       result_.notes.push_back(absl::StrCat(
           start, " was read before any add; if the counter started so, give ",
           "--initial ", start));
     }
-    if (reads == 0) SetUntested("the counter was never read", &result_);
-    if (called.up == called.down) SetUntested("nothing was added", &result_);
+    if (reads.empty()) SetUntested("the counter was never read", &result_);
+    if (absl::c_none_of(*calls, [](const CollectionCall& call) {
+          return call.kind == CallKind::kAdd &&
+                 call.outcome != Outcome::kFail && call.number != 0;
+        })) {
+      SetUntested("nothing was added", &result_);
+    }
     return absl::OkStatus();
   }
-
-  // ---- queue ----
-
-  struct Element {
-    std::size_t tried = 0;
-    std::size_t enqueued = 0;  // acknowledged before the last drain began
-    std::size_t dequeued = 0;
-    std::uint64_t first_in = ForeignCall::kNever;   // earliest enqueue call
-    std::uint64_t first_out = ForeignCall::kNever;  // earliest dequeue return
-  };
-  using Elements = std::map<std::string, Element>;
 
   absl::Status Queue() {
-    const ForeignCall* drain = nullptr;  // the last one that was answered
-    for (const ForeignCall& call : calls_) {
-      if (call.f != "drain" || call.outcome != Outcome::kOk) continue;
-      if (absl::Status read = NeedElements(call); !read.ok()) return read;
-      drain = &call;
-    }
-    Elements elements;
-    std::size_t out = 0;
-    for (const ForeignCall& call : calls_) {
-      const bool ok = call.outcome == Outcome::kOk;
-      const auto take = [&](const Edn& value) {
-        Element& element = elements[EdnText(value)];
-        ++element.dequeued;
-        element.first_out = std::min(element.first_out, call.ret);
-        ++out;
-      };
-      if (call.f == "enqueue") {
-        if (call.outcome == Outcome::kFail) continue;
-        if (ok && call.value.IsNil()) {
-          return LineError(call.line,
-                           "an enqueue needs a :value other than nil");
-        }
-        Element& element = elements[EdnText(call.value)];
-        ++element.tried;
-        element.enqueued += ok && drain != nullptr && call.ret < drain->call;
-        element.first_in = std::min(element.first_in, call.call);
-      } else if (call.f == "dequeue") {
-        if (ok && !call.value.IsNil()) take(call.value);  // nil: it was empty
-      } else if (call.f == "drain") {
-        if (ok) absl::c_for_each(call.value.items, take);
-      } else {
-        return Unknown(call);
-      }
-    }
-    if (drain != nullptr) FindLost(elements, *drain);
-    FindExtra(elements);
-    result_.summary = absl::StrCat(out, " elements dequeued");
-    if (drain == nullptr) {
-      result_.notes.push_back(
-          "no drain in this file, so nothing is known about lost elements");
-    }
-    if (out == 0) SetUntested("nothing was dequeued", &result_);
-    return absl::OkStatus();
-  }
-
-  void FindExtra(const Elements& elements) {
-    for (const auto& [value, element] : elements) {
-      const std::string text = PrintableText(value);
-      if (element.first_out < element.first_in) {
-        Add("phantom", nullptr,
-            absl::StrCat(text, " was dequeued, and nobody had enqueued it."),
-            "a queue has only what was enqueued");
-      } else if (element.dequeued > element.tried) {
-        result_.notes.push_back(
-            absl::StrCat(text, " was enqueued ", element.tried,
-                         " times and dequeued ", element.dequeued, " times"));
-      }
-    }
-  }
-
-  // A dequeue without an answer may have taken one element, and a drain without
-  // an answer any number of them.
-  void FindLost(const Elements& elements, const ForeignCall& drain) {
-    std::size_t missing = 0;
-    for (const auto& [value, element] : elements) {
-      missing +=
-          element.enqueued - std::min(element.enqueued, element.dequeued);
-    }
-    if (missing == 0) return;
-    const auto unanswered = [&](Slice f) {
-      return std::size_t(absl::c_count_if(calls_, [&](const ForeignCall& call) {
-        return call.f == f && call.outcome == Outcome::kUnknown &&
-               call.call < drain.ret;
-      }));
-    };
-    const std::size_t dequeues = unanswered("dequeue");
-    if (dequeues > 0) {
+    const auto calls = Convert({"enqueue", "drain", "dequeue"});
+    if (!calls.ok()) return calls.status();
+    const QueueFacts facts = AnalyzeQueue(*calls);
+    if (facts.missing > 0 && facts.unknown_dequeues > 0) {
       result_.notes.push_back(absl::StrCat(
-          "missing elements: ", missing,
+          "missing elements: ", facts.missing,
           "; dequeues without an answer, which may have taken one each: ",
-          dequeues));
+          facts.unknown_dequeues));
     }
-    if (missing <= dequeues) return;
-    if (unanswered("drain") > 0) {
+    if (facts.missing > facts.unknown_dequeues && facts.unknown_drains > 0) {
       result_.status = CheckStatus::kInconclusive;
       result_.notes.push_back(
           "elements are missing, but a drain without an answer may have taken "
           "them");
-      return;
     }
-    for (const auto& [value, element] : elements) {
-      if (element.dequeued >= element.enqueued) continue;
-      Add("lost-ack", nullptr,
-          absl::StrCat(PrintableText(value),
-                       " was enqueued, and never dequeued, although the "
-                       "queue was drained."),
-          "what was enqueued comes out again");
+    for (const ElementAnomaly& anomaly : facts.anomalies) {
+      const std::string text = PrintableText(anomaly.element);
+      if (anomaly.kind == AnomalyKind::kLost) {
+        Add("lost-ack", &calls_[anomaly.add],
+            text +
+                " was enqueued, and never dequeued, although the queue was "
+                "drained.",
+            "what was enqueued comes out again");
+      } else if (anomaly.kind == AnomalyKind::kDuplicate) {
+        result_.notes.push_back(
+            absl::StrCat(text, " was dequeued more often than enqueued (line ",
+                         calls_[anomaly.call].line, ")"));
+      } else {
+        Add("phantom", &calls_[anomaly.call],
+            text + " was dequeued, and nobody had enqueued it.",
+            "a queue has only what was enqueued");
+      }
     }
+    result_.summary = absl::StrCat(facts.dequeued, " elements dequeued");
+    if (facts.drained == kNoCall) {
+      result_.notes.push_back(
+          "no drain in this file, so nothing is known about lost elements");
+    }
+    if (facts.dequeued == 0) SetUntested("nothing was dequeued", &result_);
+    return absl::OkStatus();
   }
 
   const absl::Span<const ForeignCall> calls_;
