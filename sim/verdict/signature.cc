@@ -139,12 +139,15 @@ std::string NewLogError(const RunResult& result) {
 }
 
 // The file or function of the last fault that held a thread. Sockets are left
-// out, because a strike there is a strike at an arbitrary time.
-std::string StruckFile(const Ledger& ledger) {
+// out, because a strike there is a strike at an arbitrary time. So is a strike
+// on another server than `failed`, which sees only a lost connection.
+std::string StruckFile(const Ledger& ledger, NodeId failed = kNoNode) {
+  const bool any_node = failed == kNoNode || IsClient(failed);
   const LedgerEntry* last = nullptr;
   for (const LedgerEntry& entry : ledger.entries()) {
     if (!entry.fired || entry.interrupted.empty() ||
-        entry.interrupted.ends_with(" socket")) {
+        entry.interrupted.ends_with(" socket") ||
+        !(any_node || absl::c_linear_search(entry.nodes, failed))) {
       continue;
     }
     if (last == nullptr || entry.fired_at > last->fired_at) last = &entry;
@@ -243,7 +246,10 @@ std::string CircumstanceOf(const Scenario& scenario, const RunResult& result,
       return LossCircumstance(result, check.findings[*first.finding]);
     }
   }
-  if (Info(rule).kind == RuleKind::kInvariant) return StruckFile(result.ledger);
+  if (const Invariant* const broken = BrokenInvariant(result, verdict)) {
+    return StruckFile(result.ledger,
+                      broken->failure ? broken->failure->node : kNoNode);
+  }
   if (!outage) return "";
   if (const std::string line = NewLogError(result); !line.empty()) {
     return "log: " + line;

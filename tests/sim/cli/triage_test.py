@@ -152,6 +152,13 @@ class Buckets(Triage):
         self.assertEqual(sorted((kind["circumstance"], kind["count"]) for kind in kinds),
                          [("struck at file a.tmp", 2), ("struck at file b.tmp", 2)])
 
+    def test_a_struck_file_on_another_node_does_not_split_a_bucket(self):
+        writer = "while sleep 0.3; do for pair in a b; do echo > $pair.tmp; mv $pair.tmp $pair.sum; done; done"
+        other = '[[guests]]\nnodes = ["n2"]\nrun = "sleep 1; echo WRINGER always false it holds; exec sleep 99"\n'
+        scenarios = [self.write(f"{pair}.toml", SHELL % (STRIKE % f"{pair}.tmp", writer) + other) for pair in "ab"]
+        kinds = self.sweep_json(*scenarios, "--seeds", "1..1")[1]["kinds"]
+        self.assertEqual([(kind["message"], kind["count"]) for kind in kinds], [("it holds", 2)])
+
     def test_an_outage_is_filed_under_its_new_log_error(self):
         kind, = self.sweep_json(TORN, "--seeds", "1..3")[1]["kinds"]
         self.assertEqual((kind["circumstance"], kind["count"]), ("log: ERROR: checksum mismatch in # keys", 3))
