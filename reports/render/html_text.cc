@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
 #include "reports/history/utf8.h"
@@ -20,12 +21,26 @@
 namespace wringer::reports {
 namespace {
 
+// Escapes a sentence, and sets what is between backticks as code.
+std::string Prose(Slice text) {
+  const std::vector<Slice> parts = absl::StrSplit(text, '`');
+  if (parts.size() % 2 == 0) return HtmlEscaped(text);
+  std::string out;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const bool code = i % 2 == 1;
+    absl::StrAppend(&out, code ? "<code>" : "", HtmlEscaped(parts[i]),
+                    code ? "</code>" : "");
+  }
+  return out;
+}
+
 // Returns <tag class="kind">text</tag>, with `text` escaped.
 std::string Element(Slice tag, Slice kind, Slice text) {
   const std::string attribute =
       kind.empty() ? "" : absl::StrCat(" class=\"", kind, "\"");
-  return absl::StrCat("<", tag, attribute, ">", HtmlEscaped(text), "</", tag,
-                      ">");
+  const bool prose = tag == "p" || tag == "li" || tag == "h1";
+  return absl::StrCat("<", tag, attribute, ">",
+                      prose ? Prose(text) : HtmlEscaped(text), "</", tag, ">");
 }
 
 std::string NodeLogHtml(const ReportSequence::NodeLog& log) {
@@ -120,13 +135,12 @@ std::string Header(const RunReport& r) {
                       ? "<span class=\"flag fail\">VIOLATION</span>"
                   : pass ? "<span class=\"flag\">\u2713 PASS</span>"
                          : "<span class=\"flag\">? NO VERDICT</span>",
-                  Element("h1", "", r.head), "\n<p>", HtmlEscaped(r.what));
+                  Element("h1", "", r.head), "\n<p>", Prose(r.what));
   if (!r.why.empty()) {
-    absl::StrAppend(&out, " <b>Why:</b> ", HtmlEscaped(r.why));
+    absl::StrAppend(&out, " <b>Why:</b> ", Prose(r.why));
   }
   if (!r.causes.needed.empty()) {
-    absl::StrAppend(&out, "</p><p><b>Causes:</b> ",
-                    HtmlEscaped(r.causes.needed));
+    absl::StrAppend(&out, "</p><p><b>Causes:</b> ", Prose(r.causes.needed));
   }
   absl::StrAppend(&out,
                   "</p></div>\n<div class=\"repro\"><span>Reproduce</span>"
@@ -177,7 +191,7 @@ std::string StoryElement(const ReportStory& story, bool open) {
   absl::StrAppend(&out, "</ol>\n");
   if (!story.rule.empty()) {
     absl::StrAppend(&out, "<p class=\"note\"><b>Rule broken:</b> ",
-                    HtmlEscaped(story.rule), "</p>");
+                    Prose(story.rule), "</p>");
   }
   if (!story.other_faults.empty()) {
     absl::StrAppend(&out,
@@ -212,7 +226,7 @@ std::string Remedies(const ReportCauses& causes) {
       "these changes "
       "prevented the violation:</p>\n<ul>\n";
   for (const ReportRemedy& one : causes.remedies) {
-    absl::StrAppend(&out, "<li>", HtmlEscaped(one.text),
+    absl::StrAppend(&out, "<li>", Prose(one.text),
                     Element("span", "d", one.detail),
                     Element("code", "", one.settings), "</li>\n");
   }
@@ -405,8 +419,7 @@ std::string CheckRow(const ReportCheck& check) {
                                              "<b>not decided</b>", ""};
   std::string result = kResults[check.result];
   if (!check.summary.empty()) {
-    absl::StrAppend(&result, result.empty() ? "" : ": ",
-                    HtmlEscaped(check.summary));
+    absl::StrAppend(&result, result.empty() ? "" : ": ", Prose(check.summary));
   }
   if (check.expected) {
     absl::StrAppend(&result, " <span class=\"t\">(expected here)</span>");

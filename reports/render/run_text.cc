@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/check/check_history.h"
 #include "reports/history/describe.h"
@@ -270,10 +271,14 @@ std::string RunEnding(const RunReport& run, const Style& style) {
     if (!run.halts.empty()) reason = "a node has halted";
   } else if (run.expected.empty() || run.expected_seen) {
     color = Color::kGood;
-    word = "PASS";
+    word = run.expected_seen ? "EXPECTED VIOLATION" : "PASS";
     if (run.expected_seen) {
-      reason = absl::StrCat("shows ", run.expected,
-                            ", as the scenario says it must");
+      const auto expected = absl::c_find_if(
+          run.violations, [&](auto& one) { return one.id == run.expected; });
+      reason = run.expected;
+      if (expected != run.violations.end()) {
+        absl::StrAppend(&reason, ": ", expected->summary);
+      }
     }
   } else {
     reason = absl::StrCat(run.expected, " was expected and did not appear");

@@ -42,6 +42,15 @@ TEST(Page, TextOfUsersIsNeverCode) {
   EXPECT_FALSE(absl::StrContains(page, "<!--wringer:")) << "a mark is left";
 }
 
+TEST(Page, BackticksInSentencesBecomeCode) {
+  RunReport report = SampleReport(300);
+  report.what = "c1 sent `read<1>` to n2.";
+  report.why = "One ` stays.";
+  const std::string page = RunPage(report);
+  EXPECT_TRUE(absl::StrContains(page, "sent <code>read&lt;1&gt;</code> to"));
+  EXPECT_TRUE(absl::StrContains(page, "One ` stays."));
+}
+
 TEST(Page, TellsTheVerdictBeforeAnyScript) {
   const std::string page = RunPage(SampleReport(300));
   const std::size_t script = page.find("<script");

@@ -37,37 +37,23 @@ std::string ScenariosOf(const sim::SweepOutcome& o) {
   return text;
 }
 
-// The headline of a sweep that passed. If all scenarios expect the same
-// violation, the headline says that every run showed it.
-std::string PassHead(const sim::SweepOutcome& o) {
-  const std::vector<sim::PlannedScenario>& all = o.plan->scenarios();
-  const auto expected = [](const sim::PlannedScenario& planned) {
-    return planned.scenario.expect.violation.value_or("");
-  };
-  const std::string first = all.empty() ? "" : expected(all[0]);
-  if (first.empty() || !absl::c_all_of(all, [&](const auto& one) {
-        return expected(one) == first;
-      })) {
-    return "No failure";
-  }
-  return absl::StrCat("Every run shows ", first, ", as the scenario expects");
-}
-
 std::string PageHeader(const sim::SweepOutcome& o) {
   const sim::ExitCode code = o.exit_code();
-  const char* const flag = code == sim::kHeld
+  const std::string verdict = SweepVerdict(o);
+  const char* const flag = verdict.starts_with("EXPECTED")
+                               ? "<span class=\"flag fail\">VIOLATION</span>"
+                           : code == sim::kHeld
                                ? "<span class=\"flag\">\u2713 PASS</span>"
                            : code == sim::kInconclusive
                                ? "<span class=\"flag\">? NO VERDICT</span>"
                                : "<span class=\"flag fail\">\u2717 FAIL</span>";
   const sim::Tally& t = *o.tally;
   const std::vector<std::string> never = t.NeverChecked();
-  const std::string verdict = SweepVerdict(o);
   // In "FAIL   2 failure buckets", skip the first word: `flag` already shows
   // it.
   const std::size_t rest = verdict.find("   ");
   const std::string head =
-      rest == std::string::npos ? PassHead(o) : verdict.substr(rest + 3);
+      rest == std::string::npos ? "No failure" : verdict.substr(rest + 3);
   return absl::StrCat(
       "<header>\n<p class=\"ids\">", InTag("span", ScenariosOf(o)), " ",
       InTag("span", sim::BuildLine()), "</p>\n<div class=\"verdict\">", flag,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -221,6 +222,15 @@ std::string KindText(const sim::SweepOutcome& o, const ComparedKind& listed,
 
 // The verdict for a sweep in which nothing failed and every run has a verdict,
 // but something was not tested.
+// The violation that all scenarios expect; "" if there is no such one.
+std::string CommonExpectation(const sim::SweepOutcome& o) {
+  std::set<std::string> ids;
+  for (const sim::PlannedScenario& planned : o.plan->scenarios()) {
+    ids.insert(planned.scenario.expect.violation.value_or(""));
+  }
+  return ids.size() == 1 ? *ids.begin() : "";
+}
+
 std::string UntestedVerdict(const sim::SweepOutcome& o) {
   if (o.SettingNeverHeld()) return "INCONCLUSIVE   a --set held in no run";
   const std::size_t scenarios = o.plan->scenarios().size();
@@ -401,6 +411,9 @@ std::string SweepVerdict(const sim::SweepOutcome& o) {
           sim::Plural(o.tally->runs, "run"), " without a verdict");
     default:
       break;
+  }
+  if (const std::string id = CommonExpectation(o); kinds == 0 && !id.empty()) {
+    return "EXPECTED VIOLATION   Every run shows " + id;
   }
   if (kinds == 0) return "PASS";
   return absl::StrCat("PASS   nothing new; ",

@@ -129,13 +129,20 @@ class Streams(InScratch):
             os.close(main)
             self.assertEqual(child.wait(), 0)
             story = text.decode().partition("Why that is wrong")[2]
-            drawing = story.partition("PASS")[0]
+            drawing = story.partition("EXPECTED VIOLATION")[0]
             return max(len(line) for line in drawing.splitlines())
 
         self.assertLessEqual(widest(80), 80)
         self.assertGreater(widest(90), 80)
         self.assertGreater(widest(300), 90)
         self.assertLessEqual(widest(300), 100)
+
+    def test_an_expected_violation_is_not_called_a_pass(self):
+        for words in ["run", ASYNC, "--cause-runs", "0"], ["sweep", ASYNC, "--seeds", "2", "--out", self.path("out")]:
+            done = wringer(*words)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertRegex(done.stdout, "(?m)^EXPECTED VIOLATION .*safety/lost-ack")
+            self.assertNotIn("PASS", done.stdout)
 
 
 class Help(unittest.TestCase):
