@@ -84,6 +84,15 @@ struct Finding {
   std::vector<std::uint32_t> lines{};    // in a foreign file; sorted
   std::vector<MessageIndex> messages{};  // those that prove it; sorted
   TxnPicture picture{};                  // no rows: none
+  // The exchanges that sentences of `explanation` describe. Each such sentence
+  // begins with "At TIME ".
+  struct ShownExchange {
+    std::size_t sentence;
+    std::uint32_t client;
+    std::int64_t call_ns;
+    std::int64_t return_ns;
+  };
+  std::vector<ShownExchange> exchanges{};
 
   // Adds a sentence to `explanation`.
   template <typename... Parts>

@@ -47,6 +47,8 @@ Proof& Proof::Show(const Exchange& call) {
       absl::StrCat("At ", MomentText(call.call_ns), " c", call.client, " sent ",
                    Gist(RequestOf(call)), " to ", server);
   Mark(call);
+  finding_.exchanges.push_back(
+      {finding_.explanation.size(), call.client, call.call_ns, call.return_ns});
   if (call.response.empty()) {
     return call.outcome == Outcome::kFail
                ? Say(sent, ". It failed: ", Excerpt(history_.name(call.error)),

@@ -195,6 +195,7 @@ struct ReportStep {
   std::int32_t fault = kNoPlace;
   std::int32_t role = kNoPlace;
   Weight weight = kPlain;
+  bool reaction = false;  // a fault that an event of the same moment triggered
 };
 
 struct ReportStory {

@@ -216,14 +216,25 @@ class Describer {
     for (auto i = told; finding_.ops.empty() && i + 2 < said.size(); ++i) {
       story_.steps.push_back(
           {.at_ns = step.at_ns, .text = Capitalized(said[i])});
+      MoveToItsExchange(i, &story_.steps.back());
     }
     // After its first sentence, a divergence only names the writers.
     step.text = finding_.kind == "divergence" ? said[0]
                 : said.size() >= 2 ? Capitalized(said[said.size() - 2])
                                    : "The replicas show it at the end.";
     to_ = std::max(to_, step.at_ns);
+    MoveToItsExchange(said.size() - 2, &step);
     from_ = std::min(from_, step.at_ns);
     story_.steps.push_back(std::move(step));
+  }
+
+  void MoveToItsExchange(std::size_t sentence, ReportStep* step) const {
+    for (const Finding::ShownExchange& call : finding_.exchanges) {
+      if (call.sentence != sentence) continue;
+      step->at_ns = call.call_ns;
+      step->text.erase(
+          0, absl::StrCat("At ", MomentText(call.call_ns), " ").size());
+    }
   }
 
   // Sets the interval of the story, so that it covers all steps and the calls

@@ -140,13 +140,15 @@ std::string NewLogError(const RunResult& result) {
 
 // The file or function of the last fault that held a thread. Sockets are left
 // out, because a strike there is a strike at an arbitrary time. So is a strike
-// on another server than `failed`, which sees only a lost connection.
+// on another server than `failed`, which sees only a lost connection. An I/O
+// error hits the calls of some time, not only the one that triggered it.
 std::string StruckFile(const Ledger& ledger, NodeId failed = kNoNode) {
   const bool any_node = failed == kNoNode || IsClient(failed);
   const LedgerEntry* last = nullptr;
   for (const LedgerEntry& entry : ledger.entries()) {
     if (!entry.fired || entry.interrupted.empty() ||
         entry.interrupted.ends_with(" socket") ||
+        entry.fault.kind == FaultKind::kIoError ||
         !(any_node || absl::c_linear_search(entry.nodes, failed))) {
       continue;
     }

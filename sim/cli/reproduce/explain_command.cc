@@ -356,6 +356,8 @@ void AddAccount(const sim::NodeAccount& account, Explanation* out) {
           {at, node == kNoNode ? "" : NodeName(node), text, detail});
     }
   }
+  absl::c_copy(account.observations,
+               std::back_inserter(out->causes.observations));
   absl::c_stable_sort(out->account,
                       [](const auto& a, const auto& b) { return a.at < b.at; });
 }

@@ -1,6 +1,7 @@
 #include "sim/explain/report/bug_report.h"
 
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -132,12 +133,18 @@ std::string LogsSection(const reports::RunReport& report) {
                     CodeBlock(absl::StrJoin(lines, "\n")));
   }
   // The lines just before the failure, whether they are usual or not.
-  constexpr std::size_t kExcerptLines = 12;
+  constexpr std::size_t kExcerptLines = 20;
   const Nanos until = report.stories.empty() ? kNever : report.stories[0].to_ns;
   std::vector<std::string> lines;
+  std::string last_pattern;
   for (const reports::ReportLogLine& line : report.log) {
     if (line.kind != reports::ReportLogLine::kOutput || line.at_ns > until)
       continue;
+    // Of a line that repeats, only the last one stays.
+    if (const std::string pattern = line.node + LogTemplate(line.text);
+        std::exchange(last_pattern, pattern) == pattern) {
+      lines.pop_back();
+    }
     if (lines.size() == kExcerptLines) lines.erase(lines.begin());
     lines.push_back(absl::StrCat(reports::MomentText(line.at_ns), "  ",
                                  line.node, "  ",

@@ -28,8 +28,7 @@ std::string NeededFaultsText(const Ledger& ledger, const Causes& causes) {
       break;
     }
     const LedgerEntry& entry = *ledger.Find(fault.id);
-    names.push_back(absl::StrCat(WordsFor(entry).title, " at ",
-                                 reports::MomentText(entry.fired_at)));
+    names.push_back(absl::StrCat(WordsFor(entry).title, " ", FiredText(entry)));
   }
   return absl::StrCat(causes.minimal() ? "Needed" : "Suspected",
                       names.size() == 1 ? " fault: " : " faults: ",
@@ -43,13 +42,14 @@ std::string FaultEvidenceText(const Causes& causes) {
   std::string text;
   if (needed < causes.faults_fired) {
     text = absl::StrCat(" It also appears with only ", needed, " of the ",
-                        causes.faults_fired, " faults before it.");
+                        causes.faults_fired, " faults that fired.");
   }
   if (!causes.minimal()) return text;
   return absl::StrCat(
-      text, needed == 1 ? " Without the needed fault it does not appear."
-                        : " If any one of the needed faults is missing, "
-                          "it does not appear.");
+      text, needed == 1
+                ? " Without the needed fault it does not appear."
+                : " If any one of the needed faults is missing, "
+                  "it does not appear, but some may only change the timing.");
 }
 
 std::string MethodText(const RunResult& result, const Incident& incident,

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/counted.h"
 #include "reports/history/describe.h"
 #include "reports/history/utf8.h"
 #include "reports/report/figures.h"
@@ -19,7 +20,8 @@ namespace {
 
 constexpr std::size_t kMaxStrikes = 3;
 constexpr std::size_t kMaxNodesOfStrike = 3;
-constexpr std::size_t kMaxFileCalls = 5;
+constexpr std::size_t kMaxFileCalls = 8;
+constexpr std::size_t kMaxCommandLines = 6;
 constexpr std::size_t kMaxPayloads = 6;
 constexpr std::size_t kMaxNewLines = 8;
 constexpr std::size_t kMaxLastLines = 15;
@@ -27,6 +29,7 @@ constexpr std::size_t kMaxNodesWithRoles = 9;
 constexpr std::size_t kMaxObservedBytes = 400;
 // The verdict shows the stack of a crash.
 constexpr Slice kStackFrame = "[wringer]   at ";
+constexpr Slice kCommandLine = "[wringer] \"";
 constexpr Slice kRenameDone = "rename to ";
 
 std::string TimedLine(Nanos at, NodeId node, Slice text) {
@@ -35,12 +38,17 @@ std::string TimedLine(Nanos at, NodeId node, Slice text) {
       reports::PrintableText(text.substr(0, kMaxObservedBytes)));
 }
 
-NodeId ClientNodeOf(const reports::Operation& op) {
-  return NodeId(kClientNodeBase + op.client);
-}
-
-bool IsDuring(const reports::Operation& op, Nanos at) {
-  return op.call_ns <= at && at <= op.return_ns;
+// True if `call` syncs a file of which the node has lost writes.
+bool SyncedInVain(Slice call, NodeId node,
+                  const std::vector<std::pair<NodeId, std::string>>& losses) {
+  const std::size_t space = call.find(' ');
+  if (space == Slice::npos || !absl::EndsWith(call.substr(0, space), "sync")) {
+    return false;
+  }
+  const std::string lost = absl::StrCat("/", call.substr(space + 1), " lost ");
+  return absl::c_any_of(losses, [&](const auto& loss) {
+    return loss.first == node && loss.second.starts_with(lost);
+  });
 }
 
 // The first operation that was called in the outage and failed, or else the one
@@ -91,16 +99,24 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
   for (const CausingFault& cause : causes.faults) {
     const LedgerEntry* fault = result.ledger.Find(cause.id);
     const bool kills = InfoOf(fault->fault.kind).causes >= NodeState::kCrashed;
+    // Such a stall only marks the moment for another fault.
+    if (fault->fault.kind == FaultKind::kStall && fault->fault.duration &&
+        fault->fault.duration->high <= kMicrosecond) {
+      continue;
+    }
     if (fault->effect.lost_on_disk > 0 || !fault->interrupted.empty() ||
         (kills && black_box_)) {
-      strikes_.push_back({fault});
+      strikes_.push_back({fault, fault->fired_in_boot
+                                     ? *fault->fired_in_boot - result.load_began
+                                     : fault->fired_at});
     }
   }
   if (strikes_.size() > kMaxStrikes) {
     strikes_.erase(strikes_.begin(), strikes_.end() - kMaxStrikes);
   }
   const auto follow = [this](const char* title, const reports::Operation* op) {
-    if (op != nullptr) requests_.push_back({title, op});
+    if (op == nullptr) return;
+    requests_.push_back({title, op, op->client, op->call_ns, op->return_ns});
   };
   const auto op_at = [&result](reports::OpIndex i) {
     return i == reports::kNoOp ? nullptr : &result.history.op(i);
@@ -112,6 +128,10 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
     if (HostSystemOf(run.scenario) == nullptr) return;
     follow("The write", op_at(incident.finding->victim_op));
     follow("The wrong response", op_at(incident.finding->proof_op));
+    for (const auto& call : incident.finding->exchanges) {
+      requests_.push_back({"The bytes of a request", nullptr, call.client,
+                           call.call_ns, call.return_ns});
+    }
   } else if (incident.id == Info(Rule::kNoHalt).id) {
     failed_node_ = result.halts[incident.violation->result.evidence].node;
   } else if (incident.waited_from || incident.id.starts_with("liveness/")) {
@@ -139,14 +159,21 @@ void ObservationRecorder::OnTrace(const TraceLine& line) {
     last_output_.push_back(TimedLine(at, line.node, line.detail));
     if (last_output_.size() > kMaxLastLines) last_output_.pop_front();
   }
+  if (line.word == kLogWord && at <= until_ &&
+      absl::StartsWith(line.detail, kCommandLine)) {
+    commands_.push_back(TimedLine(
+        at, line.node, Slice(line.detail).substr(kCommandLine.size() - 1)));
+    if (commands_.size() > kMaxCommandLines) commands_.pop_front();
+  }
   if (line.word != kPayloadWord) return;
   for (Followed& request : requests_) {
     // The final reads borrow the machine of a client, after all have stopped.
-    const bool any = request.op->client > run_.scenario.workload.clients;
-    const NodeId client = ClientNodeOf(*request.op);
+    const bool any = request.client > run_.scenario.workload.clients;
+    const NodeId client = request.client_node();
     const std::string to = any ? "to c" : "to " + NodeName(client) + ":";
     const bool sent = any ? IsClient(line.node) : line.node == client;
-    if (IsDuring(*request.op, at) && request.payloads.size() < kMaxPayloads &&
+    if (request.Lasts(at) && at < request.return_ns &&
+        request.payloads.size() < kMaxPayloads &&
         (sent || absl::StartsWith(line.detail, to))) {
       request.payloads.push_back(TimedLine(at, line.node, line.detail));
     }
@@ -155,18 +182,25 @@ void ObservationRecorder::OnTrace(const TraceLine& line) {
 
 void ObservationRecorder::OnDiskTrace(const TraceLine& line, Nanos at) {
   for (Strike& strike : strikes_) {
-    const LedgerEntry& fault = *strike.fault;
-    if (at > fault.fired_at || !absl::c_linear_search(fault.nodes, line.node)) {
-      continue;
-    }
-    if (line.word == "disk.power_loss" || line.word == "disk.os_crash") {
-      if (at < fault.fired_at) continue;
-      strike.losses.push_back(TimedLine(at, line.node, line.detail));
+    const std::vector<NodeId>& hit = strike.fault->nodes;
+    // If the fault hit the node that failed, the other nodes matter less.
+    const bool matters = absl::c_linear_search(hit, failed_node_)
+                             ? line.node == failed_node_
+                             : absl::c_linear_search(hit, line.node);
+    if (at > strike.at || !matters) continue;
+    if (line.word == "disk.power_loss" || line.word == "disk.os_crash" ||
+        line.word == "disk.file_loss") {
+      if (at == strike.at) strike.losses.emplace_back(line.node, line.detail);
     } else if (black_box_) {
-      auto& calls = strike.file_calls[line.node];
-      calls.emplace_back(at, line.word == kFileCallWord
-                                 ? std::string(line.detail)
-                                 : absl::StrCat(line.word, " ", line.detail));
+      std::string text = line.word == kFileCallWord
+                             ? std::string(line.detail)
+                             : absl::StrCat(line.word, " ", line.detail);
+      std::deque<FileCall>& calls = strike.file_calls[line.node];
+      if (!calls.empty() && calls.back().text == text) {
+        calls.back() = {at, std::move(text), calls.back().count + 1};
+        continue;
+      }
+      calls.push_back({at, std::move(text)});
       if (calls.size() > kMaxFileCalls) calls.pop_front();
     }
   }
@@ -176,9 +210,8 @@ void ObservationRecorder::OnDiskTrace(const TraceLine& line, Nanos at) {
 void ObservationRecorder::OnSent(const MessageSent& message) {
   if (requests_.empty() || HostSystemOf(run_.scenario) != nullptr) return;
   for (Followed& request : requests_) {
-    if (!IsDuring(*request.op, world_->now() - run_.result.load_began))
-      continue;
-    const NodeId client = ClientNodeOf(*request.op);
+    if (!request.Lasts(world_->now() - run_.result.load_began)) continue;
+    const NodeId client = request.client_node();
     if (message.from == client) ++request.traffic[message.to].requests;
     if (message.to == client) ++request.traffic[message.from].responses;
   }
@@ -192,38 +225,58 @@ bool ObservationRecorder::IsNewLine(Slice line) const {
 reports::ReportObservation ObservationRecorder::Describe(
     const Strike& strike) const {
   const LedgerEntry& fault = *strike.fault;
-  reports::ReportObservation out{absl::StrCat(
-      Capital(WordsFor(fault).title), " at ",
-      reports::MomentText(fault.fired_at), ": ", fault.effect.text)};
+  reports::ReportObservation out{absl::StrCat(Capital(WordsFor(fault).title),
+                                              " ", FiredText(fault), ": ",
+                                              fault.effect.text)};
   if (fault.interrupted.empty() && strike.file_calls.size() == 1) {
     std::string rename;
-    for (const auto& [at, call] : strike.file_calls.begin()->second) {
-      if (absl::StartsWith(call, kRenameDone)) rename = " after the " + call;
+    for (const FileCall& call : strike.file_calls.begin()->second) {
+      if (absl::StartsWith(call.text, kRenameDone))
+        rename = " after the " + call.text;
     }
     out.title += rename;
+  }
+  if (!fault.interrupted.empty() && fault.fault.trigger.after > 0) {
+    absl::StrAppend(&out.title, ". That thread was held for ",
+                    reports::ShortDuration(fault.fault.trigger.after),
+                    " before the fault");
   }
   std::size_t nodes = 0;
   for (const auto& [node, calls] : strike.file_calls) {
     if (++nodes > kMaxNodesOfStrike) break;
     if (nodes == 1) out.title += ". The last file operations that began";
-    for (const auto& [at, call] : calls) {
-      out.lines.push_back(TimedLine(at, node, call));
+    for (const auto& [at, text, count] : calls) {
+      out.lines.push_back(
+          absl::StrCat(TimedLine(at, node, text),
+                       count > 1 ? absl::StrCat("  (", count, " times)") : ""));
     }
-    if (calls.back().second == fault.interrupted) {
+    if (calls.back().text == fault.interrupted) {
       out.lines.back() += "  (the fault came before this call took effect)";
+    } else if (SyncedInVain(calls.back().text, node, strike.losses)) {
+      out.lines.back() += "  (this had not made the data durable yet)";
     }
   }
-  absl::c_copy(strike.losses, std::back_inserter(out.lines));
+  for (const auto& [node, text] : strike.losses) {
+    out.lines.push_back(TimedLine(strike.at, node, text));
+  }
   return out;
 }
 
 reports::ReportObservation ObservationRecorder::Describe(
     const Followed& request) const {
   const reports::History& history = run_.result.history;
+  if (request.op == nullptr) {
+    return {absl::StrCat(request.title, ", which c", request.client,
+                         " sent at ", reports::MomentText(request.call_ns)),
+            request.payloads};
+  }
   const reports::Operation& op = *request.op;
   reports::ReportObservation out{absl::StrCat(
-      request.title, ": ", ClientText(op), " calls ", ActionText(history, op),
-      " at ", reports::MomentText(op.call_ns))};
+      request.title, ": ",
+      op.client > run_.scenario.workload.clients ? "the check after the run"
+                                                 : ClientText(op),
+      " calls ", ActionText(history, op), " at ",
+      reports::MomentText(op.call_ns))};
   const std::vector<NodeId> nodes = ReplicasOf(run_.scenario);
   if (nodes.size() > 1 && nodes.size() <= kMaxNodesWithRoles) {
     std::vector<std::string> roles;
@@ -265,7 +318,9 @@ reports::ReportObservation ObservationRecorder::NewLogLines() const {
   std::vector<const LogEntry*> lines;
   for (const LogEntry& entry : result.log.entries()) {
     const Nanos at = entry.first_at - result.load_began;
-    if (known.insert(entry.pattern).second && at <= until_ &&
+    const bool in_last_output = absl::c_linear_search(
+        last_output_, TimedLine(at, entry.node, entry.text));
+    if (known.insert(entry.pattern).second && at <= until_ && !in_last_output &&
         (passing_log_ || at >= first_fault)) {
       lines.push_back(&entry);
     }
@@ -301,6 +356,7 @@ std::vector<reports::ReportObservation> ObservationRecorder::Observations()
     all.push_back({"The last output of " + NodeName(failed_node_),
                    {last_output_.begin(), last_output_.end()}});
   }
+  all.push_back({"The last commands", {commands_.begin(), commands_.end()}});
   for (const Followed& request : requests_) all.push_back(Describe(request));
   std::erase_if(all, [](const auto& one) { return one.lines.empty(); });
   return all;

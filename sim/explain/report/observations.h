@@ -42,11 +42,17 @@ class ObservationRecorder final : public RunObserver {
   std::vector<reports::ReportObservation> Observations() const;
 
  private:
+  struct FileCall {
+    Nanos at;
+    std::string text;
+    std::size_t count = 1;
+  };
   // A needed fault that killed nodes, or hit a syscall.
   struct Strike {
     const LedgerEntry* fault;
-    std::map<NodeId, std::deque<std::pair<Nanos, std::string>>> file_calls{};
-    std::vector<std::string> losses{};
+    Nanos at;  // negative before the load
+    std::map<NodeId, std::deque<FileCall>> file_calls{};
+    std::vector<std::pair<NodeId, std::string>> losses{};
   };
   struct Traffic {
     std::uint64_t requests = 0;
@@ -54,9 +60,15 @@ class ObservationRecorder final : public RunObserver {
   };
   struct Followed {
     std::string title;
-    const reports::Operation* op;
+    const reports::Operation* op;  // null for an exchange
+    std::uint32_t client;
+    Nanos call_ns;
+    Nanos return_ns;
     std::map<NodeId, Traffic> traffic{};
     std::vector<std::string> payloads{};
+
+    bool Lasts(Nanos at) const { return call_ns <= at && at <= return_ns; }
+    NodeId client_node() const { return NodeId(kClientNodeBase + client); }
   };
 
   void OnDiskTrace(const TraceLine& line, Nanos at);
@@ -73,6 +85,7 @@ class ObservationRecorder final : public RunObserver {
   std::vector<Followed> requests_;
   NodeId failed_node_;  // it crashed, or its assertion failed
   std::deque<std::string> last_output_;
+  std::deque<std::string> commands_;  // their last starts and ends
 };
 
 }  // namespace wringer::sim

@@ -1,6 +1,7 @@
 #include "sim/explain/report/stories.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -46,7 +47,8 @@ ReportStep StepOnNode(const RunReport& report, Nanos at, NodeId node,
   return step;
 }
 
-// Among the steps of one moment, `steps` come after faults and new leaders.
+// Among the steps of one moment, `steps` come after faults and new leaders, but
+// before the faults that they have triggered.
 void Insert(const std::vector<ReportStep>& steps, ReportStory* story) {
   const auto others =
       absl::c_stable_partition(story->steps, [](const ReportStep& step) {
@@ -55,8 +57,8 @@ void Insert(const std::vector<ReportStep>& steps, ReportStory* story) {
       });
   story->steps.insert(others, steps.begin(), steps.end());
   absl::c_stable_sort(story->steps, [](const auto& a, const auto& b) {
-    return std::pair(a.at_ns, a.fault == kNoPlace) <
-           std::pair(b.at_ns, b.fault == kNoPlace);
+    return std::tuple(a.at_ns, a.reaction, a.fault == kNoPlace) <
+           std::tuple(b.at_ns, b.reaction, b.fault == kNoPlace);
   });
   for (const ReportStep& step : steps) {
     story->from_ns = std::min(story->from_ns, step.at_ns);
@@ -92,8 +94,12 @@ ReportStep OwnStep(const JudgedRun& run, const Incident& incident,
   return step;
 }
 
-ReportStep FaultStep(const RunReport& report, std::size_t place) {
+ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
+                     std::size_t place) {
+  using Trigger = FaultTrigger::Kind;
   const ReportFault& fault = report.faults[place];
+  const LedgerEntry& entry = *ledger.Find(fault.id);
+  const FaultTrigger& trigger = entry.fault.trigger;
   std::string detail =
       absl::StrCat(fault.need == ReportFault::kNeeded ? "Needed" : "Suspected",
                    " fault, named \u201c", fault.id, "\u201d");
@@ -104,14 +110,20 @@ ReportStep FaultStep(const RunReport& report, std::size_t place) {
     absl::StrAppend(&detail, ". Effect: ", fault.outcome);
   }
   return {.at_ns = fault.from_ns,
-          .text = Capital(fault.title) + ".",
+          .text = absl::StrCat(
+              Capital(fault.title),
+              entry.fired_in_boot ? " " + FiredText(entry) : "", "."),
           .detail = detail + ".",
-          .fault = static_cast<std::int32_t>(place)};
+          .fault = static_cast<std::int32_t>(place),
+          .reaction = trigger.after == 0 && !entry.fired_in_boot &&
+                      (trigger.kind == Trigger::kEvent ||
+                       trigger.kind == Trigger::kRole)};
 }
 
 // The experiments are about the first story. The others get only the needed
 // faults of their own time.
-void AddFaults(const RunReport& report, bool first, ReportStory* story) {
+void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
+               ReportStory* story) {
   const auto count = [&report](ReportFault::Need need) {
     return std::size_t(
         std::ranges::count(report.faults, need, &ReportFault::need));
@@ -126,7 +138,7 @@ void AddFaults(const RunReport& report, bool first, ReportStory* story) {
     const bool cause = fault.need == ReportFault::kNeeded ||
                        (fault.need == ReportFault::kSuspected && suspects);
     if (cause && (first || then)) {
-      steps.push_back(FaultStep(report, i));
+      steps.push_back(FaultStep(ledger, report, i));
     } else if (then && fault.effective()) {
       others.push_back(absl::StrCat(fault.title, " (",
                                     reports::MomentText(fault.from_ns), ")"));
@@ -208,7 +220,7 @@ void FillStories(const JudgedRun& run, const Incident& incident,
   ReportStory& first = report->stories[0];
   Insert(wrong, &first);
   for (ReportStory& story : report->stories) {
-    AddFaults(*report, &story == &first, &story);
+    AddFaults(run.result.ledger, *report, &story == &first, &story);
   }
   if (incident.finding != nullptr) {
     report->what =
@@ -252,6 +264,8 @@ void CompleteStory(const JudgedRun& run, const Incident& incident,
   if (lack.empty() && account.why.empty()) add(account.context);
   if (lack.empty()) add(account.steps);
   add(account.votes);
+  absl::c_copy(account.observations,
+               std::back_inserter(report->causes.observations));
   Insert(steps, &story);
   if (report->why.empty() && incident.violation != nullptr) {
     if (const auto* lost = LossBehind(run.verdict, *incident.violation)) {

@@ -350,6 +350,12 @@ std::string GuaranteeOf(const std::string& rule) {
   return std::string(RuleOf(rule).guarantee);
 }
 
+std::string FiredText(const LedgerEntry& entry) {
+  return entry.fired_in_boot ? reports::MomentText(*entry.fired_in_boot) +
+                                   " after the first start"
+                             : "at " + reports::MomentText(entry.fired_at);
+}
+
 FaultWords WordsFor(const LedgerEntry& entry) {
   if (entry.fault.kind == FaultKind::kPartition) return PartitionWords(entry);
   // Its kind does not say whether nodes join, leave, or take over as leader.

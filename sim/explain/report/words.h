@@ -28,6 +28,8 @@ struct FaultWords {
   std::string past;
 };
 FaultWords WordsFor(const LedgerEntry& entry);
+// "at 1.000 s"; for a fault before the load, "0.070 s after the first start".
+std::string FiredText(const LedgerEntry& entry);
 
 // The periods of the run in which clients waited. Returns one item per reason,
 // which describes the longest period with that reason. Longest first.

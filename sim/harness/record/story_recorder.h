@@ -10,6 +10,7 @@
 
 #include "engine/base/group.h"
 #include "reports/history/history.h"
+#include "reports/report/run_report.h"
 #include "sim/harness/run_observer.h"
 
 namespace wringer::sim {
@@ -52,6 +53,7 @@ struct NodeAccount {
   std::vector<NodeStep> context{};
   // The votes for the last leader before the first wrong step.
   std::vector<NodeStep> votes{};
+  std::vector<reports::ReportObservation> observations{};
   std::string why{};  // set if `steps` explain the violation
 };
 

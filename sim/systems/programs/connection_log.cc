@@ -1,5 +1,6 @@
 #include "sim/systems/programs/connection_log.h"
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/linux/net/packet.h"
@@ -21,6 +22,22 @@ std::string PayloadText(Slice bytes) {
   return text;
 }
 
+// HTTP headers would fill the excerpt, so only the first line and the body
+// stay.
+std::string PayloadExcerpt(Slice bytes) {
+  constexpr std::size_t kBytesShown = 360;
+  std::string text;
+  const Slice first_line = bytes.substr(0, bytes.find("\r\n"));
+  const std::size_t blank = bytes.find("\r\n\r\n");
+  if (blank != Slice::npos && (absl::StartsWith(first_line, "HTTP/1.1 ") ||
+                               absl::EndsWith(first_line, " HTTP/1.1"))) {
+    text = PayloadText(first_line.substr(0, kBytesShown)) + " [headers] ";
+    bytes.remove_prefix(blank + 4);
+  }
+  return absl::StrCat(text, PayloadText(bytes.substr(0, kBytesShown)),
+                      bytes.size() > kBytesShown ? " ..." : "");
+}
+
 }  // namespace
 
 void ConnectionLog::OnSent(const MessageSent& sent) {
@@ -29,11 +46,9 @@ void ConnectionLog::OnSent(const MessageSent& sent) {
   if (!packet || sent.from == sent.to) return;
   env::Trace* const trace = traces_->ForNode(sent.from);
   if (!packet->data.empty() && trace->on(env::Component::kNetwork)) {
-    constexpr std::size_t kBytesShown = 240;
     trace->Log(env::Component::kNetwork, kPayloadWord,
                absl::StrCat("to ", NodeName(sent.to), ": ",
-                            PayloadText(packet->data.substr(0, kBytesShown)),
-                            packet->data.size() > kBytesShown ? " ..." : ""));
+                            PayloadExcerpt(packet->data)));
   }
   const std::uint64_t id = packet->connection | 1;  // equal for both ends
   if (packet->kind == Kind::kSyn) {

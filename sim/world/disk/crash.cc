@@ -244,6 +244,22 @@ class FileCrash {
   std::uint64_t cut_ = std::numeric_limits<std::uint64_t>::max();
 };
 
+FileLoss LossOfFile(InodeId inode, const std::string& path,
+                    const std::vector<CrashUnit>& units) {
+  FileLoss loss{path};
+  for (const CrashUnit& unit : units) {
+    if (unit.inode != inode || unit.kind == Kind::kName) continue;
+    if (unit.kind != Kind::kData) {
+      if (!unit.kept) loss.lost_size = unit.low;
+      continue;
+    }
+    FileLoss::Extent& extent = unit.kept ? loss.kept : loss.lost;
+    extent.from = extent.to == 0 ? unit.low : std::min(extent.from, unit.low);
+    extent.to = std::max(extent.to, unit.high);
+  }
+  return loss;
+}
+
 }  // namespace
 
 CrashReport SimDisk::ApplyCrash(CrashKind kind, std::vector<CrashUnit> units) {
@@ -255,7 +271,9 @@ CrashReport SimDisk::ApplyCrash(CrashKind kind, std::vector<CrashUnit> units) {
     if (file == nullptr || file->units.empty()) continue;
     const std::uint64_t before = report.units_lost;
     FileCrash(*file, &file->bytes, units, &report, &SimDisk::Undo).Run();
-    if (report.units_lost > before) report.files.push_back(file->path);
+    if (report.units_lost == before) continue;
+    report.files.push_back(file->path);
+    report.losses.push_back(LossOfFile(id, file->path, units));
   }
   if (kind == CrashKind::kPower) TearInFlight(units, &report);
   std::vector<UnitSeq> kept_names;

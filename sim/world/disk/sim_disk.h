@@ -97,6 +97,19 @@ struct WipeReport {
   std::uint64_t files_erased = 0;
 };
 
+// What a crash did to the unsynced changes of one file that lost some.
+struct FileLoss {
+  // The first byte and the end of all such writes; empty if there were none.
+  struct Extent {
+    std::uint64_t from = 0;
+    std::uint64_t to = 0;
+  };
+  std::string path;
+  Extent lost{};
+  Extent kept{};
+  std::optional<std::uint64_t> lost_size{};  // the last one that was undone
+};
+
 struct CrashReport {
   std::uint32_t keep_ppm = 0;  // probability that a unit survived
   std::uint64_t units = 0;     // pending at the crash
@@ -108,6 +121,7 @@ struct CrashReport {
   std::uint64_t names_lost = 0;      // changes of names that were undone
   std::uint64_t promised_lost = 0;   // units that an ignored sync had covered
   std::vector<std::string> files;    // affected, sorted
+  std::vector<FileLoss> losses;      // of contents and sizes
 };
 
 // Where a media fault hit.

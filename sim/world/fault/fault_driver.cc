@@ -75,6 +75,7 @@ void FaultDriver::Start() {
   // An event may have fired a fault during the boot or the preload. The clock
   // of the scenario starts again now, so such a fault gets the time 0.
   for (LedgerEntry& entry : ledger_.entries()) {
+    if (entry.fired) entry.fired_in_boot = entry.fired_at;
     entry.fired_at = std::min<Nanos>(entry.fired_at, 0);
     entry.ended_at = std::min<Nanos>(entry.ended_at, 0);
   }

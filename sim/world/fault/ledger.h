@@ -10,6 +10,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,9 @@ struct LedgerEntry {
   std::string interrupted;
   bool fired = false;
   Nanos fired_at = -1;
+  // If it fired before the load, `fired_at` is 0, and this counts from the
+  // boot.
+  std::optional<Nanos> fired_in_boot;
   Nanos ended_at = -1;  // -1 while in force, or if it never ended
   // The fault acts at one instant: it ends as soon as it has fired.
   bool instantaneous = false;

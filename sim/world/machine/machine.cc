@@ -125,6 +125,22 @@ void Machine::TraceCrash(Slice event, const CrashReport& crash) const {
                     absl::StrJoin(crash.files, " "));
   }
   parts_.trace->Log(env::Component::kDisk, event, text);
+  for (const auto& [path, lost, kept, lost_size] : crash.losses) {
+    std::vector<std::string> parts;
+    if (lost.to > 0) {
+      parts.push_back(
+          absl::StrCat("lost writes in bytes ", lost.from, "..", lost.to));
+    }
+    if (lost_size) {
+      parts.push_back(absl::StrCat("lost its new size of ", *lost_size, " B"));
+    }
+    if (kept.to > 0) {
+      parts.push_back(absl::StrCat("kept unsynced writes in bytes ", kept.from,
+                                   "..", kept.to));
+    }
+    parts_.trace->Log(env::Component::kDisk, "disk.file_loss",
+                      absl::StrCat(path, " ", absl::StrJoin(parts, ", ")));
+  }
 }
 
 }  // namespace wringer::sim

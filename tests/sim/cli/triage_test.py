@@ -331,6 +331,39 @@ class Reports(Triage):
         self.assertRegex(write, r'(?s)nodes: n1 up, n2 up.*to n1: {"op":"put".*result: acknowledged by n1')
         self.assertRegex(read, r'(?s)to n2: {"op":"get".*n2  to c\d: {"type": "ok".*result: answered by n2')
 
+    def test_a_fault_in_the_first_start_shows_its_own_time_and_calls(self):
+        crash = ('faults.timeline = [{ when = { call = "renameat2", file = "b.tmp", after = "50ms" }, '
+                 'do = "crash", node = "same", for = "10ms" }]')
+        script = ("[ -e a ] && { echo > second; exec sleep 999; }\n"
+                  "echo > a; echo > b.tmp; mv b.tmp b; echo ready; exec sleep 999")
+        report = self.bug_report(self.write("boot.toml", SHELL % (crash, script) + 'ready = { says = "ready" }\n'))
+        self.assertRegex(report, r"n1 crashes 0\.05\d s after the first start")
+        self.assertIn("held for 50 ms", report)
+        self.assertRegex(report, r"b\.tmp  \(the fault came before this call took effect\)")
+        self.assertNotIn("second", report.partition("## Logs")[2].partition("## Replay")[0])
+
+    def test_a_power_loss_names_the_lost_bytes_and_the_sync_that_came_too_late(self):
+        loss = ('disk.device = "hdd-7200"\nfaults.timeline = [{ when = { log = "saved", after = "1ms" }, '
+                'do = "power-loss", node = "n1", keep = "0%", for = "10ms" }]')
+        script = ("[ -e log ] && { [ -s log ] || echo WRINGER always false kept; exec sleep 99; }\n"
+                  "touch log; sync; sleep 0.5; echo saved; printf 12345 | dd of=log conv=fsync,notrunc status=none; exec sleep 99")
+        report = self.bug_report(self.shell(script, loss))
+        self.assertIn("fsync log  (this had not made the data durable yet)", report)
+        self.assertIn("/log lost writes in bytes 0..5", report)
+
+    def test_the_commands_before_a_failure_are_listed(self):
+        command = '[[commands]]\nname = "compact"\nat = "500ms"\nnode = "n1"\nrun = "touch done"\n'
+        script = "until [ -e done ]; do sleep 0.1; done; echo WRINGER always false it holds; exec sleep 99"
+        scenario = self.write("command.toml", SHELL % ("", script) + command)
+        self.assertRegex(self.observations(scenario, "--cause-runs", "0")["The last commands"], r'0\.50\d s  n1  "compact" begins')
+
+    def test_the_messages_of_a_raft_node_lead_to_its_wrong_step(self):
+        for bug, shown in (("raft_counts_vote_replies", r"vote granted\n.*vote granted \(a duplicate\)"),
+                           ("raft_forgets_vote", r"(?s)to n1 +term 1: vote granted.*to n2 +term 1: vote granted"),
+                           ("raft_follower_reads_early", r"(?s)ReadIndex request.*read index is \d+")):
+            found = self.observations(f"scenarios/mutants/{bug}.toml", "--cause-runs", "0")
+            self.assertRegex("".join(lines for title, lines in found.items() if "last Raft messages" in title), shown)
+
     def test_traces_of_file_calls_and_packets_do_not_change_the_digest(self):
         plain, traced = (house.wringer("run", TORN, "--no-keep", *words).stdout
                          for words in ([], ["--log", "disk,network"]))

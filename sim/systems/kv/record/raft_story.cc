@@ -3,14 +3,59 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "engine/replication/raft/messages.h"
 #include "engine/wire/messages.h"
+#include "reports/history/describe.h"
 #include "sim/systems/kv/oracle/position_text.h"
 
 namespace wringer::sim {
 namespace {
 
 namespace raft = replication::raft;
+
+constexpr std::size_t kMaxMessagesShown = 14;
+
+// Leaves out ids and rounds, so that all heartbeats have the same text.
+struct RaftMessageText {
+  static std::string Place(LogPosition position) {
+    return absl::StrCat(position.index.value(), " (term ",
+                        position.term.value(), ")");
+  }
+  std::string operator()(const raft::VoteRequest& m) const {
+    return absl::StrCat(m.pre ? "PreVote" : "RequestVote", ", last entry ",
+                        Place(m.last));
+  }
+  std::string operator()(const raft::VoteReply& m) const {
+    return absl::StrCat(m.pre ? "pre-vote " : "vote ",
+                        m.granted ? "granted" : "refused");
+  }
+  std::string operator()(const raft::Append& m) const {
+    return absl::StrCat("AppendEntries of ", m.entries.size(), " after ",
+                        Place(m.prev), ", commit ", m.commit.value());
+  }
+  std::string operator()(const raft::AppendReply& m) const {
+    return m.ok
+               ? absl::StrCat("entries accepted up to ", m.match.value())
+               : absl::StrCat("entries after ", m.rejected.value(), " refused");
+  }
+  std::string operator()(const raft::SnapshotChunk& m) const {
+    return absl::StrCat("snapshot as of ", Place(m.at),
+                        m.last ? ", last part" : "");
+  }
+  std::string operator()(const raft::SnapshotReply& m) const {
+    return m.installed ? "snapshot installed" : "snapshot part received";
+  }
+  std::string operator()(const raft::TimeoutNow&) const { return "TimeoutNow"; }
+  std::string operator()(const raft::Pardon&) const { return "may vote again"; }
+  std::string operator()(const raft::ReadIndexRequest&) const {
+    return "ReadIndex request";
+  }
+  std::string operator()(const raft::ReadIndexReply& m) const {
+    return m.ok ? absl::StrCat("read index is ", m.index.value())
+                : "ReadIndex refused";
+  }
+};
 
 }  // namespace
 
@@ -33,6 +78,16 @@ void RaftStory::OnSent(Nanos now, const MessageSent& message) {
   }
   const std::string from = NodeName(message.from);
   const std::string to = NodeName(message.to);
+  if (message.from == question_.node || message.to == question_.node) {
+    std::string text =
+        absl::StrCat("term ", decoded.term.value(), ": ",
+                     std::visit(RaftMessageText(), decoded.body));
+    if (message.from == question_.node) {
+      NoteMessage(now, "to " + to, text);
+    } else {
+      incoming_[message.id] = {message.from, std::move(text)};
+    }
+  }
   if (const auto* asks = std::get_if<raft::VoteRequest>(&decoded.body)) {
     if (!asks->pre)
       elections_[{message.from, decoded.term}].candidate_end = asks->last;
@@ -62,7 +117,21 @@ void RaftStory::OnSent(Nanos now, const MessageSent& message) {
   }
 }
 
+void RaftStory::NoteMessage(Nanos now, const std::string& way,
+                            const std::string& text) {
+  if (std::exchange(last_text_[way], text) == text) return;
+  messages_.push_back(
+      absl::StrFormat("%s  %-7s  %s", reports::MomentText(now), way, text));
+  if (messages_.size() > kMaxMessagesShown) messages_.pop_front();
+}
+
 void RaftStory::OnArrived(Nanos now, std::uint64_t id) {
+  if (const auto found = incoming_.find(id);
+      found != incoming_.end() && now <= question_.first_wrong) {
+    auto& [from, text, arrived] = found->second;
+    NoteMessage(now, "from " + NodeName(from),
+                std::exchange(arrived, true) ? text + " (a duplicate)" : text);
+  }
   const auto message = commits_.extract(id);
   if (message.empty() || !commit_.empty() || now > question_.first_wrong)
     return;
@@ -73,7 +142,13 @@ void RaftStory::OnArrived(Nanos now, std::uint64_t id) {
 void RaftStory::AddTo(NodeAccount* account) const {
   // They cause the steps of the same moment, so they come first.
   account->steps.insert(account->steps.begin(), commit_.begin(), commit_.end());
-  if (!question_.waiting) account->votes = votes_;
+  if (question_.waiting) return;
+  account->votes = votes_;
+  if (messages_.empty()) return;
+  account->observations.push_back(
+      {absl::StrCat("The last Raft messages of ", NodeName(question_.node),
+                    ", without repeats"),
+       {messages_.begin(), messages_.end()}});
 }
 
 }  // namespace wringer::sim

@@ -1,11 +1,13 @@
 // The messages of Raft that decide a story: the votes for the last leader
-// before the wrong step, and the message that made the blamed node commit the
-// entry.
+// before the wrong step, the message that made the blamed node commit the
+// entry, and the last messages of that node.
 #ifndef WR_SIM_SYSTEMS_KV_RECORD_RAFT_STORY_H_
 #define WR_SIM_SYSTEMS_KV_RECORD_RAFT_STORY_H_
 
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -35,7 +37,18 @@ class RaftStory {
     std::vector<NodeStep> votes;
   };
 
+  struct Incoming {
+    NodeId from;
+    std::string text;
+    bool arrived = false;
+  };
+
+  void NoteMessage(Nanos now, const std::string& way, const std::string& text);
+
   const StoryQuestion& question_;
+  std::map<std::uint64_t, Incoming> incoming_;    // by message
+  std::map<std::string, std::string> last_text_;  // by direction and peer
+  std::deque<std::string> messages_;
   std::map<NodeId, LogPosition> log_ends_;
   std::map<std::pair<NodeId, Term>, Election> elections_;  // by candidate
   std::vector<NodeStep> votes_;                // of the last one that was won
