@@ -102,7 +102,8 @@ jobs:
             set -- --seeds-from commit "$@"
             tool=scripts/wringer
           fi
-          "$tool" sweep scenarios/ \
+          # The scenarios in programs/ need servers that are not installed here.
+          "$tool" sweep $(ls -d scenarios/* | grep -v -e '/programs$' -e '\.md$') \
             --for "$DURATION" --github --junit junit.xml "$@"
 
       - name: Keep this as the next baseline

@@ -14,7 +14,7 @@ import tomllib
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 WRINGER = os.environ.get("WRINGER", str(ROOT / "scripts" / "wringer"))
-SCENARIOS = ROOT / "sim/systems/programs/gallery/search"
+SCENARIOS = ROOT / "scenarios/programs/search"
 CATALOG = tomllib.loads((ROOT / "scripts/lib/releases.toml").read_text(encoding="utf-8"))
 LIBRARIES = "lib/x86_64-linux-gnu"
 

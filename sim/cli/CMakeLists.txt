@@ -89,8 +89,8 @@ wringer_library(
 wringer_embed(
   sim_cli_tools EmbeddedScenarios scenarios/first.toml scenarios/deploy/*.toml
   scenarios/gallery/*.toml scenarios/mutants/*.toml scenarios/questions/*.toml
-  scenarios/smoke/*.toml scenarios/swarm/*.toml sim/systems/programs/first.toml
-  sim/systems/programs/gallery/* sim/systems/programs/gallery/systems/*.toml)
+  scenarios/smoke/*.toml scenarios/swarm/*.toml scenarios/programs/first.toml
+  scenarios/programs/gallery/*.toml scenarios/programs/systems/*.toml)
 
 add_subdirectory(compare)
 add_subdirectory(deploy)

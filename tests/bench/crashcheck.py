@@ -16,7 +16,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(
     os.path.abspath(__file__))))
 SAVE = f"/usr/bin/python3 {ROOT}/tests/testdata/programs/save.py"
 LOAD = f"/usr/bin/python3 {ROOT}/tests/testdata/programs/load.py"
-GIT = f"sh {ROOT}/sim/crashcheck/gallery/git-gc.sh"
+GIT = f"sh {ROOT}/scenarios/crashcheck/git-gc.sh"
 PROGRAMS = (
     ("small Python program, a finding", SAVE + " setup", SAVE + " sync", LOAD),
     ("small Python program, no finding", SAVE + " setup", SAVE + " folder",

@@ -137,7 +137,7 @@ def check_file(words, exceptions, findings, file):
 def check_retired(rows, findings):
     """Words that were replaced: in code, texts, pages and documents."""
     root = findings.root
-    files = house.walk(root, house.TOP_FOLDERS + ("scenarios",), TEXT_SUFFIXES)
+    files = house.walk(root, house.TOP_FOLDERS, TEXT_SUFFIXES)
     files += sorted(root.glob("*.md")) + house.walk(root, ["guides"], ".md")
     for file in files:
         name = file.relative_to(root).as_posix()

@@ -18,7 +18,7 @@ import tokenize
 import check_violations
 import house
 
-FOLDERS = (*house.TOP_FOLDERS, "guides", "scenarios", "scripts", ".ci", ".github")
+FOLDERS = (*house.TOP_FOLDERS, "guides", "scripts", ".ci", ".github")
 SLASH_SUFFIXES = (".h", ".cc", ".def", ".ts", ".tsx", ".js")
 HASH_SUFFIXES = (".toml", ".cmake", ".sh", ".yml")
 

@@ -14,7 +14,7 @@ import sys
 import tomllib
 
 HERE = pathlib.Path(__file__).resolve().parent
-TOP_FOLDERS = ("engine", "sim", "reports", "tests")
+TOP_FOLDERS = ("engine", "sim", "reports", "scenarios", "tests")
 CODE_SUFFIXES = (".h", ".cc")
 
 # Findings beyond these are counted, not shown.

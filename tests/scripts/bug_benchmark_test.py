@@ -74,7 +74,7 @@ class Scripts(unittest.TestCase):
         pairs += [(scenario, release) for release, scenarios in CATALOG["hunt"].items() for scenario in scenarios]
         for scenario, release in pairs:
             self.assertIn(release, CATALOG["releases"])
-            self.assertTrue((ROOT / f"sim/systems/programs/gallery/search/{scenario}.toml").exists(), scenario)
+            self.assertTrue((ROOT / f"scenarios/programs/search/{scenario}.toml").exists(), scenario)
 
 
 if __name__ == "__main__":

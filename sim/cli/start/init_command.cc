@@ -65,11 +65,10 @@ int WriteSystem(const std::string& name, const std::string& path) {
   Slice close_source;
   for (const EmbeddedFile& file : EmbeddedScenarios()) {
     Slice stem = file.path;
-    if (!absl::ConsumePrefix(&stem, "sim/systems/programs/gallery/") ||
-        !absl::ConsumeSuffix(&stem, ".toml")) {
-      continue;
-    }
-    absl::ConsumePrefix(&stem, "systems/");
+    const bool is_system =
+        absl::ConsumePrefix(&stem, "scenarios/programs/gallery/") ||
+        absl::ConsumePrefix(&stem, "scenarios/programs/systems/");
+    if (!is_system || !absl::ConsumeSuffix(&stem, ".toml")) continue;
     if (stem == name) return WriteFirst(file.path, path);
     known.push_back(stem);
     if (name.empty() || !absl::StartsWith(stem, name)) continue;
@@ -105,8 +104,7 @@ int WriteGallery(const std::filesystem::path& folder) {
   }
   Out(absl::StrCat(
       "Wrote ", sim::Plural(EmbeddedScenarios().size() - kept, "file"),
-      " into ", (folder / "scenarios").string(), " and ",
-      (folder / "sim/systems/programs").string(),
+      " into ", (folder / "scenarios").string(),
       kept == 0 ? "" : absl::StrCat("; kept ", kept, " that were there"),
       ". To see them by topic:\n  ", sim::ProgramName(), " scenario list ",
       ShellQuoted((folder / "scenarios/gallery").string()), "\n"));
@@ -125,7 +123,7 @@ int Init(const CommonOptions&, const InitOptions& options) {
   if (named || options.what == "kv")
     return WriteFirst("scenarios/first.toml", path);
   if (options.what == "programs")
-    return WriteFirst("sim/systems/programs/first.toml", path);
+    return WriteFirst("scenarios/programs/first.toml", path);
   return WriteSystem(options.what, path);
 }
 

@@ -7,8 +7,3 @@ wringer_library(
   DEPS engine_base engine_env sim_workloads
   PRIVATE_DEPS engine_posix sim_black_box sim_cli_main sim_explain sim_campaign
                sim_scenario)
-
-# tests/sim/systems/library builds them.
-set(examples examples/register.cc examples/two_phase_commit.cc)
-list(TRANSFORM examples PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-set_target_properties(sim_library PROPERTIES WR_EXAMPLES "${examples}")

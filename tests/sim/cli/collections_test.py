@@ -7,7 +7,7 @@ import unittest
 
 import house
 
-REDIS = "sim/systems/programs/gallery/redis-power-loss.toml"
+REDIS = "scenarios/programs/gallery/redis-power-loss.toml"
 VIOLATIONS = {"set": "safety/lost-ack", "counter": "safety/wrong-sum", "log": "safety/", "queue": "safety/",
               "delete": "safety/lost-ack"}
 CHECKS = {"set": "✓ final sets", "counter": "✓ final sums", "log": "✓ logs and offsets", "queue": "✓ queue",

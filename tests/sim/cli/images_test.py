@@ -271,7 +271,7 @@ class FromCompose(WithImages):
                 self.assertFalse(os.path.exists(self.path("first.toml")))
 
     def test_the_example_of_the_guide_is_valid(self):
-        scenario = os.path.join(house.SOURCE, "guides/shop/shop.toml")
+        scenario = os.path.join(house.SOURCE, "scenarios/programs/shop/shop.toml")
         self.assertNotIn("warning", self.call(0, "scenario", "check", scenario))
 
     def test_compose_resolves_a_yaml_file(self):

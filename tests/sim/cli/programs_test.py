@@ -12,8 +12,8 @@ import unittest
 
 import house
 
-FIRST = "sim/systems/programs/first.toml"
-POWER = "sim/systems/programs/gallery/redis-power-loss.toml"
+FIRST = "scenarios/programs/first.toml"
+POWER = "scenarios/programs/gallery/redis-power-loss.toml"
 TRANSACTIONS = "tests/sim/systems/programs/transactions.toml"
 SHELL = """format = 1
 system = "programs"
@@ -46,7 +46,7 @@ class Gallery(WithPrograms):
         self.assertEqual((done.returncode, done.stdout.count("ok  ")), (0, 4), done.stdout + done.stderr)
 
     def test_all_files_are_valid(self):
-        self.call(0, "scenario", "check", *glob.glob(house.SOURCE + "/sim/systems/programs/**/*.toml", recursive=True))
+        self.call(0, "scenario", "check", *glob.glob(house.SOURCE + "/scenarios/programs/**/*.toml", recursive=True))
 
     def test_the_reference_is_that_of_the_schema(self):
         page = pathlib.Path(house.SOURCE, "sim/systems/programs/reference.md").read_text(encoding="utf-8")

@@ -198,7 +198,7 @@ class SetupCache(Scenarios):
 
 class Gallery(Scenarios):
     def test_the_scenarios_of_the_benchmark_load_and_have_no_faults(self):
-        paths = sorted(pathlib.Path(house.SOURCE, "sim/systems/programs/gallery/search").glob("*.toml"))
+        paths = sorted(pathlib.Path(house.SOURCE, "scenarios/programs/search").glob("*.toml"))
         self.assertGreater(len(paths), 5)
         for path in paths:
             self.call(0, "scenario", "dump", str(path))

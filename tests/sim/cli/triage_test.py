@@ -17,7 +17,7 @@ import house
 DATA = "tests/testdata/triage/"
 TORN = DATA + "torn-update.toml"
 REPLICA = DATA + "replica-stops-following.toml"
-REDIS = "sim/systems/programs/gallery/redis-power-loss.toml"
+REDIS = "scenarios/programs/gallery/redis-power-loss.toml"
 SHELL = """format = 1
 system = "programs"
 name = "shell"

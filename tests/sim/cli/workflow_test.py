@@ -166,7 +166,10 @@ class Steps(InScratch):
         super().setUp()
         self.checkout = self.path("checkout")
         os.makedirs(os.path.join(self.checkout, "scripts"))
-        os.makedirs(os.path.join(self.checkout, "scenarios"))
+        for folder in "smoke", "programs":
+            os.makedirs(os.path.join(self.checkout, "scenarios", folder))
+        for name in "README.md", "programs/absent.toml":
+            self.write(f"checkout/scenarios/{name}", "The sweep must not read this file.")
         for name in (TOOL, TUNED):
             tool = os.path.join(self.checkout, name)
             with open(tool, "w", encoding="utf-8") as file:
@@ -178,7 +181,7 @@ class Steps(InScratch):
                 "-c user.email=a@b commit -q -m one")
 
     def scenario(self, text):
-        path = os.path.join(self.checkout, "scenarios", "tiny.toml")
+        path = os.path.join(self.checkout, "scenarios", "smoke", "tiny.toml")
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
 
@@ -257,7 +260,7 @@ class Steps(InScratch):
         for message in ("one", "two"):
             self.sh("git -c user.name=a -c user.email=a@b commit -q "
                     f"--allow-empty -m {message}")
-            done = [self.sh(f"{TOOL} sweep scenarios/ --seeds-from commit "
+            done = [self.sh(f"{TOOL} sweep scenarios/smoke --seeds-from commit "
                             "--runs 1").stdout for _ in range(2)]
             first = [re.search(r"seeds from (\S+)", out)[1] for out in done]
             self.assertEqual(first[0], first[1])

@@ -95,6 +95,7 @@ TEST(DumpProperty, EveryFileOfTheTreeRoundTrips) {
   ASSERT_TRUE(all.ok());
   EXPECT_GE(all->size(), 2u);
   for (const ScenarioEntry& entry : *all) {
+    if (RunsPrograms(entry.path)) continue;
     const ParseResult parsed = LoadScenario(entry.path);
     ASSERT_TRUE(parsed.ok()) << entry.path;
     ExpectRoundTrip(*parsed.scenario, entry.path);

@@ -143,6 +143,7 @@ TEST(ListScenarios, EveryScenarioOfTheTreeIsRightWithoutAWarning) {
   const auto all = ListScenarios(SourcePath("scenarios"));
   ASSERT_TRUE(all.ok());
   for (const ScenarioEntry& entry : *all) {
+    if (RunsPrograms(entry.path)) continue;
     EXPECT_TRUE(entry.ok);
     for (const Diagnostic& diagnostic : entry.diagnostics) {
       EXPECT_TRUE(IsWantedBy(entry, diagnostic)) << Render({diagnostic});

@@ -21,6 +21,12 @@ inline void WriteText(const std::string& path, const std::string& text) {
   std::ofstream(path, std::ios::binary) << text;
 }
 
+// True for the scenarios of the `programs` system, which these tests do not
+// link. tests/sim/cli/programs_test.py loads them.
+inline bool RunsPrograms(const std::string& path) {
+  return path.find("scenarios/programs/") != std::string::npos;
+}
+
 // True if goldens are to be rewritten instead of compared.
 inline bool Rewriting() {
   const char* rewrite = std::getenv("WR_REWRITE");

@@ -12,7 +12,7 @@ function(step expected)
 endfunction()
 
 file(REMOVE_RECURSE ${WORK})
-file(COPY ${SOURCE}/sim/systems/library/examples/ DESTINATION ${WORK})
+file(COPY ${SOURCE}/scenarios/library/ DESTINATION ${WORK} PATTERN CMakeLists.txt EXCLUDE)
 configure_file(${CMAKE_CURRENT_LIST_DIR}/outside.cmake ${WORK}/CMakeLists.txt COPYONLY)
 
 function(build_and_run folder)

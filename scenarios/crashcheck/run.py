@@ -74,7 +74,7 @@ def print_results(wringer, name, path, options):
     right = comment(path, "result").split(",")[0]
     portable, strict = check(wringer, path, {**options, "--file-system": "posix-strict"})
     right_portable = comment(path, "portable").split(",")[0]
-    print(f"| [{name}](gallery/{name}.sh) | {cell(result, doc, right)} | "
+    print(f"| `{name}` | {cell(result, doc, right)} | "
           f"{cell(portable, strict, right_portable)} | "
           f"{reason(doc) or reason(strict)} |", flush=True)
     return result not in (right, "cut short") or portable not in (right_portable, "cut short")
