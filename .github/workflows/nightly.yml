@@ -1,4 +1,4 @@
-# The checks that are too slow for each push. scripts/nightly runs them locally.
+# The checks that are too slow for each push. scripts/checks/nightly runs them locally.
 name: nightly
 
 on:
@@ -39,4 +39,4 @@ jobs:
           node-version: 22
 
       - name: Check
-        run: scripts/nightly ${{ matrix.check }}
+        run: scripts/checks/nightly ${{ matrix.check }}

@@ -1,4 +1,4 @@
-# A tag such as v0.2.0 makes a release, with the files of scripts/release.
+# A tag such as v0.2.0 makes a release, with the files of scripts/dist/release.
 name: release
 
 on:
@@ -36,7 +36,7 @@ jobs:
       - name: No test was skipped for lack of namespaces
         run: build/release/tests/with_guests true
       - name: Pack
-        run: scripts/release --tag "$GITHUB_REF_NAME"
+        run: scripts/dist/release --tag "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
         with:
           name: release

@@ -1,6 +1,6 @@
 """Real nodes on this machine, and a client that speaks RESP.
 
-Used by scripts/kill-test and tests/real. Everything is on 127.0.0.1 and in the
+Used by scripts/checks/kill-test and tests/real. Everything is on 127.0.0.1 and in the
 folder that the caller gives.
 """
 import contextlib

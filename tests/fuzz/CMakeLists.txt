@@ -1,6 +1,6 @@
 # Fuzz targets: one for every kind of bytes that a decoder reads from disks,
 # networks or users. Under the preset fuzz each is a libFuzzer executable
-# (scripts/fuzz); elsewhere it is a test that replays its corpus, so that
+# (scripts/checks/fuzz); elsewhere it is a test that replays its corpus, so that
 # errors that fuzzing has found stay fixed. Add each input that it finds,
 # minimised, to the corpus, with a name that says what it is.
 if(NOT WR_BUILD_FUZZERS)

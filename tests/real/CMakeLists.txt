@@ -25,9 +25,9 @@ add_test(NAME real.tls
 add_test(NAME real.upgrade
          COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/upgrade_test.py -v
                  $<TARGET_FILE:wringerd>)
-# `scripts/kill-test --events 1000` takes longer.
+# `scripts/checks/kill-test --events 1000` takes longer.
 add_test(NAME real.kill
-         COMMAND ${CMAKE_SOURCE_DIR}/scripts/kill-test $<TARGET_FILE:wringer>
+         COMMAND ${CMAKE_SOURCE_DIR}/scripts/checks/kill-test $<TARGET_FILE:wringer>
                  --events 8 --seed 1)
 set_tests_properties(
   real.wringerd real.groups real.clients real.deploy real.tls real.upgrade

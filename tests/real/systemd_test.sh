@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What a real systemd does with the units of the package. scripts/package-test
+# What a real systemd does with the units of the package. scripts/checks/package-test
 # runs this on a machine that it has booted for it.
 #
 #   systemd_test.sh PACKAGE DEPLOYMENT

@@ -387,7 +387,7 @@ class WringerdTest(unittest.TestCase):
         self.assertRegex(metrics, r'wringer_commands_total{command="mset"} \d')
         self.assertRegex(metrics, 'request_duration_seconds_bucket'
                                   r'{class="write",le="\+Inf"} [1-9]')
-        # scripts/bench-servers compares this with the simulator.
+        # scripts/benchmarks/bench-servers compares this with the simulator.
         syncs = re.search(r"wringer_disk_syncs_total (\d+)", metrics)
         self.assertGreater(int(syncs[1]), 10)
 

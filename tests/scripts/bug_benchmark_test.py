@@ -1,4 +1,4 @@
-"""scripts/bug-benchmark and scripts/bug-hunt, with a stand-in for Wringer and releases that count as fetched."""
+"""scripts/benchmarks/bug-benchmark and scripts/benchmarks/bug-hunt, with a stand-in for Wringer and releases that count as fetched."""
 import json
 import os
 import pathlib
@@ -37,7 +37,7 @@ class Scripts(unittest.TestCase):
         self.wringer.chmod(0o755)
 
     def call(self, code, script, failures, *words, path=os.environ["PATH"]):
-        done = subprocess.run([sys.executable, ROOT / "scripts" / script, "--directory", self.directory, "--minutes", "1", *words],
+        done = subprocess.run([sys.executable, ROOT / "scripts/benchmarks" / script, "--directory", self.directory, "--minutes", "1", *words],
                               env=dict(os.environ, WRINGER=str(self.wringer), FAILURES=json.dumps(failures), PATH=path),
                               capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)

@@ -270,12 +270,12 @@ class Test(Machine):
 
 class Nightly(Machine):
     def test_the_sanitizers_run_the_quick_tier(self):
-        self.assertEqual(self.run_script("scripts/nightly", "sanitizers"), 8)
+        self.assertEqual(self.run_script("scripts/checks/nightly", "sanitizers"), 8)
         self.assertIn("cmake --preset asan", self.calls)
         self.assertIn("-LE ^long$", self.out)
 
     def test_an_unknown_check_is_refused_before_anything_is_built(self):
-        self.assertEqual(self.run_script("scripts/nightly", "all"), 2)
+        self.assertEqual(self.run_script("scripts/checks/nightly", "all"), 2)
         self.assertEqual(self.count("ninja"), 0)
 
 
@@ -283,7 +283,7 @@ class Fuzz(Machine):
     def test_it_builds_the_fuzzers_and_runs_those_named_for_so_long(self):
         self.install(*BUILD)
         self.assertEqual(
-            self.run_script("scripts/fuzz", "--seconds", "3", "wal"), 8)
+            self.run_script("scripts/checks/fuzz", "--seconds", "3", "wal"), 8)
         self.assertIn("clang-19", self.calls)
         self.assertIn(" fuzzers", self.calls)
         self.assertTrue(self.out.endswith("-L fuzz -R wal\n"), self.out)
@@ -291,14 +291,14 @@ class Fuzz(Machine):
     def test_a_wrong_argument_is_refused_before_anything_is_built(self):
         for words in (["--seconds", "0"], ["--seconds", "ten"], ["--seconds"],
                       ["--minutes", "3"]):
-            self.assertEqual(self.run_script("scripts/fuzz", *words), 2)
+            self.assertEqual(self.run_script("scripts/checks/fuzz", *words), 2)
         self.assertEqual(self.count("ninja"), 0)
 
 
 class Bench(Machine):
     def test_gates_alone_need_no_peers(self):
         self.install(*BUILD)
-        self.assertEqual(self.run_script("scripts/bench", "--gates"), 8)
+        self.assertEqual(self.run_script("scripts/benchmarks/bench", "--gates"), 8)
         self.assertIn("valgrind", self.calls)
         self.assertNotIn("ns3", self.calls)
         self.assertIn("-L bench-gate", self.out)
@@ -382,7 +382,7 @@ exit 3"""
 
 
 class DeterminismMatrix(Machine):
-    """scripts/determinism-matrix; the arguments for its Python program are
+    """scripts/checks/determinism-matrix; the arguments for its Python program are
     logged."""
 
     def setUp(self):
@@ -398,7 +398,7 @@ class DeterminismMatrix(Machine):
         return re.findall(r"--build ([^=]*)=", self.calls)
 
     def test_every_build_is_announced_made_and_compared(self):
-        self.assertEqual(self.run_script("scripts/determinism-matrix"), 0,
+        self.assertEqual(self.run_script("scripts/checks/determinism-matrix"), 0,
                          self.err)
         names = ["g++ -O2", "clang++ -O2", "g++ -O0", "clang++ ASan+UBSan"]
         self.assertEqual(self.builds(), names)
@@ -409,22 +409,22 @@ class DeterminismMatrix(Machine):
                       self.calls)
 
     def test_fewer_builds_and_other_files(self):
-        self.assertEqual(self.run_script("scripts/determinism-matrix",
+        self.assertEqual(self.run_script("scripts/checks/determinism-matrix",
                                          "--presets", "debug", "x.toml"), 0)
         self.assertEqual(self.builds(), ["g++ -O2", "g++ -O0"])
         self.assertIn("wringer x.toml\n", self.calls)
-        self.run_script("scripts/determinism-matrix", "--presets", "")
+        self.run_script("scripts/checks/determinism-matrix", "--presets", "")
         self.assertEqual(self.builds(), ["g++ -O2"])
 
     def test_a_preset_without_a_place_is_refused_before_anything_is_built(self):
-        self.assertEqual(self.run_script("scripts/determinism-matrix",
+        self.assertEqual(self.run_script("scripts/checks/determinism-matrix",
                                          "--presets", "clang tsan"), 5)
         self.assertIn("preset tsan has no place", self.err)
         self.assertEqual(self.count("ninja"), 0)
 
     def test_a_build_that_fails_is_no_difference(self):
         self.break_tool("ninja")
-        self.assertEqual(self.run_script("scripts/determinism-matrix"), 5)
+        self.assertEqual(self.run_script("scripts/checks/determinism-matrix"), 5)
 
 
 class Ci(Machine):
@@ -432,7 +432,7 @@ class Ci(Machine):
 
     def setUp(self):
         super().setUp()
-        for step in ("test", "page-test", "determinism-matrix", "bench"):
+        for step in ("test", "checks/page-test", "checks/determinism-matrix", "benchmarks/bench"):
             self.stub(f"scripts/{step}", f"echo {step} ran")
         shim = self.bin / "python3"
         shim.write_text("#!/bin/sh\necho presets looked at\n")
@@ -462,12 +462,12 @@ class Ci(Machine):
         self.assertIn("presets looked at", self.out)
 
     def test_a_broken_gate_fails_the_whole(self):
-        self.stub("scripts/bench", '[ "$1" = --gates ] && exit 8')
+        self.stub("scripts/benchmarks/bench", '[ "$1" = --gates ] && exit 8')
         self.assertEqual(self.run_script(".ci/run"), 1)
         self.assertRegex(self.out, r"FAILED  benchmarks +\d+ s   exit code 8")
 
     def test_a_digest_that_differs_is_shown(self):
-        self.stub("scripts/determinism-matrix", "echo digests differ; exit 1")
+        self.stub("scripts/checks/determinism-matrix", "echo digests differ; exit 1")
         self.assertEqual(self.run_script(".ci/run"), 1)
         self.assertIn("digests differ", self.out)
 

@@ -1,5 +1,5 @@
 # The kernel's workloads in other simulators. Those that are not installed are
-# left out, with a message. WR_SIMGRID_PREFIX is the folder where scripts/bench
+# left out, with a message. WR_SIMGRID_PREFIX is the folder where scripts/benchmarks/bench
 # has unpacked SimGrid's headers (their package needs a version of Boost that
 # conflicts with ours).
 set(WR_SIMGRID_PREFIX /usr CACHE PATH "The folder with SimGrid's include/")

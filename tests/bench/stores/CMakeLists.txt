@@ -1,5 +1,5 @@
 # Our storage engines beside LevelDB, RocksDB, LMDB and SQLite. Stores that are
-# not installed are left out, with a message; scripts/bench-stores installs
+# not installed are left out, with a message; scripts/benchmarks/bench-stores installs
 # them.
 add_executable(store_bench EXCLUDE_FROM_ALL store_bench.cc ours.cc peers.cc)
 set_target_properties(store_bench PROPERTIES UNITY_BUILD OFF)

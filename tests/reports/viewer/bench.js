@@ -1,5 +1,5 @@
 // How fast a page with 200,000 operations is: first paint, the whole picture,
-// and a frame at five zoom levels. Run by `scripts/page-test --bench`.
+// and a frame at five zoom levels. Run by `scripts/checks/page-test --bench`.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { open } from './browser.js';

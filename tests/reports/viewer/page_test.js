@@ -1,5 +1,5 @@
 // The report page in a real browser. PAGES names a folder with pages that
-// scripts/page-test has made:
+// scripts/checks/page-test has made:
 //
 //   sample.html  a run that failed, with a story of three steps
 //   good.html    a run that passed

@@ -1,4 +1,4 @@
-// Saves a picture of a page after the page has drawn itself, for scripts/pictures.
+// Saves a picture of a page after the page has drawn itself, for scripts/dist/pictures.
 //
 //   node screenshot.js PAGE.html HEIGHT PICTURE.png
 import { open } from './browser.js';

@@ -2,7 +2,7 @@
 
     course_test.py PATH_OF_WRINGER SOURCE_DIR
 
-scripts/course-test does the whole grading.
+scripts/checks/course-test does the whole grading.
 """
 import re
 import shutil

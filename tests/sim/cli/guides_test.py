@@ -27,7 +27,7 @@ def setUpModule():
     folder = tempfile.TemporaryDirectory()
     unittest.addModuleCleanup(folder.cleanup)
     build = pathlib.Path(house.WRINGER).parents[2]
-    subprocess.run([f"{house.SOURCE}/scripts/release", "--build", build, "--out", folder.name,
+    subprocess.run([f"{house.SOURCE}/scripts/dist/release", "--build", build, "--out", folder.name,
                     "archive"], check=True, env=house.environment({"WRINGER_NO_INSTALL": "1"}))
     subprocess.run("sha256sum --quiet -c SHA256SUMS && tar xf wringer-*.tar.gz", shell=True,
                    check=True, cwd=folder.name)

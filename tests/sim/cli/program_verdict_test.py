@@ -89,11 +89,11 @@ class Verdicts(house.InScratch):
     def test_a_wakeup_is_no_answer_in_a_default_container_either(self):
         server = PYTHON + self.write("server.py", SERVER)
         self.finding("printf 0 > n", f"{server} answer sync wake", HAS_LAST,
-                     before=[f"{house.SOURCE}/scripts/without-namespaces"])
+                     before=[f"{house.SOURCE}/scripts/checks/without-namespaces"])
 
     def test_a_daemon_is_killed_and_reported_without_namespaces(self):
         doc = self.check("pass", "echo old > f", "echo 1 > pid; setsid -f sleep 1000", "test -s f",
-                         before=[f"{house.SOURCE}/scripts/without-namespaces"])
+                         before=[f"{house.SOURCE}/scripts/checks/without-namespaces"])
         self.assertIn("1 process was still running and was killed", doc["left_running"])
 
     def test_a_printed_acknowledgement_has_the_date_at_which_it_entered_a_pipe(self):

@@ -1,4 +1,4 @@
-"""Unmodified programs as nodes. scripts/programs-gallery runs the large servers.
+"""Unmodified programs as nodes. scripts/checks/programs-gallery runs the large servers.
 
     programs_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -41,7 +41,7 @@ class WithPrograms(house.InScratch):
 
 class Gallery(WithPrograms):
     def test_the_stories_of_redis_fail_and_their_controls_pass(self):
-        done = subprocess.run([os.path.join(house.SOURCE, "scripts/programs-gallery"), "redis"], check=False,
+        done = subprocess.run([os.path.join(house.SOURCE, "scripts/checks/programs-gallery"), "redis"], check=False,
                               env=house.environment({"WRINGER": house.WRINGER}), capture_output=True, text=True)
         self.assertEqual((done.returncode, done.stdout.count("ok  ")), (0, 4), done.stdout + done.stderr)
 

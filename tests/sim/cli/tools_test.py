@@ -49,7 +49,7 @@ class DeepDoctor(InScratch):
     def setUp(self):
         super().setUp()
         self.tree = self.path("tree")
-        for folder in ("scripts", "tests/golden"):
+        for folder in ("scripts/checks", "tests/golden"):
             os.makedirs(os.path.join(self.tree, folder))
         self.tree_file("scripts/wringer", "")
         self.tree_file("tiny.toml", TINY)
@@ -65,7 +65,7 @@ class DeepDoctor(InScratch):
         os.chmod(path, 0o755)
 
     def deep(self, matrix, *args):
-        self.tree_file("scripts/determinism-matrix", f"#!/bin/sh\n{matrix}\n")
+        self.tree_file("scripts/checks/determinism-matrix", f"#!/bin/sh\n{matrix}\n")
         return wringer("doctor", "--deep", *args, cwd=self.tree)
 
     def test_the_matrix_is_progress_and_its_end_a_diagnosis(self):

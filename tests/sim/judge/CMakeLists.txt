@@ -1,4 +1,4 @@
-# The judge, tested by generation. These are samples; scripts/judge-test runs all
+# The judge, tested by generation. These are samples; scripts/checks/judge-test runs all
 # combinations.
 add_executable(broken_store broken_store.cc)
 target_link_libraries(broken_store PRIVATE wringer_options sim_library)

@@ -4,7 +4,7 @@ must pass, whatever the workload, the time of the fault and the kind of system.
     matrix_test.py WRINGER BROKEN_STORE SYSTEM [--all]
 
 Without --all, each server runs with two of the combinations, which rotate so that all
-workloads and fault times occur. scripts/judge-test runs everything.
+workloads and fault times occur. scripts/checks/judge-test runs everything.
 """
 import concurrent.futures
 import itertools

@@ -2,7 +2,7 @@
 // simulator can move a bug to another seed, and the page would not notice.
 //
 // The runs use the native build of the playground's program, which has the same
-// digests. So this test needs no WebAssembly, and scripts/page-test runs it.
+// digests. So this test needs no WebAssembly, and scripts/checks/page-test runs it.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

@@ -264,15 +264,16 @@ Diagnosis CheckMatrix() {
   }
   // Redirect the script's progress table to stderr, because stdout is reserved
   // for the diagnosis.
-  const Ended ended =
-      RunProgram({.words = {"sh", "-c", "exec scripts/determinism-matrix >&2"},
-                  .folder = tree,
-                  .capture = false});
+  const Ended ended = RunProgram(
+      {.words = {"sh", "-c", "exec scripts/checks/determinism-matrix >&2"},
+       .folder = tree,
+       .capture = false});
   return Judged(ended.ok(), "matrix",
-                ended.ok() ? "one digest under every compiler and environment"
-                           : absl::StrCat("scripts/determinism-matrix ended "
-                                          "with ",
-                                          ended.code),
+                ended.ok()
+                    ? "one digest under every compiler and environment"
+                    : absl::StrCat("scripts/checks/determinism-matrix ended "
+                                   "with ",
+                                   ended.code),
                 ended.code == 1 ? kNotDeterministic : kToolFailed);
 }
 
