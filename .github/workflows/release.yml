@@ -14,7 +14,7 @@ jobs:
     # The oldest system that we support, because programs run on newer ones.
     container:
       image: debian:bookworm
-      # Programs that run as nodes need user namespaces (guides/platforms.md).
+      # Programs that run as nodes need user namespaces (docs/reference/platforms.md).
       options: --init --cap-add SYS_ADMIN --security-opt seccomp=unconfined
         --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     timeout-minutes: 180

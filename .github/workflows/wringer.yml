@@ -38,7 +38,7 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: debian:bookworm
-      # Programs that run as nodes need user namespaces (guides/platforms.md).
+      # Programs that run as nodes need user namespaces (docs/reference/platforms.md).
       options: --init --cap-add SYS_ADMIN --security-opt seccomp=unconfined
         --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     timeout-minutes: 350

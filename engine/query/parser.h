@@ -1,4 +1,4 @@
-// Reads the query language (README.md).
+// Reads the query language (docs/database/queries.md).
 #ifndef WR_ENGINE_QUERY_PARSER_H_
 #define WR_ENGINE_QUERY_PARSER_H_
 

@@ -1,5 +1,5 @@
-// A query as plain data. README.md describes the language in which people write
-// queries; parser.h parses it.
+// A query as plain data. docs/database/queries.md describes the language in
+// which people write queries; parser.h parses it.
 #ifndef WR_ENGINE_QUERY_QUERY_H_
 #define WR_ENGINE_QUERY_QUERY_H_
 

@@ -59,8 +59,9 @@ enum class Outcome : std::uint8_t {
   kFail,     // certainly has no effect; says nothing about the state
 };
 
-// Consistency levels (README.md), both for the level that the client asked for
-// and for the level that the reply reports. kNone: not stated.
+// Consistency levels (docs/reference/history-format.md), both for the level
+// that the client asked for and for the level that the reply reports. kNone:
+// not stated.
 enum class WriteLevel : std::uint8_t {
   kNone,
   kMem,
@@ -278,7 +279,8 @@ struct Transaction {
   bool Writes() const { return !ReadsOnly() && outcome != Outcome::kFail; }
 };
 
-// What an Exchange operates on. README.md lists the requests of each type.
+// What an Exchange operates on. docs/reference/history-format.md lists the
+// requests of each type.
 enum class DataType : std::uint8_t {
   kEcho,
   kUniqueIds,

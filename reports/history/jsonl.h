@@ -1,5 +1,5 @@
-// The `wringer` history format: one JSON object per line. README.md in this
-// folder is the reference.
+// The `wringer` history format: one JSON object per line.
+// docs/reference/history-format.md is the reference.
 //
 // A history that is written and read again is equal to the first one. Writing
 // it again gives the same bytes.

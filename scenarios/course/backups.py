@@ -1,4 +1,4 @@
-"""Step 4: a primary with backups. See 4-backups.md."""
+"""Step 4: a primary with backups. See docs/learn/course/4-backups.md."""
 import time
 
 from node import UNAVAILABLE, Node, execute

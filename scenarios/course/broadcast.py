@@ -1,4 +1,4 @@
-"""Step 2: every node learns every value. See 2-broadcast.md."""
+"""Step 2: every node learns every value. See docs/learn/course/2-broadcast.md."""
 from node import Node
 
 node = Node()

@@ -1,4 +1,4 @@
-"""Step 3: a counter that every node can change. See 3-counter.md."""
+"""Step 3: a counter that every node can change. See docs/learn/course/3-counter.md."""
 from node import Node
 
 node = Node()

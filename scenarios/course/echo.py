@@ -1,4 +1,4 @@
-"""Step 1: send each payload back. See 1-echo.md."""
+"""Step 1: send each payload back. See docs/learn/course/1-echo.md."""
 from node import Node
 
 node = Node()

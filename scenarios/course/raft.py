@@ -1,4 +1,4 @@
-"""Step 6: Raft with persistence. See 6-raft.md. It needs your wal.py of step 5."""
+"""Step 6: Raft with persistence. See docs/learn/course/6-raft.md. It needs your wal.py of step 5."""
 import random
 import time
 

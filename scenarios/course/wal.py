@@ -1,4 +1,4 @@
-"""Step 5: a write-ahead log that survives a power loss. See 5-wal.md."""
+"""Step 5: a write-ahead log that survives a power loss. See docs/learn/course/5-wal.md."""
 from node import Node, execute
 
 

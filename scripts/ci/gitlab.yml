@@ -1,8 +1,8 @@
-# Sweeps the scenarios of a repository on GitLab (guides/ci.md).
+# Sweeps the scenarios of a repository on GitLab (docs/how-to/ci.md).
 #
 # Scenarios that run programs as nodes need user namespaces, which a job cannot
 # enable. GitLab.com's hosted Linux runners are privileged, and so allow them. For
-# your own Docker runner, add this to its config.toml (guides/platforms.md):
+# your own Docker runner, add this to its config.toml (docs/reference/platforms.md):
 #
 #   [runners.docker]
 #   privileged = true

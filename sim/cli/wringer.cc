@@ -208,7 +208,7 @@ void AddCrashcheck(CommandLine* line) {
       "folder of their own,\n$WRINGER_DIR. Each line that the program appends "
       "to $WRINGER_ACKS is an acknowledgement,\nand the check gets these lines "
       "back: "
-      "sim/crashcheck/README.md.\n\nWithout: runs a few operations and cuts "
+      "docs/how-to/crashcheck.md.\n\nWithout: runs a few operations and cuts "
       "the power at every event that changes the disk.\nWhat is not synced may "
       "be lost, piece by piece: each legal state is recovered, and\nmust hold "
       "every durable batch and nothing out of order.\n\nWith a scenario: runs "

@@ -138,7 +138,7 @@ def check_retired(rows, findings):
     """Words that were replaced: in code, texts, pages and documents."""
     root = findings.root
     files = house.walk(root, house.TOP_FOLDERS, TEXT_SUFFIXES)
-    files += sorted(root.glob("*.md")) + house.walk(root, ["guides"], ".md")
+    files += sorted(root.glob("*.md")) + house.walk(root, ["docs"], ".md")
     for file in files:
         name = file.relative_to(root).as_posix()
         if name.startswith(MAY_NAME_RETIRED):

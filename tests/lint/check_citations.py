@@ -18,14 +18,14 @@ import tokenize
 import check_violations
 import house
 
-FOLDERS = (*house.TOP_FOLDERS, "guides", "scripts", ".ci", ".github")
+FOLDERS = (*house.TOP_FOLDERS, "docs", "scripts", ".ci", ".github")
 SLASH_SUFFIXES = (".h", ".cc", ".def", ".ts", ".tsx", ".js")
 HASH_SUFFIXES = (".toml", ".cmake", ".sh", ".yml")
 
 # Written by a run into its folder of results.
 GENERATED = {"summary.md", "bug-report.md"}
 
-PATH = re.compile(r"(?<![\w/.{}$-])(?:engine|sim|reports|scenarios|scripts|tests)"
+PATH = re.compile(r"(?<![\w/.{}$-])(?:docs|engine|sim|reports|scenarios|scripts|tests)"
                   r"/[\w./*-]*")
 NAME = re.compile(r"(?<![\w/.{}$*<-])[\w-]+(?:/[\w-]+)*"
                   r"\.(?:md|h|cc|def|py|cmake)\b(?![\w/]|\.\w)")

@@ -1,11 +1,11 @@
-# The programs of engine/README.md, taken out of the page.
+# The programs of docs/database/library.md, taken out of the page.
 file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/store)
 wringer_readme_program(
-  readme_store_test ${CMAKE_SOURCE_DIR}/engine/README.md 0
+  readme_store_test ${CMAKE_SOURCE_DIR}/docs/database/library.md 0
   DEPS engine_posix engine_storage
   ARGUMENTS ${CMAKE_CURRENT_BINARY_DIR}/store)
 wringer_readme_program(
-  readme_cluster_test ${CMAKE_SOURCE_DIR}/engine/README.md 1
+  readme_cluster_test ${CMAKE_SOURCE_DIR}/docs/database/library.md 1
   DEPS sim_kv sim_harness sim_scenario sim_verdict)
 
 add_test(

@@ -19,7 +19,7 @@ sys.path.insert(0, str(ROOT / "scripts" / "lib"))
 from real_cluster import Client, Node, wait_for  # noqa: E402
 
 WRINGERD = sys.argv.pop()
-PAGE = "engine/server/daemon/README.md"
+PAGE = "docs/database/server.md"
 
 
 def now_ms():

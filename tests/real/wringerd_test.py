@@ -129,7 +129,7 @@ class WringerdTest(unittest.TestCase):
         mount = ["unshare", "-rm", "sh", "-c",
                  'mount -t tmpfs -o nr_inodes=12,size=1g x "$0" && exec "$@"', self.folder]
         if subprocess.run([*mount, "true"], capture_output=True, check=False).returncode:
-            self.skipTest("mounting a file system needs user namespaces: see guides/platforms.md")
+            self.skipTest("mounting a file system needs user namespaces: see docs/reference/platforms.md")
         with subprocess.Popen([*mount, "env", "WRINGERD_RESTARTS=0", WRINGERD, "run",
                                "--data", self.folder, "--create"],
                               stderr=subprocess.PIPE, text=True) as node:

@@ -1,4 +1,4 @@
-# Sweeps the scenarios of another repository (guides/ci.md).
+# Sweeps the scenarios of another repository (docs/how-to/ci.md).
 name: Wringer sweep
 description: Runs scenarios with many seeds, and fails for failures that the main branch did not have.
 

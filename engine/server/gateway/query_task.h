@@ -1,4 +1,4 @@
-// QUERY: a query in the language of engine/query/README.md. The replies are:
+// QUERY: a query in the language of docs/database/queries.md. The replies are:
 //
 //   scan       [next key or nil, [[key, value or [field, value, ...]], ...]]
 //   count      integer

@@ -41,7 +41,7 @@ constexpr std::array kRefused = {
             "there are no streams: wringer keeps strings and hashes"},
     Refused{" eval eval_ro evalsha evalsha_ro fcall fcall_ro function script ",
             "there are no scripts: use SET with NX or IFEQ, DELEX, or MULTI; "
-            "see \"Locks and rate limits\" in engine/server/daemon/README.md"},
+            "see \"Locks and rate limits\" in docs/database/server.md"},
     Refused{" psubscribe publish pubsub punsubscribe spublish ssubscribe "
             "subscribe sunsubscribe unsubscribe ",
             "there are no channels"},

@@ -195,8 +195,8 @@ int JudgeOwn(const CommonOptions& common, const CheckOptionsCli& options,
     return Complain(
         absl::StrCat(options.history, ": ",
                      reports::PrintableText(history.status().message())),
-        "see reports/history/README.md for the format; histories of other "
-        "tools need --format and --model");
+        "see docs/reference/history-format.md for the format; histories of "
+        "other tools need --format and --model");
   }
   if (const auto key = reports::FindSharedKey(*history)) {
     return Complain(

@@ -134,7 +134,7 @@ void AddMaelstrom(CommandLine* line) {
                 TestMaelstrom, options);
   app->footer(
       "Each node runs the program, which reads and writes JSON lines; its "
-      "working folder\nis its disk. See sim/systems/maelstrom/README.md, and "
+      "working folder\nis its disk. See docs/how-to/maelstrom.md, and "
       "the "
       "course "
       "in scenarios/course.");

@@ -242,7 +242,7 @@ int Refuse(const absl::Status& status) {
              absl::StrContains(message, "exit code")
                  ? "commands run in an empty folder, $WRINGER_DIR; files "
                    "beside you are in $WRINGER_FROM"
-                 : "sim/crashcheck/README.md has an example");
+                 : "docs/how-to/crashcheck.md has an example");
     return sim::kInconclusive;
   }
   if (absl::IsDataLoss(status)) {

@@ -53,7 +53,7 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
   const absl::StatusOr<query::Query> query = query::Parse(options.query);
   if (!query.ok()) {
     return Complain(query.status().message(),
-                    "engine/query/README.md describes the language");
+                    "docs/database/queries.md describes the language");
   }
   const auto scenario =
       LoadOrComplain(common, options.scenario, options.settings);

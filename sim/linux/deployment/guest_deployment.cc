@@ -301,7 +301,7 @@ absl::Status GuestDeployment::Report() {
         call.program, " used ", call.what,
         ", which Wringer cannot simulate; there is no verdict"
         "\n  = help: look for a setting of the program that avoids this; "
-        "sim/linux/compatibility.md lists what is simulated")));
+        "docs/reference/compatibility.md lists what is simulated")));
   }
   return status_;
 }

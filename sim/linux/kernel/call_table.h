@@ -146,7 +146,8 @@ class CallTable {
   std::vector<Feature> features_;
 };
 
-// Renders the table as Markdown. sim/linux/compatibility.md has the result.
+// Renders the table as Markdown. docs/reference/compatibility.md has the
+// result.
 std::string CompatibilityPage(const CallTable& table);
 
 }  // namespace wringer::sim::guest

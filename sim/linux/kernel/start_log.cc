@@ -308,7 +308,7 @@ std::string StartLog::AdviceForLastRefusal() const {
         absl::EndsWith(refusal.what, kHiddenSuffix)
             ? "add its directory to `folders`"
             : "look for a setting that avoids it; "
-              "sim/linux/compatibility.md lists what is simulated");
+              "docs/reference/compatibility.md lists what is simulated");
   }
   return "";
 }

@@ -62,8 +62,8 @@ std::string DumpDifferences(const Scenario& scenario);
 // JSON Schema (2020-12) of the format, for editors.
 std::string ScenarioJsonSchema();
 
-// The reference of every key, in Markdown: the second half of
-// scenarios/README.md.
+// The reference of every key, in Markdown:
+// docs/reference/scenario-keys.md.
 std::string ScenarioReference();
 
 // Normalizes the white space of the text: aligns `=` within a block, puts one

@@ -1,5 +1,5 @@
 // The front header: test your own C++ code in Wringer's simulated world.
-// README.md in this folder is the tutorial.
+// docs/how-to/cpp.md is the tutorial.
 //
 //   void Server(wringer::Node& node) { ... node.Receive() ... }
 //

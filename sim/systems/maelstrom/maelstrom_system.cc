@@ -189,7 +189,7 @@ void CheckRequests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
       diagnostics->Error(
           path + ".do",
           absl::StrCat(NameOf(workload), " has no such operation"),
-          "see sim/systems/maelstrom/README.md");
+          "see docs/how-to/maelstrom.md");
     }
     if (op.client > scenario.workload.clients) {
       diagnostics->Error(path + ".client", "there is no such client",

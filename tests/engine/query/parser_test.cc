@@ -15,7 +15,7 @@ std::string InputErrorIn(Slice text) {
   return std::string(query.status().message());
 }
 
-// The examples in README.md.
+// The examples in docs/database/queries.md.
 constexpr Slice kExamples[] = {
     "scan user:* limit 10",
     "scan user:* after 'user:7' limit 10",

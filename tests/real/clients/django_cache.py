@@ -39,4 +39,4 @@ try:
 except redis.ResponseError as error:
     assert "Locks and rate limits" in str(error), error
 else:
-    sys.exit("the lock works: correct engine/server/daemon/README.md")
+    sys.exit("the lock works: correct docs/database/server.md")

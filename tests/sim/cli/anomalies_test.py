@@ -166,7 +166,7 @@ class Verdicts(Checking):
         self.assertIn("twice", self.check(REFUSED, edn([(0, [("w", 1, 1)])] * 2)))
 
     def test_the_examples_of_the_guide_do_what_it_says(self):
-        with open(os.path.join(house.SOURCE, "reports/check-your-database.md"),
+        with open(os.path.join(house.SOURCE, "docs/how-to/check-history.md"),
                   encoding="utf-8") as file:
             guide = file.read()
         history = re.search(r"```edn\n(.*?)```", guide, re.S)[1]

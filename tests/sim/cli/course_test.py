@@ -13,6 +13,8 @@ import unittest
 import house
 from course_mistakes import COURSE, MISTAKES, PROGRAMS, edited, grade, planted, trial_of
 
+PAGES = COURSE.parents[1] / "docs/learn/course"
+
 # Our Raft as others write it: other names, callbacks, no index in a response, and no log lines about commits.
 OTHER_STYLE = [
     ('node.send(peer, "append_entries", term=self.term,',
@@ -69,7 +71,7 @@ class Course(house.InScratch):
                 self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
                 self.assertIn("NotImplementedError", done.stdout)
                 self.assertIn(f"grade.py {step} ~/my/{program}",
-                              next(COURSE.glob(f"{step}-*.md")).read_text(encoding="utf-8"))
+                              next(PAGES.glob(f"{step}-*.md")).read_text(encoding="utf-8"))
 
     def test_raft_needs_a_takeover(self):
         program = edited(self.folder, "raft.py", "        elif time.monotonic() >= self.deadline:",

@@ -66,7 +66,7 @@ class Archive(WithArchive):
 
     def test_the_pages_name_this_version(self):
         version = self.sh("wringer --version").stdout.split()[1]
-        for name in "README.md", "guides/install.md", "guides/ci.md", "scripts/ci/gitlab.yml":
+        for name in "README.md", "docs/start/install.md", "docs/how-to/ci.md", "scripts/ci/gitlab.yml":
             text = pathlib.Path(top, name).read_text(encoding="utf-8")
             self.assertEqual(set(re.findall(r"(?:wringer[-_:]|@v)(\d+\.\d+\.\d+)", text)), {version})
 
@@ -91,14 +91,14 @@ class Guides(WithArchive):
         self.follow("README.md")
 
     def test_install(self):
-        self.follow("guides/install.md")
+        self.follow("docs/start/install.md")
 
     def test_a_first_scenario_and_its_failure(self):
-        self.follow("guides/first-scenario.md")
+        self.follow("docs/start/quickstart.md")
         self.assertGreater(os.path.getsize(self.path("page.html")), 10_000)
 
     def test_debugging(self):
-        self.follow("guides/debugging.md")
+        self.follow("docs/how-to/debug.md")
 
 
 class OtherRepositories(WithArchive):

@@ -1,4 +1,4 @@
-"""The labs say what happens: every row of scenarios/labs/*.md is run.
+"""The labs say what happens: every row of docs/learn/labs/*.md is run.
 
 Usage: labs_test.py PATH_OF_WRINGER SOURCE_DIR [--write]
 
@@ -50,7 +50,7 @@ def run(command):
 
 
 def pages():
-    return sorted(pathlib.Path(house.SOURCE, "scenarios/labs").glob("[0-9]*"))
+    return sorted(pathlib.Path(house.SOURCE, "docs/learn/labs").glob("[0-9]*"))
 
 
 class Labs(unittest.TestCase):

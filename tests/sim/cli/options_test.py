@@ -180,10 +180,10 @@ class Help(unittest.TestCase):
 class Documents(unittest.TestCase):
     def test_commands_to_paste_name_scenarios_and_settings_that_exist(self):
         text = ""
-        for folder in ("", "reports", "sim/campaign", "sim/crashcheck",
-                       "scenarios/questions", "engine/query", "engine/server/daemon"):
-            with open(os.path.join(house.SOURCE, folder, "README.md"),
-                      encoding="utf-8") as file:
+        for page in ("README.md", "docs/reference/reports.md", "docs/how-to/sweeps.md",
+                     "docs/how-to/crashcheck.md", "docs/how-to/compare.md",
+                     "docs/database/queries.md", "docs/database/server.md"):
+            with open(os.path.join(house.SOURCE, page), encoding="utf-8") as file:
                 text += file.read().replace("\\\n", " ")
         lines = re.findall(r"(?m)^(?:scripts/)?(wringer .*)$", text)
         for command in ("run", "verify", "crashcheck", "compare", "sweep"):

@@ -49,7 +49,7 @@ class Gallery(WithPrograms):
         self.call(0, "scenario", "check", *glob.glob(house.SOURCE + "/scenarios/programs/**/*.toml", recursive=True))
 
     def test_the_reference_is_that_of_the_schema(self):
-        page = pathlib.Path(house.SOURCE, "sim/systems/programs/reference.md").read_text(encoding="utf-8")
+        page = pathlib.Path(house.SOURCE, "docs/reference/program-keys.md").read_text(encoding="utf-8")
         self.assertEqual(page.split("-->\n")[1], house.wringer("scenario", "reference", "programs").stdout)
 
 

@@ -148,7 +148,7 @@ class Asks(unittest.TestCase):
                 self.assertIn(name, CONTEXTS)
 
     def test_the_exit_codes_it_tells_of_are_those_of_the_tool(self):
-        table = dict(re.findall(r"^\| (\d+) \| (.+) \|$", read("reports/README.md"),
+        table = dict(re.findall(r"^\| (\d+) \| (.+) \|$", read("docs/reference/reports.md"),
                                 re.MULTILINE))
         head = read(PATH).split("name: wringer")[0].replace("\n#", "")
         for code, word in re.findall(r"(\d) (?:a |the )?(\w+)",

@@ -252,7 +252,7 @@ TEST(GuestCompatibility, EverySystemCallHasARowAndEveryLimitANote) {
 }
 
 TEST(GuestCompatibility, ThePageIsThatOfTheTable) {
-  const std::string path = SourcePath("sim/linux/compatibility.md");
+  const std::string path = SourcePath("docs/reference/compatibility.md");
   const std::string page = CompatibilityPage(MakeCallTable());
   if (std::getenv("WRINGER_UPDATE_GOLDEN") != nullptr) {
     ASSERT_EQ(WriteText(path, page), absl::OkStatus());

@@ -127,8 +127,8 @@ for (const [hand, { press, options }] of Object.entries(hands)) {
     const page = await open('', options);
     const titles = await page.locator('.pick option').allTextContents();
     const labs = titles.length;
-    const pages = readdirSync(join(root, 'scenarios/labs')).filter((file) => /^\d/.test(file));
-    assert.deepEqual(titles, pages.map((file, i) => `${i + 1}. ${readFileSync(join(root, 'scenarios/labs', file), 'utf8').match(/: (.*)/)[1]}`));
+    const pages = readdirSync(join(root, 'docs/learn/labs')).filter((file) => /^\d/.test(file));
+    assert.deepEqual(titles, pages.map((file, i) => `${i + 1}. ${readFileSync(join(root, 'docs/learn/labs', file), 'utf8').match(/: (.*)/)[1]}`));
     for (let lab = 0; lab < labs; lab += 1) {
       await page.selectOption('.pick', String(lab));
       await press(page.locator('.lab fieldset label input').first());

@@ -82,7 +82,7 @@ TEST(Schema, EveryExampleIsAValueTheRowTakes) {
 
 TEST(Schema, TheReferencePageIsTheTablesOwn) {
   constexpr char kBegin[] = "<!-- Generated from the schema";
-  const std::string path = SourcePath("scenarios/REFERENCE.md");
+  const std::string path = SourcePath("docs/reference/scenario-keys.md");
   const std::string page = ReadText(path);
   const std::size_t begin = page.find(kBegin);
   ASSERT_NE(begin, std::string::npos);

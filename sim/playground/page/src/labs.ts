@@ -1,4 +1,4 @@
-// The twelve labs of scenarios/labs. A task is done once its `done` condition
+// The twelve labs of docs/learn/labs. A task is done once its `done` condition
 // has been true. Its result text is computed from the run. `go` (a design) and
 // `open` (a scenario file) let the page do the task for the user.
 import { type Design, kStart } from './design.ts';

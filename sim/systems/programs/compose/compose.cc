@@ -131,7 +131,7 @@ class ComposeConverter {
     std::string& toml = result_.toml;
     toml =
         "# Written by `wringer init --from`. The guide is "
-        "guides/services.md.\n";
+        "docs/how-to/containers.md.\n";
     if (!result_.unsupported.empty())
       toml += "#\n# Not taken over from the Compose file:\n";
     for (const std::string& line : result_.unsupported)

@@ -4,7 +4,7 @@
 //   WRINGER {"type": "ok", "process": 1}
 //
 // A process has one operation in flight. Its times are those of the two lines.
-// guides/services.md describes the format.
+// docs/how-to/containers.md describes the format.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_DRIVERS_OPERATION_LOG_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_DRIVERS_OPERATION_LOG_H_
 

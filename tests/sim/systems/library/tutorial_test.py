@@ -1,4 +1,4 @@
-"""The examples of sim/systems/library/README.md, used as the tutorial says.
+"""The examples of docs/how-to/cpp.md, used as the tutorial says.
 
     tutorial_test.py FOLDER_OF_THE_PROGRAMS SOURCE_DIR
 """
@@ -69,7 +69,7 @@ class Tutorial(unittest.TestCase):
             self.assertIn("<code>register_fixed run scenario.toml", file.read())
 
     def test_the_scenario_of_the_tutorial(self):
-        with open(SOURCE + "/sim/systems/library/README.md", encoding="utf-8") as file:
+        with open(SOURCE + "/docs/how-to/cpp.md", encoding="utf-8") as file:
             scenario = file.read().split("```toml\n")[1].split("```")[0]
         with open(self.folder + "/outage.toml", "w", encoding="utf-8") as file:
             file.write(scenario)
