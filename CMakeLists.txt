@@ -1,6 +1,6 @@
 # Wringer: options, packages, and the folders with the targets.
 cmake_minimum_required(VERSION 3.25)
-project(wringer VERSION 0.2.0 LANGUAGES CXX C)
+project(wringer VERSION 0.3.0 LANGUAGES CXX C)
 
 option(WR_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(WR_BUILD_BENCHMARKS "Build tests/bench" OFF)
