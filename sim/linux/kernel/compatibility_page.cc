@@ -40,7 +40,7 @@ constexpr char kOtherDifferences[] = R"(
 | signals to a process | Any thread that does not block the signal may handle it, as POSIX allows. Linux prefers the main thread. |
 | `/proc` | Memory sizes (`statm`, `status`, `meminfo`) and I/O and network counters (`io`, `net/dev`, `net/snmp`) are constants. There is no `/proc/locks`; `F_GETLK` works. A write to `oom_score_adj` succeeds, but the value stays 0. |
 | sparse files | A hole counts toward `disk.capacity`, which is 1 GiB by default. Raise the capacity for programs that create large sparse files; holes use no memory on the host. |
-| preemption | Computing takes no simulated time, so no timer interrupts it. A thread that waits for another in a loop is preempted only if the loop makes simulated system calls, or [repeats its state](README.md#limits). `getpid`, `rt_sigaction` and similar calls go directly to the real kernel, and do not count. |
+| preemption | Computing takes no simulated time, so no timer interrupts it. A thread that waits for another in a loop is preempted only if the loop makes simulated system calls, or [repeats its state](../../sim/linux/README.md#limits). `getpid`, `rt_sigaction` and similar calls go directly to the real kernel, and do not count. |
 )";
 
 constexpr const char* kLevelNames[] = {"supported", "partial", "ignored",
