@@ -103,7 +103,8 @@ jobs:
             tool=scripts/wringer
           fi
           # The scenarios in programs/ need servers that are not installed here.
-          "$tool" sweep $(ls -d scenarios/* | grep -v -e '/programs$' -e '\.md$') \
+          scenarios=$(ls -d scenarios/* | grep -v -e '/programs$' -e '\.md$')
+          "$tool" sweep $scenarios \
             --for "$DURATION" --github --junit junit.xml "$@"
 
       - name: Keep this as the next baseline
