@@ -1,4 +1,4 @@
-# The checks that are too slow for each push. scripts/nightly runs them locally.
+# The checks that are too slow for each push. scripts/checks/nightly runs them locally.
 name: nightly
 
 on:
@@ -21,7 +21,7 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: debian:bookworm
-      # Programs that run as nodes need user namespaces (guides/platforms.md).
+      # Programs that run as nodes need user namespaces (docs/reference/platforms.md).
       options: --init --cap-add SYS_ADMIN --security-opt seccomp=unconfined
         --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     timeout-minutes: 350
@@ -39,4 +39,4 @@ jobs:
           node-version: 22
 
       - name: Check
-        run: scripts/nightly ${{ matrix.check }}
+        run: scripts/checks/nightly ${{ matrix.check }}

@@ -1,4 +1,4 @@
-# A tag such as v0.2.0 makes a release, with the files of scripts/release.
+# A tag such as v0.3.0 makes a release, with the files of scripts/dist/release.
 name: release
 
 on:
@@ -14,7 +14,7 @@ jobs:
     # The oldest system that we support, because programs run on newer ones.
     container:
       image: debian:bookworm
-      # Programs that run as nodes need user namespaces (guides/platforms.md).
+      # Programs that run as nodes need user namespaces (docs/reference/platforms.md).
       options: --init --cap-add SYS_ADMIN --security-opt seccomp=unconfined
         --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     timeout-minutes: 180
@@ -36,7 +36,7 @@ jobs:
       - name: No test was skipped for lack of namespaces
         run: build/release/tests/with_guests true
       - name: Pack
-        run: scripts/release --tag "$GITHUB_REF_NAME"
+        run: scripts/dist/release --tag "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
         with:
           name: release

@@ -38,7 +38,7 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: debian:bookworm
-      # Programs that run as nodes need user namespaces (guides/platforms.md).
+      # Programs that run as nodes need user namespaces (docs/reference/platforms.md).
       options: --init --cap-add SYS_ADMIN --security-opt seccomp=unconfined
         --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     timeout-minutes: 350
@@ -102,7 +102,9 @@ jobs:
             set -- --seeds-from commit "$@"
             tool=scripts/wringer
           fi
-          "$tool" sweep scenarios/ \
+          # The scenarios in programs/ need servers that are not installed here.
+          scenarios=$(ls -d scenarios/* | grep -v -e '/programs$' -e '\.md$')
+          "$tool" sweep $scenarios \
             --for "$DURATION" --github --junit junit.xml "$@"
 
       - name: Keep this as the next baseline

@@ -1,4 +1,4 @@
-"""Unmodified programs as nodes. scripts/programs-gallery runs the large servers.
+"""Unmodified programs as nodes. scripts/checks/programs-gallery runs the large servers.
 
     programs_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -12,8 +12,8 @@ import unittest
 
 import house
 
-FIRST = "sim/systems/programs/first.toml"
-POWER = "sim/systems/programs/gallery/redis-power-loss.toml"
+FIRST = "scenarios/programs/first.toml"
+POWER = "scenarios/programs/gallery/redis-power-loss.toml"
 TRANSACTIONS = "tests/sim/systems/programs/transactions.toml"
 SHELL = """format = 1
 system = "programs"
@@ -41,15 +41,15 @@ class WithPrograms(house.InScratch):
 
 class Gallery(WithPrograms):
     def test_the_stories_of_redis_fail_and_their_controls_pass(self):
-        done = subprocess.run([os.path.join(house.SOURCE, "scripts/programs-gallery"), "redis"], check=False,
+        done = subprocess.run([os.path.join(house.SOURCE, "scripts/checks/programs-gallery"), "redis"], check=False,
                               env=house.environment({"WRINGER": house.WRINGER}), capture_output=True, text=True)
         self.assertEqual((done.returncode, done.stdout.count("ok  ")), (0, 4), done.stdout + done.stderr)
 
     def test_all_files_are_valid(self):
-        self.call(0, "scenario", "check", *glob.glob(house.SOURCE + "/sim/systems/programs/**/*.toml", recursive=True))
+        self.call(0, "scenario", "check", *glob.glob(house.SOURCE + "/scenarios/programs/**/*.toml", recursive=True))
 
     def test_the_reference_is_that_of_the_schema(self):
-        page = pathlib.Path(house.SOURCE, "sim/systems/programs/reference.md").read_text(encoding="utf-8")
+        page = pathlib.Path(house.SOURCE, "docs/reference/program-keys.md").read_text(encoding="utf-8")
         self.assertEqual(page.split("-->\n")[1], house.wringer("scenario", "reference", "programs").stdout)
 
 
