@@ -186,3 +186,18 @@ link_page_packages() {
   ln -s ../../../reports/viewer/node_modules \
     "$root/sim/playground/page/node_modules"
 }
+
+# copy_documents DIRECTORY: copies the manual, the design notes and the examples.
+# They keep their paths, so that the links between them work. It leaves out what
+# running an example creates.
+copy_documents() {
+  mkdir -p "$1"
+  (
+    cd "$root" || exit
+    find ./*.md engine reports sim tests/bench -name node_modules -prune -o \
+      -name '*.md' -exec cp --parents -t "$1" {} + &&
+      find docs scenarios scripts/ci \
+        \( -name __pycache__ -o -name results -o -path '*/shop/images' \) -prune -o \
+        ! -type d -exec cp --parents --no-dereference -t "$1" {} +
+  )
+}

@@ -129,7 +129,7 @@ class RecipesTest(NodeTest):
     def test_the_error_for_eval_points_to_them(self):
         error = self.client.ask("EVAL", "return 1", "0")
         section = re.search(rf'see "(.*)" in {PAGE}', error)[1]
-        self.assertIn(f"**{section}.**", (ROOT / PAGE).read_text(encoding="utf-8"))
+        self.assertIn(f"## {section}\n", (ROOT / PAGE).read_text(encoding="utf-8"))
 
     def test_one_client_at_a_time_has_the_lock(self):
         tokens = []

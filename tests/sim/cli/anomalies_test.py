@@ -170,7 +170,7 @@ class Verdicts(Checking):
                   encoding="utf-8") as file:
             guide = file.read()
         history = re.search(r"```edn\n(.*?)```", guide, re.S)[1]
-        shown = re.search(r"```text\n\$ scripts/wringer check history.edn(.*?)\n(.*?)```", guide, re.S)
+        shown = re.search(r"```text\n\$ wringer check history.edn(.*?)\n(.*?)```", guide, re.S)
         self.assertEqual(self.check(FAIL, history, *shown[1].split()), " ".join(shown[2].split()))
         self.check(PASS, re.search(r"```json\n(.*?)```", guide, re.S)[1])
 

@@ -1,8 +1,6 @@
-"""The README and the guides, followed with nothing but the archive of a release.
+"""Follows the README and the manual with nothing but the archive of a release.
 
-Runs each line of an `sh` block that begins with `wringer`, and each `$` line of a
-`console` block. The lines below a `$` line must be in its output, except for
-numbers and `...`.
+samples.py has the rules. WR_REWRITE=1 renews the sample output in the pages.
 
 Usage: guides_test.py PATH_OF_WRINGER SOURCE_DIR
 """
@@ -10,95 +8,85 @@ import glob
 import os
 import pathlib
 import re
-import subprocess
 import sys
-import tempfile
 import unittest
 
 import house
+import samples
 import workflow_file
 
 ACTION = ".github/actions/sweep/action.yml"
-top = ""  # of the unpacked archive
+top = None  # of the unpacked archive
 
 
 def setUpModule():
     global top
-    folder = tempfile.TemporaryDirectory()
-    unittest.addModuleCleanup(folder.cleanup)
-    build = pathlib.Path(house.WRINGER).parents[2]
-    subprocess.run([f"{house.SOURCE}/scripts/dist/release", "--build", build, "--out", folder.name,
-                    "archive"], check=True, env=house.environment({"WRINGER_NO_INSTALL": "1"}))
-    subprocess.run("sha256sum --quiet -c SHA256SUMS && tar xf wringer-*.tar.gz", shell=True,
-                   check=True, cwd=folder.name)
-    [top] = glob.glob(f"{folder.name}/wringer-*/")
+    top = samples.unpack_archive()
+    WithArchive.bin = top / "bin"
 
 
-def commands_of(page):
-    """(command, lines that it must print)"""
-    for kind, block in re.findall(r"(?ms)^```(sh|console)\n(.*?)^```", page):
-        if kind == "sh":
-            yield from ((line, []) for line in re.findall(r"(?m)^wringer .*", block))
-            continue
-        for command, *shown in map(str.splitlines, re.split(r"(?m)^\$ ", block)[1:]):
-            yield command, shown
-
-
-def pattern_of(line):
-    words = re.escape(" ".join(line.split())).replace(r"\.\.\.", ".*")
-    return re.sub(r"\d+", r"[\\d,]+", words)
-
-
-class WithArchive(house.InScratch):
-    def sh(self, command, **variables):
-        env = house.environment({"PATH": f"{top}/bin:/usr/bin:/bin", **variables})
-        return subprocess.run(["bash", "-e", "-c", command], cwd=self.folder, env=env, text=True,
-                              capture_output=True, timeout=1200, check=False)
+class WithArchive(samples.Reader):
+    """The user has only the programs of the archive."""
 
 
 class Archive(WithArchive):
     def test_only_glibc_comes_from_the_system(self):
         for program in "wringer", "wringerd":
             loaded = re.findall(r"=> (\S+)", self.sh(f"ldd {top}/bin/{program}").stdout)
-            outside = {os.path.basename(path) for path in loaded if not path.startswith(top)}
+            outside = {os.path.basename(path) for path in loaded if not path.startswith(str(top))}
             self.assertLessEqual(outside, {"libc.so.6", "libm.so.6"})
             self.assertEqual(self.sh(f"{program} --version").returncode, 0)
 
     def test_the_pages_name_this_version(self):
         version = self.sh("wringer --version").stdout.split()[1]
-        for name in "README.md", "docs/start/install.md", "docs/how-to/ci.md", "scripts/ci/gitlab.yml":
+        for name in "docs/start/install.md", "docs/how-to/ci.md", "scripts/ci/gitlab.yml":
             text = pathlib.Path(top, name).read_text(encoding="utf-8")
             self.assertEqual(set(re.findall(r"(?:wringer[-_:]|@v)(\d+\.\d+\.\d+)", text)), {version})
 
+    def test_every_link_leads_to_a_file_of_the_archive(self):
+        links = [(page, link) for page in top.rglob("*.md")
+                 for link in re.findall(r"\]\((?!\w+:)([^)#\s]+)", page.read_text(encoding="utf-8"))]
+        self.assertGreater(len(links), 200)
+        self.assertEqual([f"{page.relative_to(top)}: {link}" for page, link in links
+                          if not (page.parent / link).exists()], [])
+
 
 class Guides(WithArchive):
-    def follow(self, *names):
-        bucket, count = "", 0
-        for name in names:
-            page = pathlib.Path(top, name).read_text(encoding="utf-8")
-            for command, shown in commands_of(page):
-                done = self.sh(command.replace("BUCKET", bucket))
-                said = " ".join(done.stdout.split())
-                for line in shown:
-                    self.assertRegex(said, pattern_of(line), command)
-                fails = any(line.startswith("FAIL") for line in shown)
-                self.assertEqual(done.returncode, int(fails), command + done.stdout + done.stderr)
-                bucket = (re.findall(r"(\S+) seen \d+x", said) or [bucket])[0]
-                count += 1
-        self.assertGreater(count, 2)
-
     def test_readme(self):
+        self.sh("wringer init gallery")
+        self.sh(f"cp -R {top}/scenarios/programs/search scenarios/programs")
         self.follow("README.md")
 
-    def test_install(self):
-        self.follow("docs/start/install.md")
+    def test_every_page_with_sample_output(self):
+        pages = [str(page.relative_to(top)) for page in sorted(top.glob("docs/**/*.md"))
+                 if "```console" in page.read_text(encoding="utf-8")]
+        self.assertIn("docs/start/quickstart.md", pages)
+        for page in pages:
+            if page not in samples.PAGES_WITH_GUESTS:
+                self.setUp()  # a new empty directory
+                self.follow(page)
 
-    def test_a_first_scenario_and_its_failure(self):
-        self.follow("docs/start/quickstart.md")
-        self.assertGreater(os.path.getsize(self.path("page.html")), 10_000)
 
-    def test_debugging(self):
-        self.follow("docs/how-to/debug.md")
+class Samples(unittest.TestCase):
+    OUTPUT = "header\n 100 runs in 00:03,  44 passed\nnoise\nFAIL   2 buckets\n"
+
+    def test_a_correct_sample_is_kept(self):
+        sample = ["...", "100 runs in ..., 44 passed", "...", "FAIL ..."]
+        self.assertEqual(samples.renewed(sample, self.OUTPUT), sample)
+
+    def test_numbers_order_and_whole_lines_count(self):
+        for sample in ["100 runs in ..., 4 passed"], ["FAIL ...", "header"], ["FAIL"]:
+            self.assertNotEqual(samples.renewed(sample, self.OUTPUT), sample)
+
+    def test_a_renewed_line_keeps_its_omissions(self):
+        self.assertEqual(samples.renewed([" 100 runs in ...,  52 passed", "FAIL   1 bucket"], self.OUTPUT),
+                         [" 100 runs in ...,  44 passed", "FAIL   2 buckets"])
+
+    def test_steps_are_files_and_console_commands(self):
+        page = "Append to `a`:\n\n```toml\nx\n```\n\n```sh\n$ no\n```\n\n```console\n$ one\nout\n$ two\n```\n"
+        write, one, two = samples.steps_of(page)
+        self.assertEqual(write, samples.Write("a", "x\n", True))
+        self.assertEqual((one.line, page[slice(*one.span)], two.line, two.sample), ("one", "out\n", "two", []))
 
 
 class OtherRepositories(WithArchive):

@@ -27,10 +27,10 @@ def result(report):
     lost = checks["lost-acks"]
     if lost["violations"]:
         words = [f"{lost['violations']:,} of {lost['coverage']:,} "
-                 f"confirmed writes {'is' if lost['violations'] == 1 else 'are'}"
+                 f"acknowledged writes {'is' if lost['violations'] == 1 else 'are'}"
                  " lost"]
     else:
-        words = ["no confirmed write is lost"]
+        words = ["no acknowledged write is lost"]
     own = checks.get("read-your-writes", {"violations": 0})
     if own["violations"] and not lost["violations"]:
         words.append(f"{own['violations']:,} of {own['coverage']:,} reads miss "

@@ -181,11 +181,12 @@ class Documents(unittest.TestCase):
     def test_commands_to_paste_name_scenarios_and_settings_that_exist(self):
         text = ""
         for page in ("README.md", "docs/reference/reports.md", "docs/how-to/sweeps.md",
-                     "docs/how-to/crashcheck.md", "docs/how-to/compare.md",
-                     "docs/database/queries.md", "docs/database/server.md"):
+                     "docs/reference/crashcheck.md", "docs/how-to/compare.md", "docs/concepts/swarm.md",
+                     "docs/database/queries.md", "docs/database/clusters.md", "docs/database/backup.md",
+                     "docs/database/transactions.md"):
             with open(os.path.join(house.SOURCE, page), encoding="utf-8") as file:
                 text += file.read().replace("\\\n", " ")
-        lines = re.findall(r"(?m)^(?:scripts/)?(wringer .*)$", text)
+        lines = re.findall(r"(?m)^(?:\$ )?(?:scripts/)?(wringer .*)$", text)
         for command in ("run", "verify", "crashcheck", "compare", "sweep"):
             lines += re.findall(r"(?m)^  (wringer .*)$",
                                 wringer(command, "--help").stdout)

@@ -1,5 +1,5 @@
 // The faults of nodes and links: their texts on the page and their form in a
-// scenario (docs/reference/scenarios.md, "What goes wrong").
+// scenario (docs/reference/scenarios.md, "Fault types").
 
 export interface Fault {
   kind: string;       // a key of kFaults

@@ -1,6 +1,6 @@
 // A client that the user has written: a guest that reads one operation as a
 // line of JSON, and prints one line with the result.
-// docs/how-to/programs.md has the format.
+// docs/reference/clients.md has the format.
 //
 // If it exits, or does not answer within workload.timeout, the outcome is
 // unknown, and the program is started anew for the next operation.

@@ -1,0 +1,32 @@
+"""Follows the pages of the manual that run programs as nodes. samples.py has the rules.
+
+Usage: program_guides_test.py PATH_OF_WRINGER SOURCE_DIR
+"""
+import pathlib
+import sys
+import unittest
+
+import house
+import samples
+
+TUTORIAL, PROGRAMS = samples.PAGES_WITH_GUESTS
+
+
+class Guides(samples.Reader):
+    def setUp(self):
+        super().setUp()
+        self.bin = pathlib.Path(house.WRINGER).parent
+
+    def test_programs(self):
+        self.follow(PROGRAMS)
+
+    def test_the_tutorial_ends_with_the_stored_project(self):
+        self.follow(TUTORIAL)
+        stored = pathlib.Path(house.SOURCE, "scenarios/programs/tutorial")
+        for name in "kv.toml", "app/server.py", "app/storage.py", "app/client.py":
+            written = pathlib.Path(self.path(name)).read_text(encoding="utf-8")
+            self.assertTrue((stored / name).read_text(encoding="utf-8").endswith(written), name)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=house.set_up(sys.argv), verbosity=1)
