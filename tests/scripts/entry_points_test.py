@@ -432,7 +432,7 @@ class Ci(Machine):
 
     def setUp(self):
         super().setUp()
-        for step in ("test", "checks/page-test", "checks/determinism-matrix", "benchmarks/bench"):
+        for step in ("test", "checks/page-test", "dist/manual", "checks/determinism-matrix", "benchmarks/bench"):
             self.stub(f"scripts/{step}", f"echo {step} ran")
         shim = self.bin / "python3"
         shim.write_text("#!/bin/sh\necho presets looked at\n")
