@@ -386,7 +386,7 @@ Slice LabelOf(Rule rule) {
       return "becomes idle";
     case Rule::kAnswers:
     case Rule::kServes:
-      return "serves";
+      return "serves requests";
     case Rule::kCarriesLoad:
       return "recovers after faults";
     case Rule::kNodesRecover:

@@ -203,7 +203,7 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   if (!written.ok()) return FailTool(written);
   SayAdded(common, target, violation,
            absl::StrCat("kept ", target, ": ", violation,
-                        " must not come back; ctest runs it\n"));
+                        " must not come back; `corpus verify` runs it\n"));
   return sim::kHeld;
 }
 
@@ -331,7 +331,8 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
   for (const Verified& one : all) {
     if (!one.held() || !common.quiet) Out(VerifiedLine(one, style));
   }
-  Out(absl::StrCat(all.size(), " regressions, ", failed, " came back",
+  Out(absl::StrCat(sim::Plural(all.size(), "regression"), ", ", failed,
+                   " failed",
                    open > 0 ? absl::StrCat(", ", open, " inconclusive") : "",
                    "; ", showing, " of ", corpus->seeds.size(),
                    " seeds still show what they were kept for\n"));

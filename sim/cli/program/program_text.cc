@@ -315,7 +315,7 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
   const std::string cure =
       finding.advice.empty() ? CureText(finding.cure) : finding.advice;
   lines.emplace_back(
-      "cure",
+      "fix",
       cure.empty()
           ? "not searched. Mend the other findings first, or allow more time"
           : cure);

@@ -183,10 +183,11 @@ class ShrinkSession {
   }
   static std::string SizeText(const sim::ShrinkSize& size) {
     return absl::StrCat(
-        size.faults, " faults   ",
-        size.operations > 0 ? sim::CountText(size.operations) : "drawn",
-        " operations   ", size.clients, " clients   ", size.nodes, " nodes   ",
-        sim::DurationText(size.length));
+        Counted(size.faults, "fault"), "   ",
+        size.operations > 0 ? sim::Plural(size.operations, "operation")
+                            : "generated operations",
+        "   ", Counted(size.clients, "client"), "   ",
+        Counted(size.nodes, "node"), "   ", sim::DurationText(size.length));
   }
   static void PrintDrawn() {
     Err("warning: the failure does not occur when the scenario lists each "

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/counted.h"
 #include "sim/cli/terminal.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
@@ -228,10 +229,14 @@ std::string NeededText(const ShrinkStory& story) {
 std::string NotNeededText(const ShrinkStory& story) {
   const sim::ShrinkResult& r = story.shrunk;
   std::vector<std::string> parts;
-  if (!r.faults_dropped.empty()) parts.push_back(FaultKinds(r.faults_dropped));
+  if (!r.faults_dropped.empty()) {
+    parts.push_back(
+        absl::StrCat(Counted(r.faults_dropped.size(), "other fault"), " (",
+                     FaultKinds(r.faults_dropped), ")"));
+  }
   if (r.before.nodes > r.after.nodes) {
-    parts.push_back(absl::StrCat(r.after.nodes, " of ", r.before.nodes,
-                                 " nodes are enough"));
+    parts.push_back(absl::StrCat(r.before.nodes - r.after.nodes, " of ",
+                                 r.before.nodes, " nodes"));
   }
   for (const sim::ChangedSetting& setting : r.settings_dropped) {
     parts.push_back(absl::StrCat(setting.path, " = ", setting.value));

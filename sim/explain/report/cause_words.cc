@@ -72,7 +72,8 @@ std::string MethodText(const RunResult& result, const Incident& incident,
   }
   if (causes.depends_on_seed) {
     absl::StrAppend(&text,
-                    " It depends on timing: another seed does not show it, so "
+                    " It depends on timing: one other seed was tried and did "
+                    "not show it, so "
                     "a changed setting may hide it by chance.");
   } else if (causes.seeds > 1) {
     absl::StrAppend(&text, " It appears with ",

@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/base/counted.h"
 #include "sim/scenario/names.h"
@@ -12,6 +13,13 @@
 
 namespace wringer::sim {
 namespace {
+
+// Which variant a program uses depends on its runtime, so "rename" also names
+// renameat and renameat2.
+bool NamesCall(Slice name, Slice call) {
+  return absl::ConsumePrefix(&call, name) &&
+         (call.empty() || call == "at" || call == "at2");
+}
 
 // Whether the fault names the leader, by its role or by its id.
 bool AimsAt(NodeId leader, const FaultSpec& fault) {
@@ -224,7 +232,8 @@ bool FaultDriver::OnCall(Slice call, Slice file, NodeId node, Nanos at,
                          std::function<void()> release) {
   for (const std::size_t i : by_text_) {
     const FaultTrigger& trigger = faults_[i].spec.trigger;
-    if (trigger.kind != FaultTrigger::Kind::kCall || trigger.text != call ||
+    if (trigger.kind != FaultTrigger::Kind::kCall ||
+        !NamesCall(trigger.text, call) ||
         (!trigger.file.empty() && !MatchesPattern(file, trigger.file)) ||
         !Occurred(i, node, at - world_->now())) {
       continue;

@@ -231,7 +231,7 @@ class Programs(house.InScratch):
         page, junit = self.path("page.html"), self.path("junit.xml")
         done, text = self.check_save("sync", "--html", page, "--junit", junit)
         self.assertEqual(done.returncode, 1, text)
-        self.assertRegex(done.stdout, r"cure: +sync the folder \$WRINGER_DIR "
+        self.assertRegex(done.stdout, r"fix: +sync the folder \$WRINGER_DIR "
                          r"after the rename .* 0 of \d+ fail")
         for path in (page, junit):
             with open(path, encoding="utf-8") as file:

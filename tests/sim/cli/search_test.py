@@ -41,7 +41,7 @@ setup = "echo 0 > data; echo 0 > sum"
 run = '''{TWO_FILES}'''
 %s
 """
-BETWEEN = 'when = { call = "renameat2", file = "sum.*" }'
+BETWEEN = 'when = { call = "rename", file = "sum.*" }'
 
 
 class Scenarios(house.InScratch):
