@@ -1,7 +1,7 @@
 // Env: all interfaces through which a node reaches the outside world.
 //
 // Code that runs both in the simulator and on real nodes reads clocks, opens
-// files, sends messages and draws random numbers only through these. All
+// files, sends messages and gets random numbers only through these. All
 // pointers are non-null. They belong to the simulator or to posix::World, and
 // are valid until the node stops or crashes.
 #ifndef WR_ENGINE_ENV_ENV_H_
@@ -38,7 +38,7 @@ struct Env {
   Trace* trace = nullptr;
   // Seed of this node's random streams. It is the same after every restart:
   // pass the incarnation as `entity` to Stream() if a restart must not repeat
-  // earlier draws.
+  // earlier values.
   std::uint64_t random_seed = 0;
   // A random number from the operating system (simulated: from the seed). It
   // differs at every start, even if the disk was wiped and the clock was set

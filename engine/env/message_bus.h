@@ -1,5 +1,5 @@
 // The node's network. Messages may be lost, delayed, duplicated and reordered.
-// A real network can also damage bytes, so frames carry a checksum.
+// A real network can also corrupt bytes, so frames carry a checksum.
 //
 // A message can arrive after the term, configuration or incarnation in which it
 // was sent has ended, so receivers must check its contents. Sending never

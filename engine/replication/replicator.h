@@ -16,7 +16,7 @@
 // promised.
 //
 // Client requests are identified by tickets. Every Submit gets exactly one
-// answer (a Reply, a ReplyAfterApply or a Read), unless the node dies first.
+// response (a Reply, a ReplyAfterApply or a Read), unless the node dies first.
 #ifndef WR_ENGINE_REPLICATION_REPLICATOR_H_
 #define WR_ENGINE_REPLICATION_REPLICATOR_H_
 
@@ -97,9 +97,9 @@ struct Start {
 };
 
 // The first number for requests to other nodes after a boot. Numbers must not
-// repeat after a restart: a late answer to an old request would look like the
-// answer to a new one. So they start at a random value. The incarnation is not
-// unique enough: it starts again at 1 after a lost disk.
+// repeat after a restart: a late response to an old request would look like the
+// response to a new one. So they start at a random value. The incarnation is
+// not unique enough: it starts again at 1 after a lost disk.
 inline std::uint64_t FirstId(const Start& start) {
   const bool first = start.incarnation == Incarnation{1} && !start.log.blank;
   return first ? 0 : start.entropy << 32;
@@ -172,7 +172,7 @@ struct ConfigChanged {  // granted by the config service
   bool by_hand = false;
 };
 
-// Answers to store operations of leaderless models.
+// Responses to store operations of leaderless models.
 struct Merged {  // durable under the node's sync policy
   StoreOp op;
   // The version that the replica holds now: the merged one or a greater one.
@@ -229,7 +229,7 @@ struct Checkpointed {
 
 // An operator requests a membership change or a leadership transfer.
 struct ChangeMembers {
-  Ticket ticket;  // 0: no client waits for an answer
+  Ticket ticket;  // 0: no client waits for a response
   // All nodes that are to vote, including those that must first catch up after
   // they lost their disk.
   std::vector<NodeId> voters;
@@ -358,7 +358,7 @@ struct StoreScan {
 
 struct SnapshotRead {  // asks for one SnapshotPart
   NodeId peer;
-  // 0: the current state; the answer gives its position for later parts.
+  // 0: the current state; the response gives its position for later parts.
   LogPosition at;
   std::uint64_t offset = 0;
   std::size_t max_bytes = 0;
@@ -379,7 +379,7 @@ struct SnapshotWrite {
 };
 
 // Asks the config service for a new view. It is granted only if the current
-// epoch is still `expected`. The answer, if any, is a ConfigChanged.
+// epoch is still `expected`. The response, if any, is a ConfigChanged.
 struct ConfigPropose {
   Epoch expected;
   ClusterView view;

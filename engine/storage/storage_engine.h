@@ -13,11 +13,11 @@
 // log: n is at least the number of the last checkpoint, and the caller replays
 // the rest from the replicated log.
 //
-// Errors: kResourceExhausted (no space: nothing was applied), kDataLoss (damage
-// found: damaged data is never served), kUnavailable (I/O error; if it leaves
-// the durable state unknown, the engine "latches": it refuses writes until it
-// is reopened), kFailedPrecondition (already latched). Engines know nothing of
-// terms, replicas or sessions.
+// Errors: kResourceExhausted (no space: nothing was applied), kDataLoss
+// (corruption found: corrupt data is never served), kUnavailable (I/O error; if
+// it leaves the durable state unknown, the engine "latches": it refuses writes
+// until it is reopened), kFailedPrecondition (already latched). Engines know
+// nothing of terms, replicas or sessions.
 #ifndef WR_ENGINE_STORAGE_STORAGE_ENGINE_H_
 #define WR_ENGINE_STORAGE_STORAGE_ENGINE_H_
 
@@ -48,7 +48,7 @@ enum class Durability : std::uint8_t {
 struct RecoveryReport {
   // The last sequence number the recovered state contains.
   SequenceNumber recovered;
-  // Describes the damaged parts of the journal. Recovery did not need them.
+  // Describes the corrupt parts of the journal. Recovery did not need them.
   std::vector<std::string> quarantined;
 };
 
@@ -190,13 +190,13 @@ class StorageEngine {
   // implements this. Does not yield.
   virtual void Reclaim() {}
 
-  // Finds damage in data that is rarely read. Reads about `budget` more bytes
-  // of the files in use from the device, not from a cache, and checks their
-  // checksums. One full pass covers all data that stays in use during the whole
-  // pass. If something is damaged, returns kDataLoss with its location; the
-  // next call checks that location again. Journals are skipped: recovery checks
-  // them, and checkpoints remove them. May yield; other calls may continue
-  // meanwhile.
+  // Finds corruption in data that is rarely read. Reads about `budget` more
+  // bytes of the files in use from the device, not from a cache, and checks
+  // their checksums. One full pass covers all data that stays in use during the
+  // whole pass. If something is corrupt, returns kDataLoss with its location;
+  // the next call checks that location again. Journals are skipped: recovery
+  // checks them, and checkpoints remove them. May yield; other calls may
+  // continue meanwhile.
   virtual absl::StatusOr<Verified> Verify(std::uint64_t budget) = 0;
 
   virtual EngineStats stats() const = 0;

@@ -153,36 +153,15 @@ def peer_text(row, figures):
     return ", ".join(parts)
 
 
-def is_met(row, figures):
-    """True, False, or None where a peer that the goal names is missing."""
-    goal, ours = row.goal, figures[row.key]
-    value = scaled(row, ours)
-    if goal.at_most is not None and value > goal.at_most:
-        return False
-    if goal.at_least is not None and value < goal.at_least:
-        return False
-    answers = [figures[key] >= times * ours if key in figures else None
-               for key, times in goal.times.items()]
-    if False in answers:
-        return False
-    return None if None in answers else True
-
-
-# How long std::priority_queue takes on the idle machine for which the goals
-# were set, by pending events. Shows how much slower this machine is.
-QUIET_NS = {1000: 49, 100000: 97}
+def ns_per_operation(row, figure):
+    """Units other than those of time are rates per second."""
+    return figure if row.unit in NS_PER else 1e9 / figure
 
 
 def print_machine(bench):
     load = "%.0f" % os.getloadavg()[1]
-    print(f"Least of {bench.repetitions} repetitions in CPU time; load of the "
-          f"machine {load} on {os.cpu_count()} processors.")
-    for pending, quiet in QUIET_NS.items():
-        here = bench.figures[f"event_queue_bench:Hold<HeapHold>/{pending}"]
-        print(f"std::priority_queue with {pending:,} pending: {here:.0f} ns, "
-              f"{here / quiet:.1f} times the {quiet} ns of the quiet machine "
-              "that the goals are for.")
-    print()
+    print(f"Minimum CPU time of {bench.repetitions} repetitions; load of the "
+          f"machine {load} on {os.cpu_count()} processors.\n")
 
 
 def print_figures(figures):
@@ -193,15 +172,22 @@ def print_figures(figures):
               f"| {peer_text(row, figures)} |")
 
 
+def ratio_text(ratio):
+    return number(ratio) if ratio >= 10 else f"{ratio:.2g}"
+
+
 def print_goals(figures):
-    words = {True: "yes", False: "**no**", None: "peer missing"}
-    print("\n| measure | goal | figure | met |\n|---|---|---|---|")
+    print("\n| measure | peer | time relative to the peer | goal | met |\n"
+          "|---|---|---|---|---|")
     for row in bench_rows.ROWS:
-        if row.goal is None:
-            continue
-        value = scaled(row, figures[row.key])
-        print(f"| {row.what} | {row.goal.text} | {number(value)} {row.unit} "
-              f"| {words[is_met(row, figures)]} |")
+        for goal in row.goals:
+            ratio, met = "", "peer missing"
+            if goal.key in figures:
+                value = ns_per_operation(row, figures[row.key]) / figures[goal.key]
+                ratio = ratio_text(value)
+                met = "yes" if value <= goal.max_ratio else "**no**"
+            print(f"| {row.what} | {goal.peer} | {ratio} "
+                  f"| <= {ratio_text(goal.max_ratio)} | {met} |")
 
 
 def print_gates(build):

@@ -42,8 +42,8 @@ class Single final : public Replicator {
 
   const Capabilities capabilities_;
   Status status_;
-  // Recovery found damage that no copy can repair, or the log failed. The node
-  // no longer serves requests.
+  // Recovery found corruption that no copy can repair, or the log failed. The
+  // node no longer serves requests.
   bool halted_ = false;
 };
 

@@ -31,9 +31,9 @@ class Recorders;  // sim/harness/record/recorders.h
 // What the judge and the reports must know of a system in one scenario.
 struct SystemTraits {
   // The simulator sees inside the nodes: their logs, their stores, and which of
-  // them the system needs. Otherwise it sees only what they tell.
+  // them the system needs. Otherwise it sees only what they report.
   bool transparent = false;
-  bool has_log = false;     // writes have places in a replicated log
+  bool has_log = false;     // writes have positions in a replicated log
   bool has_leader = false;  // without a leader, nothing is served
   bool sharded = false;     // several groups divide the keys
   bool one_copy = false;    // no key has replicas that could differ
@@ -41,7 +41,8 @@ struct SystemTraits {
   bool syncs_before_ack = true;
   // Otherwise a power loss may leave files that a node must refuse.
   bool syncs_its_store = true;
-  // How long a node waits for an answer of another, and the key that says so.
+  // How long a node waits for a response from another, and the key that says
+  // so.
   Nanos node_timeout = 0;
   Slice node_timeout_key{};
 };
@@ -54,7 +55,7 @@ struct SystemWords {
   std::string weakness{};  // appended to the reason of a waiver
 };
 
-// What the user asks of the swarm.
+// The user's options for the swarm.
 struct SwarmChoice {
   bool beyond = false;    // also more faults than the system must survive
   std::string model{};    // one of SwarmNames::models; empty: any
@@ -99,7 +100,7 @@ class System {
                            Scenario* scenario) const = 0;
   // Checks in addition to those of the world and the faults.
   virtual std::vector<CrossCheck> Checks() const = 0;
-  // Removes passwords, before the scenario is copied into results and pages.
+  // Removes passwords, before the scenario is copied into results and reports.
   virtual void RemoveSecrets(Scenario*) const {}
 
   // ---- its runs ----
@@ -142,7 +143,7 @@ class System {
 
   // ---- its campaigns ----
   virtual NemesisFacts NemesisFactsOf(const Scenario& scenario) const = 0;
-  // The scenario of `seed`, drawn from `base`. A pure function.
+  // The scenario of `seed`, generated from `base`. A pure function.
   virtual Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
                              const SwarmChoice& choice) const = 0;
   virtual SwarmNames swarm_names() const { return {}; }

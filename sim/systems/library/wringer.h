@@ -1,4 +1,4 @@
-// The front header: test your own C++ code in Wringer's simulated world.
+// The public header for testing your own C++ code in the simulator.
 // docs/how-to/cpp.md is the tutorial.
 //
 //   void Server(wringer::Node& node) { ... node.Receive() ... }
@@ -66,9 +66,10 @@ class Simulation {
   int Main(int argc, char** argv) const;
 
   // For unit tests: runs the seeds 1 to `seeds`, or only $WRINGER_SEED, in this
-  // process. `scenario` is TOML without `format` and `name`; the swarm draws
-  // the network and the faults if it has none. Returns "" if all runs pass.
-  // Otherwise returns the seed and the violation of the first that does not.
+  // process. `scenario` is TOML without `format` and `name`; the swarm
+  // generates the network and the faults if it has none. Returns "" if all runs
+  // pass. Otherwise returns the seed and the violation of the first that does
+  // not.
   std::string FirstFailure(std::uint64_t seeds, Slice scenario = "") const;
 
   struct End {

@@ -2,8 +2,8 @@
 //
 // Everything that happens is an event at a simulated time. Events are totally
 // ordered by (time, order of scheduling); an event runs to completion before
-// the next begins, and the clock stands still while an event runs. Worlds share
-// nothing, so a campaign runs many of them in worker processes.
+// the next begins, and the clock does not advance while an event runs. Worlds
+// share nothing, so a campaign runs many of them in worker processes.
 //
 // Every event that runs is hashed into the digest: its time, kind, node,
 // incarnation and the id of its request or message (`op`). Pointers, sizes and
@@ -58,7 +58,7 @@ struct WorldOptions {
 
 class NodeRuntime;
 
-// An observer is called after every event. It must not schedule events, draw
+// An observer is called after every event. It must not schedule events, use
 // random numbers or change the run. Oracles and WindowRecorder are observers.
 class WorldObserver {
  public:
