@@ -21,8 +21,10 @@ constexpr std::uint8_t kOpen = 1;
 constexpr std::uint8_t kEvicted = 2;
 constexpr std::size_t kRecordKeyBytes = 10;
 
-// A result is "large" if its value is longer than kMostSmallBytes, and would
-// make the record of its session longer than kMostRecordBytes.
+// A result is "large" if its value would make the record of its session longer
+// than kMostRecordBytes. If the session has other results, the limit is
+// kMostSmallBytes: the client then has several requests open, and each of them
+// would write the value again.
 constexpr std::size_t kMostSmallBytes = 256;
 constexpr std::size_t kMostRecordBytes = 16 << 10;
 // If a record holds this many results, further ones are stored like large ones.
@@ -195,8 +197,9 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
   const std::size_t offset = OffsetOf(session, place);
   const std::size_t end = session.bytes.size();
   const std::size_t size = result.value.size();
-  const bool large =
-      size > kMostSmallBytes && session.bytes.size() + size > kMostRecordBytes;
+  const std::size_t room =
+      session.results.empty() ? kMostRecordBytes : kMostSmallBytes;
+  const bool large = size > 0 && end + size > room;
   const bool full =
       session.results.size() - session.large.size() >= kMostResultsInRecord;
   if ((large || full) && format >= 3) {

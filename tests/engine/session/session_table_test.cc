@@ -204,6 +204,25 @@ TEST_F(SessionTableTest, ManyOpenRequestsDoNotMakeARequestCostMore) {
   }
 }
 
+TEST_F(SessionTableTest, TheValueOfAnOpenRequestIsNotWrittenAgain) {
+  SessionTable table({});
+  Commit([&](storage::WriteBatch* b) {
+    table.Register(kAnn, RequestSeq{1}, LogIndex{1}, b);
+  });
+  std::size_t bytes = 0;
+  for (std::uint64_t seq = 2; seq < 12; ++seq) {
+    Result result = ResultAt(seq);
+    if (seq > 2) result.value.assign(1000, 'v');
+    Commit([&](storage::WriteBatch* b) {
+      table.Remember(kAnn, RequestSeq{seq}, RequestSeq{}, result, kNewestFormat,
+                     b);
+      for (const storage::Write& one : b->writes()) bytes += one.value.size();
+    });
+    EXPECT_EQ(table.Find(kAnn, RequestSeq{seq}).result, result);
+  }
+  EXPECT_LT(bytes, 10'000u);
+}
+
 // An older program could not load a snapshot with such records.
 TEST_F(SessionTableTest, NoResultHasItsOwnRecordBeforeFormat3) {
   Register(kAnn, 1);
