@@ -243,16 +243,24 @@ LoadWork Runner::WorkSoFar() const {
 }
 
 void Runner::RunLoad(Nanos length) {
-  const LoadWork before = WorkSoFar();
+  const LoadWork first = WorkSoFar();
   BeginLoad();
   liveness_->Look();
   deployment_->workload().Start();
-  loop_.RunTo(result_.load_began + length);
+  const Nanos end = result_.load_began + length;
+  const bool serves = loop_.RunUntil(end, [&] {
+    return deployment_->workload().Counts().ok > first.operations;
+  });
+  const LoadWork started = WorkSoFar();
+  if (serves) loop_.RunTo(end);
   result_.load_ended = world_.scenario_now();
   result_.liveness.healed = result_.load_ended;
   result_.liveness.clients_stopped = result_.load_ended;
   RunMetrics& metrics = result_.metrics;
   metrics.load = WorkSoFar();
+  // The costs exclude start-up, unless no operation has succeeded after it.
+  const LoadWork& before =
+      metrics.load.operations > started.operations ? started : first;
   for (const auto amount :
        {&LoadWork::operations, &LoadWork::writes,
         &LoadWork::value_bytes_written, &LoadWork::messages,
