@@ -235,6 +235,7 @@ void SpreadClient::OnCompleted(Completion& completion) {
   if (sent_.erase(completion.op) > 0) return sink_->OnCompleted(completion);
   const auto scan = scans_.find(completion.op);
   if (scan != scans_.end()) return scan->second->OnCompleted(completion);
+  if (on_part_) on_part_(completion);
   updates_.Takes(completion);
 }
 

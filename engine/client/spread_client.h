@@ -12,6 +12,7 @@
 #define WR_ENGINE_CLIENT_SPREAD_CLIENT_H_
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -39,6 +40,11 @@ class SpreadClient final : private QueryGroups, private CompletionSink {
   // for batches and multi-key reads.
   void Submit(Operation operation);
   void SetNodes(const std::vector<NodeId>& nodes) { client_.SetNodes(nodes); }
+  // `observer` sees the response to each request that a batch or a read of keys
+  // has sent to one of its several groups.
+  void ObserveParts(std::function<void(const Completion&)> observer) {
+    on_part_ = std::move(observer);
+  }
   // Number of transactions whose outcome has not yet reached all their groups.
   std::size_t open() const { return updates_.transactions().open(); }
 
@@ -68,7 +74,8 @@ class SpreadClient final : private QueryGroups, private CompletionSink {
   ShardedClient client_;
   Updates updates_;
   std::map<OpId, std::unique_ptr<QueryRunner>> scans_;
-  std::set<OpId> sent_;  // operations sent by SendTo
+  std::function<void(const Completion&)> on_part_;  // may be empty
+  std::set<OpId> sent_;                             // operations sent by SendTo
 };
 
 }  // namespace wringer::client

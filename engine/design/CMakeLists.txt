@@ -5,7 +5,9 @@ wringer_library(
   SOURCES
     check_design.cc
     design.cc
+    engine_cost.cc
     names.cc
+    server_defaults.cc
   DEPS
     engine_base
     engine_settings)

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "engine/base/planted.h"
+
 namespace wringer::replica {
 namespace {
 
@@ -64,12 +66,16 @@ Admission::Decision Admission::Decide(const Request& request) {
       request.waited > std::min(request.timeout / kCpuShare, kMostCpuDelay);
   if (cpu_late) cpu_.Note(now);
   if (request.waited >= request.timeout) return Decision::kDrop;
+  if (WR_PLANTED(kAdmissionAdmitsAll)) return Decision::kAdmit;
 
   Queue& queue = queues_[std::size_t(request.work)];
   const bool serves = Serves(request);
   queue.ForgetStuck(now, serves);
   const Nanos target = queue.Target(TimeLeft(request));
-  const bool store_late = request.store_delay > target;
+  // The target may exceed the timeout, but such a write would only keep the
+  // storage engine busy.
+  const bool store_late =
+      request.store_delay > std::min(target, TimeLeft(request));
   if (store_late) store_.Note(now);
   if (queue.open < kAlwaysAdmitted && request.store_backlog < kAlwaysAdmitted &&
       !request.redirected) {
@@ -90,12 +96,16 @@ Admission::Admitted Admission::Admit(const Request& request) {
   if (request.timeout == 0) return {};
   const Nanos now = clock_->Monotonic();
   Queue& queue = queues_[std::size_t(request.work)];
+  // A wait for the storage engine must not count as the usual latency. It would
+  // raise the target, which would then allow a longer wait.
+  const bool unqueued = queue.open < kAlwaysAdmitted &&
+                        request.store_delay <= TimeLeft(request) / 4;
   const Admitted admitted{.work = request.work,
                           .at = now,
                           .deadline = now + TimeLeft(request),
                           .number = queue.first + queue.deadlines.size(),
                           .served_before = queue.served,
-                          .unqueued = queue.open < kAlwaysAdmitted};
+                          .unqueued = unqueued};
   queue.deadlines.push_back(admitted.deadline);
   ++queue.open;
   return admitted;

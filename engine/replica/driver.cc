@@ -370,6 +370,13 @@ void Driver::OnExecuted(const replication::LogEntry& entry,
   parts_->maintenance->Poke();
 }
 
+void Driver::OnPurging(LogPosition position,
+                       const std::vector<Tombstone>& tombstones) {
+  parts_->observer->OnPurging({.node = parts_->options.replication.self,
+                               .position = position,
+                               .tombstones = &tombstones});
+}
+
 void Driver::OnAppliedUpTo(LogPosition applied) {
   parts_->reader->OnApplied(applied.index);
   parts_->expirer->Poke();

@@ -70,6 +70,8 @@ class Driver final : public Host,
   }
   void OnExecuted(const replication::LogEntry& entry,
                   const session::Result& result) override;
+  void OnPurging(LogPosition position,
+                 const std::vector<Tombstone>& tombstones) override;
   void OnAppliedUpTo(LogPosition applied) override;
   void OnSnapshotInstalling(LogPosition at) override;
   void OnSnapshotInstalled(LogPosition at, bool ok) override;

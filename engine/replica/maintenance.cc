@@ -159,7 +159,8 @@ void Maintenance::Run() {
     // Give up the kept log well before the replica must refuse writes.
     const bool tight =
         making_room_ || env_->files->FreeBytes() < 2 * options_.reserve_bytes();
-    Report(tight ? 0 : options_.keep_log);
+    const bool halves = options_.keep_log > 0 && WR_PLANTED(kLogKeepsHalf);
+    Report(tight ? 0 : options_.keep_log / (halves ? 2 : 1));
   }
 }
 

@@ -32,6 +32,13 @@ void ReadImport(Reader& in, Change* change) {
   }
 }
 
+std::uint64_t ReadPurgeMark(Reader& in) {
+  if (in.remaining() == 0) return 0;
+  const std::uint64_t mark = in.Varint();
+  if (mark == 0) in.Fail();
+  return mark;
+}
+
 }  // namespace
 
 void Contents::Add(Slice key, bool tombstone, OpId tag, Slice value,
@@ -70,6 +77,7 @@ void EncodeChange(const Change& change, std::string* out) {
     case Change::Kind::kGrant:
       writer.Varint(change.contents.count);
       writer.U64(change.contents.digest);
+      if (change.purge_mark > 0) writer.Varint(change.purge_mark);
       return;
     case Change::Kind::kFreeze:
       writer.Id(change.to);
@@ -96,6 +104,7 @@ absl::Status DecodeChange(Slice bytes, Change* change) {
     case Change::Kind::kGrant:
       change->contents.count = in.Varint();
       change->contents.digest = in.U64();
+      change->purge_mark = ReadPurgeMark(in);
       break;
     case Change::Kind::kFreeze:
       change->to = in.As<GroupId>();
@@ -116,12 +125,14 @@ void EncodeChangeResult(const ChangeResult& result, std::string* out) {
   Writer writer(out);
   writer.U8(std::uint8_t(result.status));
   writer.Bool(result.more);
+  if (result.purge_mark > 0) writer.Varint(result.purge_mark);
 }
 
 absl::Status DecodeChangeResult(Slice bytes, ChangeResult* result) {
   Reader in(bytes);
   result->status = in.Enum(ChangeResult::Status::kDiffers);
   result->more = in.Bool();
+  result->purge_mark = ReadPurgeMark(in);
   return in.Finish("result of a change");
 }
 

@@ -79,6 +79,11 @@ struct Change {
   std::vector<Record> records{};
   GroupId to{};         // kFreeze: the group that gets the range
   Contents contents{};  // kGrant: summary of the frozen range
+  // kGrant: the old owner's ChangeResult::purge_mark. The new owner adds it to
+  // its own, so that an absent key never gets a tag again that it had before a
+  // purge (wire::AbsentTag). This needs no new format: wringerd moves no
+  // ranges, so no older program gets such an entry.
+  std::uint64_t purge_mark = 0;
   bool operator==(const Change&) const = default;
 };
 
@@ -94,6 +99,8 @@ struct ChangeResult {
   Status status = Status::kDone;
   // kDrop, kDiffers: records are left to delete; send the change again.
   bool more = false;
+  // kFreeze: the number from which the group derives the tag of absent keys.
+  std::uint64_t purge_mark = 0;
   bool operator==(const ChangeResult&) const = default;
 };
 
@@ -102,9 +109,9 @@ struct ChangeResult {
 //                  form u8 (0 a string, 1 a deletion, 2 a record of fields;
 //                  +4: the value expires) · tag varint · value bytes ·
 //                  expiry time varint (only with +4)
-//          grant:  count varint · digest u64
+//          grant:  count varint · digest u64 · purge_mark varint (unless 0)
 //          freeze: to varint
-// result:  status u8 · more bool
+// result:  status u8 · more bool · purge_mark varint (unless 0)
 //
 // Decoding returns kInvalidArgument for anything else.
 void EncodeChange(const Change& change, std::string* out);

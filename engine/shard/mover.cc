@@ -83,6 +83,7 @@ void Mover::AfterPass() {
   if (frozen_ || (little && WR_MUTANT(kShardGrantBeforeFreeze))) {
     Ask(move_.to, Change::Kind::kGrant);
     step_.change.contents = contents_;
+    step_.change.purge_mark = purge_mark_;
   } else if (little) {
     Freeze();
   } else {
@@ -116,6 +117,7 @@ void Mover::OnChanged(const ChangeResult& result, Nanos took) {
       return AfterPart();
     case Change::Kind::kFreeze:
       frozen_ = true;
+      purge_mark_ = result.purge_mark;
       if (WR_MUTANT(kShardGrantBeforeFreeze)) break;
       return WR_MUTANT(kShardSkipsLastPass) ? AfterPass() : BeginPass();
     case Change::Kind::kGrant:

@@ -90,6 +90,7 @@ class Mover {
 
   const Move move_;
   Step step_;
+  std::uint64_t purge_mark_ = 0;  // of the old owner, at the freeze
   bool frozen_ = false;
   // The records are sent to the new owner in parts, numbered from 0. This is
   // the number of the next part.

@@ -170,6 +170,12 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
   }
   const std::optional<bool>& control =
       run.result.liveness.served_without_faults;
+  if (outage.capacity) {
+    return absl::StrCat(
+        text,
+        "; the load is too high, and clients that wait for each response get ",
+        CountText(*outage.capacity), " in that time");
+  }
   if (control == false) {
     return text + "; the load is too high even without faults";
   }
@@ -620,7 +626,15 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
                    ""};
   if (result.status == RuleStatus::kHeld) {
     line.sign = LineSign::kHolds;
-    line.text = HeldText(run, result.rule);
+    // Only an overload that the system has survived is evidence for these
+    // rules.
+    const bool overloaded = result.evidence != kNoEvidence &&
+                            result.rule >= Rule::kCarriesLoad &&
+                            result.rule <= Rule::kAvailable;
+    line.text =
+        overloaded
+            ? OutageText(run, run.result.liveness.outages[result.evidence])
+            : HeldText(run, result.rule);
     if (line.text.empty() && !IsWork(result.rule)) return std::nullopt;
     return line;
   }

@@ -2,6 +2,7 @@ wringer_library(
   sim_harness
   SOURCES
     assertions.cc
+    capacity.cc
     deployment.cc
     experiments.cc
     liveness.cc

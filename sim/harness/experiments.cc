@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/status_macros.h"
+#include "sim/harness/system/system.h"
 #include "sim/scenario/load_curve.h"
 
 namespace wringer::sim {
@@ -73,6 +74,11 @@ class Experiments {
     if (all_waived && facts().served_without_faults == false) {
       absl::c_copy(before, facts().outages.begin());
       facts().served_without_faults.reset();
+    }
+    if (facts().served_without_faults == false &&
+        TraitsOf(scenario_).sheds_load &&
+        !MeasureCapacity(*control_, control_options_, &facts().outages)) {
+      result_.end = RunEnd::kWallLimit;
     }
     return std::move(result_);
   }

@@ -8,10 +8,12 @@
 //              without any fault shows whether the load is simply too high, or
 //              the failure has outlived its cause ("metastable failure":
 //              Bronson et al., HotOS 2021; Huang et al., OSDI 2022).
+//   capacity   The load is too high for a system that sheds load. Runs with
+//              patient clients show how much of it the system can serve.
 //   start      The system did not start after a fault. A run without faults
 //              shows whether it can start at all.
 //
-// sim::Run (run.h) makes them; this header has the part that needs no run.
+// sim::Run (run.h) makes them; this header has the parts that others use.
 #ifndef WR_SIM_HARNESS_EXPERIMENTS_H_
 #define WR_SIM_HARNESS_EXPERIMENTS_H_
 
@@ -29,6 +31,18 @@ Outage* OutageToTest(std::vector<Outage>* outages);
 // every fault of that time may be its cause.
 std::vector<Intervention> InterventionsFor(const Outage& outage,
                                            const Ledger& ledger);
+
+// Sets Outage::capacity of the outages without a waiver, unless the capacity is
+// too low to compare with. Returns false if the limit of real time has ended a
+// rerun.
+bool MeasureCapacity(const Scenario& scenario, const RunOptions& options,
+                     std::vector<Outage>* outages);
+
+// True if the goodput was less than a third of the capacity. REQUIRES: the
+// capacity is set.
+inline bool HasCollapsed(const Outage& outage) {
+  return 3 * outage.calls.ok < *outage.capacity;
+}
 
 }  // namespace wringer::sim
 

@@ -67,6 +67,9 @@ struct Outage {
   // Set if faults seemed to waive the outage, but a rerun showed that it
   // remains without them: their ids.
   std::vector<std::string> remains_without{};
+  // Set if the load is too high for a system that sheds load: how many calls of
+  // the stream it can answer in a time of this length (capacity.cc).
+  std::optional<std::uint64_t> capacity{};
 };
 
 // A request that got no successful response after the faults.

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "absl/algorithm/container.h"
+#include "sim/harness/experiments.h"
 #include "sim/harness/system/system.h"
 #include "sim/verdict/rules/guarantees.h"
 
@@ -168,6 +169,8 @@ class LivenessRules {
       if (outage.waiver || outage.kind != Outage::Kind::kDown ||
           facts_.served_without_faults.value_or(true)) {
         Add(rule, kViolated, outage.waiver, i);
+      } else if (outage.capacity) {
+        Add(rule, HasCollapsed(outage) ? kViolated : kHeld, {}, i);
       } else {
         // The load is too high. A scenario that expects a violation must not
         // become inconclusive: it fails if the violation does not appear.

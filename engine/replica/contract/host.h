@@ -4,10 +4,12 @@
 #define WR_ENGINE_REPLICA_CONTRACT_HOST_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/types.h"
+#include "engine/replica/contract/introspection.h"
 #include "engine/replication/replicator.h"
 #include "engine/session/result.h"
 
@@ -36,6 +38,8 @@ class Host {
   // changed no user data.
   virtual void OnExecuted(const replication::LogEntry& entry,
                           const session::Result& result) = 0;
+  // The entry at this position is about to remove these tombstones.
+  virtual void OnPurging(LogPosition, const std::vector<Tombstone>&) {}
   // Everything up to `applied` was executed.
   virtual void OnAppliedUpTo(LogPosition applied) = 0;
   // A replica snapshot is about to replace the engine's contents.

@@ -4,6 +4,7 @@
 #define WR_ENGINE_REPLICA_CONTRACT_INTROSPECTION_H_
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -85,6 +86,20 @@ struct EntryApplied {
   // Valid during the call. A retry is not executed again: it has the result and
   // the log position of the first attempt.
   const session::Result* result = nullptr;
+};
+
+struct Tombstone {
+  std::string key;  // a routing key (engine/shard/placement.h)
+  OpId tag;
+  bool operator==(const Tombstone&) const = default;
+};
+
+// The log entry at `position` is about to purge tombstones. The node reports
+// this before the write, because a crash could prevent a later report.
+struct TombstonesPurging {
+  NodeId node;
+  LogPosition position;
+  const std::vector<Tombstone>* tombstones = nullptr;  // not empty
 };
 
 // A key in the store of a leaderless node has changed. The node reports this
@@ -184,6 +199,7 @@ class ReplicaObserver {
   virtual void OnPromise(const PromisingMessageSent&) {}
   virtual void OnAppended(const EntriesAppended&) {}
   virtual void OnApplied(const EntryApplied&) {}
+  virtual void OnPurging(const TombstonesPurging&) {}
   // True if the replica must report its stored data, which is expensive: each
   // boot of a leaderless node reports every item, and a moving range is
   // reported with its contents. For simulations.

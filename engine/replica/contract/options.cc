@@ -18,6 +18,15 @@ absl::Status NotNegative(const char* field, Nanos value) {
 
 }  // namespace
 
+void TuneForServer(ReplicaOptions* options) {
+  options->keeps_digest = false;
+  options->limits.backlog_entries = 16'384;
+  // Entries are large, because commands that a client sends together share one
+  // entry. Send replies after every 8 applied entries, so that the clients can
+  // write again while later entries are applied.
+  options->limits.apply_slice_entries = 8;
+}
+
 absl::Status Validate(const ReplicaOptions& options) {
   const ReplicaLimits& limits = options.limits;
   const CpuCosts& cpu = options.cpu;

@@ -118,6 +118,12 @@ struct ReplicaOptions {
   ReplicaLimits limits;
 };
 
+// How long wringerd keeps a tombstone.
+inline constexpr Nanos kServerKeepsTombstones = 10 * kSecond;
+// Sets the options of wringerd that trade self-checks for speed. No setting of
+// the server changes them.
+void TuneForServer(ReplicaOptions* options);
+
 // Returns kInvalidArgument with the name of the first invalid field.
 absl::Status Validate(const ReplicaOptions& options);
 

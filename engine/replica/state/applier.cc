@@ -112,11 +112,19 @@ absl::Status Applier::LoadPurged() {
   WR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
                       engine_->Get(kPurgedKey));
   purged_ = LogIndex{};
+  inherited_ = 0;
   if (!bytes.has_value()) return absl::OkStatus();
   Reader in(*bytes);
   purged_ = in.As<LogIndex>();
+  if (in.remaining() > 0) inherited_ = in.Varint();
   if (in.done()) return absl::OkStatus();
   return absl::DataLossError("the index of the last purge cannot be read");
+}
+
+void Applier::StorePurged() {
+  Writer writer(batch_.PutAt(kPurgedKey));
+  writer.Id(purged_);
+  if (inherited_ > 0) writer.Varint(inherited_);
 }
 
 void Applier::Start() {
@@ -275,7 +283,9 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
     batch_.Put(kFormatKey, command.value);
     return TakeFormat(command.value);
   }
-  if (command.kind == OpKind::kPurge) return ExecutePurge(command);
+  if (command.kind == OpKind::kPurge) {
+    return ExecutePurge(command, result->position);
+  }
   if (command.kind > OpKind::kBatch && command.kind != OpKind::kShard &&
       command.kind != OpKind::kTxn && command.kind != OpKind::kExpire &&
       command.kind != OpKind::kUsers) {
@@ -315,19 +325,32 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
   return ExecuteOnce(command, result);
 }
 
-absl::Status Applier::ExecutePurge(const wire::CommandView& command) {
+absl::Status Applier::ExecutePurge(const wire::CommandView& command,
+                                   LogPosition position) {
   Purge purge;
   if (!DecodePurge(command.value, &purge)) {
     return absl::DataLossError("a list of tombstones cannot be read");
   }
-  WR_ASSIGN_OR_RETURN(const std::size_t removed,
+  WR_ASSIGN_OR_RETURN(const std::vector<Tombstone> removed,
                       RemoveTombstones(purge, shards_.owned(), command.epoch,
                                        engine_, &batch_, &delta_));
-  tombstones_purged_ += removed;
-  if (removed > 0 && purge.upto > purged_) {
+  if (removed.empty()) return absl::OkStatus();
+  host_->OnPurging(position, removed);
+  tombstones_purged_ += removed.size();
+  if (purge.upto > purged_ && !WR_PLANTED(kPurgeKeepsAbsentTag)) {
     purged_ = purge.upto;
-    Writer(batch_.PutAt(kPurgedKey)).Id(purged_);
+    StorePurged();
   }
+  return absl::OkStatus();
+}
+
+absl::Status Applier::ExecuteShardChange(const wire::CommandView& command,
+                                         Result* result) {
+  const std::uint64_t before = inherited_;
+  WR_RETURN_IF_ERROR(shards_.Execute(command, format_, locks(),
+                                     purge_mark().value(), &inherited_, engine_,
+                                     result, &batch_, &delta_));
+  if (inherited_ != before) StorePurged();
   return absl::OkStatus();
 }
 
@@ -419,8 +442,7 @@ absl::Status Applier::ExecuteOnce(const wire::CommandView& command,
         !host_->Awaited(result->position)) {
       return absl::OkStatus();
     }
-    WR_RETURN_IF_ERROR(shards_.Execute(command, format_, locks(), engine_,
-                                       result, &batch_, &delta_));
+    WR_RETURN_IF_ERROR(ExecuteShardChange(command, result));
   } else if (command.kind == OpKind::kTxn && txn::IsForIndexes(command.value)) {
     WR_RETURN_IF_ERROR(indexes_.Execute(command, engine_, result, &batch_));
   } else if (command.kind == OpKind::kTxn) {
@@ -455,7 +477,11 @@ absl::Status Applier::ExecuteWrite(const wire::CommandView& command,
     WR_ASSIGN_OR_RETURN(before, engine_->Find(key_, &found_));
   }
   StoredValue held;
-  if (!ViewpointOf(command).Decode(before, &held)) {
+  Viewpoint viewpoint = ViewpointOf(command);
+  if (command.kind == OpKind::kCas && WR_PLANTED(kCasSeesExpired)) {
+    viewpoint = At(0);
+  }
+  if (!viewpoint.Decode(before, &held)) {
     return absl::DataLossError("a stored value cannot be read");
   }
   result->tag = held.tag;

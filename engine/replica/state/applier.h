@@ -119,7 +119,7 @@ class Applier {
   // Number of tombstones that were purged since the start.
   std::uint64_t tombstones_purged() const { return tombstones_purged_; }
   // What a command sees at the time `now`, in ms since 1970.
-  Viewpoint At(std::int64_t now) const { return Viewpoint(now, purged_); }
+  Viewpoint At(std::int64_t now) const { return Viewpoint(now, purge_mark()); }
 
   // A replica snapshot replaces the engine's contents first, and then Load
   // reads ownership, locks and indexes from the engine. Between the two steps,
@@ -154,7 +154,13 @@ class Applier {
     return At(format_ >= 6 ? command.time.value_or(0) : 0);
   }
   absl::Status LoadPurged();
-  absl::Status ExecutePurge(const wire::CommandView& command);
+  void StorePurged();
+  // Identifies the purges so far: see wire::AbsentTag.
+  LogIndex purge_mark() const { return LogIndex(purged_.value() + inherited_); }
+  absl::Status ExecutePurge(const wire::CommandView& command,
+                            LogPosition position);
+  absl::Status ExecuteShardChange(const wire::CommandView& command,
+                                  session::Result* result);
   // Notes the tombstones and counts the expiry times in `batch_`. Returns the
   // earliest of these times, or 0.
   std::int64_t NoteWrites(LogIndex index);
@@ -203,7 +209,9 @@ class Applier {
   std::int64_t first_end_ = 0;
   std::uint64_t ends_written_ = 0;
   LogIndex last_tombstone_;
-  LogIndex purged_;  // the value of kPurgedKey
+  // The value of kPurgedKey.
+  LogIndex purged_;
+  std::uint64_t inherited_ = 0;
   std::uint64_t keys_expired_ = 0;
   std::uint64_t tombstones_purged_ = 0;
 

@@ -215,13 +215,11 @@ bool DecodePurge(Slice bytes, Purge* purge) {
   return in.done();
 }
 
-absl::StatusOr<std::size_t> RemoveTombstones(const Purge& purge,
-                                             const shard::Ownership& owned,
-                                             ShardEpoch routed,
-                                             storage::StorageEngine* engine,
-                                             storage::WriteBatch* effects,
-                                             StateDigest* delta) {
-  std::size_t removed = 0;
+absl::StatusOr<std::vector<Tombstone>> RemoveTombstones(
+    const Purge& purge, const shard::Ownership& owned, ShardEpoch routed,
+    storage::StorageEngine* engine, storage::WriteBatch* effects,
+    StateDigest* delta) {
+  std::vector<Tombstone> removed;
   std::string data_key;
   std::string buffer;
   for (const std::string& key : purge.keys) {
@@ -234,10 +232,11 @@ absl::StatusOr<std::size_t> RemoveTombstones(const Purge& purge,
     if (!DecodeStored(*bytes, &held)) {
       return absl::DataLossError("a stored value cannot be read");
     }
-    if (!held.tombstone || held.position.index > purge.upto) continue;
+    const bool replaced = !held.tombstone || held.position.index > purge.upto;
+    if (replaced && !WR_PLANTED(kPurgeRemovesSuccessor)) continue;
     delta->Remove(data_key, *bytes);
     effects->Delete(data_key);
-    ++removed;
+    if (held.tombstone) removed.push_back({key, held.tag});
   }
   return removed;
 }

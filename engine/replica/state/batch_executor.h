@@ -13,6 +13,7 @@
 #include "engine/base/format.h"
 #include "engine/base/slice.h"
 #include "engine/base/status_macros.h"
+#include "engine/replica/contract/introspection.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/replica/state/stored_value.h"
 #include "engine/session/result.h"
@@ -175,13 +176,11 @@ bool DecodePurge(Slice bytes, Purge* purge);
 
 // Adds the effects to `*effects` and the change of the digest to `*delta`.
 // Leaves out keys that the group does not own, because a range that moves must
-// not change. Returns the number of removed tombstones. May yield.
-absl::StatusOr<std::size_t> RemoveTombstones(const Purge& purge,
-                                             const shard::Ownership& owned,
-                                             ShardEpoch routed,
-                                             storage::StorageEngine* engine,
-                                             storage::WriteBatch* effects,
-                                             StateDigest* delta);
+// not change. Returns the removed tombstones. May yield.
+absl::StatusOr<std::vector<Tombstone>> RemoveTombstones(
+    const Purge& purge, const shard::Ownership& owned, ShardEpoch routed,
+    storage::StorageEngine* engine, storage::WriteBatch* effects,
+    StateDigest* delta);
 
 }  // namespace wringer::replica
 

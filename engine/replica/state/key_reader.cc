@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/replica/state/load_reader.h"
@@ -188,6 +188,7 @@ absl::StatusOr<ReadAnswer> KeyReader::Read(const std::string& key,
   ReadAnswer answer;
   answer.position = position;
   StoredValue stored;
+  if (WR_PLANTED(kGetSeesExpired)) *viewpoint = applier_->At(0);
   if (!viewpoint->Decode(*bytes, &stored)) {
     return absl::DataLossError("a stored value cannot be read");
   }

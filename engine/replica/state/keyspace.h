@@ -4,7 +4,9 @@
 //   \0 c                    the applied cursor, or the summary of a leaderless
 //                           store (stored_value.h)
 //   \0 d                    the log index up to which tombstones may have been
-//                           purged (../purger.h), a varint; if missing, 0
+//                           purged (../purger.h), a varint; if missing, 0. A
+//                           second varint may follow: the highest
+//                           shard::Change::purge_mark that a grant has brought
 //   \0 f                    the format of the group (engine/base/format.h), a
 //                           varint; if missing, the group's initial format
 //   \0 h owner(4, BE) key   a hint: a versioned value kept for another node

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/replica/state/stored_value.h"
@@ -69,6 +70,7 @@ absl::StatusOr<MultiReadResult> ReadRange(storage::StorageEngine* engine,
   MakeDataKey(read.begin, &first);
   std::size_t bytes = 0;
   std::size_t examined = 0;
+  if (WR_PLANTED(kRangeSeesExpired)) *viewpoint = Viewpoint();
   const auto it = engine->NewIterator(&view);
   for (it->Seek(first); it->Valid() && IsDataKey(it->key()); it->Next()) {
     const Slice key = it->key().substr(1);

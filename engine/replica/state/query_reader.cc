@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
 #include "engine/replica/state/index_state.h"
 #include "engine/replica/state/keyspace.h"
@@ -162,6 +162,8 @@ absl::Status QueryReader::Read(const query::Page& page, LogIndex at,
                                std::int64_t time, const storage::ReadView& view,
                                query::PageResult* result) {
   query::PageScan scan(page);
+  if (WR_PLANTED(kQuerySeesExpired)) time = 0;
+  if (WR_PLANTED(kQueryHidesUnexpired)) time *= 1000;
   Progress progress{.scan = &scan,
                     .viewpoint = applier_->At(time),
                     .end = std::numeric_limits<Nanos>::max()};

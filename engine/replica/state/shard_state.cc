@@ -1,5 +1,6 @@
 #include "engine/replica/state/shard_state.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -40,12 +41,11 @@ absl::Status ShardState::Load(storage::StorageEngine* engine) {
   return absl::OkStatus();
 }
 
-absl::Status ShardState::Execute(const wire::CommandView& command,
-                                 Format format, const txn::LockTable& locks,
-                                 storage::StorageEngine* engine,
-                                 session::Result* result,
-                                 storage::WriteBatch* effects,
-                                 StateDigest* delta) {
+absl::Status ShardState::Execute(
+    const wire::CommandView& command, Format format,
+    const txn::LockTable& locks, std::uint64_t purge_mark,
+    std::uint64_t* inherited, storage::StorageEngine* engine,
+    session::Result* result, storage::WriteBatch* effects, StateDigest* delta) {
   Change change;
   if (!born_.has_value() || !shard::DecodeChange(command.value, &change).ok()) {
     result->outcome = wire::Outcome::kUnsupported;
@@ -53,6 +53,7 @@ absl::Status ShardState::Execute(const wire::CommandView& command,
   }
   next_ = owned_;
   ChangeResult done{.status = next_->Apply(change)};
+  if (change.kind == Change::Kind::kFreeze) done.purge_mark = purge_mark;
   const bool waits = done.status == ChangeResult::Status::kDone &&
                      change.kind == Change::Kind::kFreeze &&
                      !locks.MayWriteAll(change.keys.begin, change.keys.end) &&
@@ -71,6 +72,9 @@ absl::Status ShardState::Execute(const wire::CommandView& command,
           Import(change, result->position, engine, effects, delta));
     } else if (change.kind == Change::Kind::kDrop) {
       WR_RETURN_IF_ERROR(Drop(change, engine, effects, delta, &done.more));
+    } else if (change.kind == Change::Kind::kGrant &&
+               !WR_PLANTED(kShardForgetsPurges)) {
+      *inherited = std::max(*inherited, change.purge_mark);
     }
     Store(effects);
     change.records.clear();

@@ -44,10 +44,14 @@ class ShardState {
   // kUnsupported. It refuses to freeze (stop serving) a range with locked keys:
   // the outcome is kLocked, and the range takes no new transactions. REQUIRES:
   // result->position is the entry's position. May yield.
+  //
+  // A freeze returns `purge_mark`, and a grant raises `*inherited` to the mark
+  // of the old owner (shard::Change::purge_mark).
   absl::Status Execute(const wire::CommandView& command, Format format,
-                       const txn::LockTable& locks,
-                       storage::StorageEngine* engine, session::Result* result,
-                       storage::WriteBatch* effects, StateDigest* delta);
+                       const txn::LockTable& locks, std::uint64_t purge_mark,
+                       std::uint64_t* inherited, storage::StorageEngine* engine,
+                       session::Result* result, storage::WriteBatch* effects,
+                       StateDigest* delta);
   // Call when the effects of the last entry are in the engine; owned() then
   // includes its change. Returns true if the entry executed a shard::Change,
   // even one that only imports or drops records.

@@ -152,13 +152,8 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.scrub = file.storage.scrub;
   options.keep_log = file.replication.keep_log;
   options.overload_protection = file.overload.protection;
-  options.keeps_digest = false;
-  options.keep_tombstones = 10 * kSecond;
-  options.limits.backlog_entries = 16'384;
-  // Entries are large, because commands that a client sends together share one
-  // entry. Send replies after every 8 applied entries, so that the clients can
-  // write again while later entries are applied.
-  options.limits.apply_slice_entries = 8;
+  options.keep_tombstones = replica::kServerKeepsTombstones;
+  replica::TuneForServer(&options);
   // A request stores a whole batch as one value, so this limit must be high.
   // The gateway has a smaller limit for single values.
   options.limits.value_bytes = gateway::kMostBatchBytes;

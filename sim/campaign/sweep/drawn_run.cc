@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "sim/campaign/sweep/files.h"
+#include "sim/campaign/worker_pool.h"
 #include "sim/explain/report/program.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_folder.h"
@@ -32,6 +33,18 @@ void Apply(const std::vector<std::string>& settings, Scenario* scenario) {
   }
 }
 
+Scenario Draw(const SwarmFlags& flags, const Scenario& base,
+              const std::vector<std::string>& settings, std::uint64_t seed,
+              bool probes) {
+  if (!flags.on) return base;
+  SwarmChoice options{flags.beyond, flags.model, flags.feature};
+  options.probes = probes;
+  if (!settings.empty()) {
+    options.adjust = [&settings](Scenario* s) { Apply(settings, s); };
+  }
+  return SystemOf(base).DrawSwarm(base, seed, options);
+}
+
 }  // namespace
 
 ParseResult LoadSwarm(const std::string& path,
@@ -48,12 +61,31 @@ ParseResult LoadSwarm(const std::string& path,
 Scenario ScenarioOfSeed(const SwarmFlags& flags, const Scenario& base,
                         const std::vector<std::string>& settings,
                         std::uint64_t seed) {
+  return Draw(flags, base, settings, seed, /*probes=*/true);
+}
+
+Scenario UnprobedScenarioOfSeed(const SwarmFlags& flags, const Scenario& base,
+                                const std::vector<std::string>& settings,
+                                std::uint64_t seed) {
+  return Draw(flags, base, settings, seed, /*probes=*/false);
+}
+
+Scenario ScenarioOfFatalSeed(const SwarmFlags& flags, const Scenario& base,
+                             const std::vector<std::string>& settings,
+                             std::uint64_t seed) {
   if (!flags.on) return base;
-  SwarmChoice options{flags.beyond, flags.model, flags.feature};
-  if (!settings.empty()) {
-    options.adjust = [&settings](Scenario* s) { Apply(settings, s); };
-  }
-  return SystemOf(base).DrawSwarm(base, seed, options);
+  bool survives = false;
+  std::optional<std::uint64_t> job = 0;
+  WorkerPool({},
+             [&](std::uint64_t) {
+               return ScenarioOfSeed(flags, base, settings, seed).name;
+             })
+      .Run([&job] { return std::exchange(job, std::nullopt); },
+           [&survives](const JobResult& result) {
+             survives = result.fate == JobFate::kAnswered;
+           },
+           [] { return true; });
+  return Draw(flags, base, settings, seed, /*probes=*/survives);
 }
 
 std::vector<std::string> ChangedBySwarm(

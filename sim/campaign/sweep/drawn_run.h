@@ -31,6 +31,18 @@ Scenario ScenarioOfSeed(const SwarmFlags& flags, const Scenario& base,
                         const std::vector<std::string>& settings,
                         std::uint64_t seed);
 
+// Like ScenarioOfSeed, but makes no probe run of this seed, which could crash
+// or hang. Only the triggers of some faults differ.
+Scenario UnprobedScenarioOfSeed(const SwarmFlags& flags, const Scenario& base,
+                                const std::vector<std::string>& settings,
+                                std::uint64_t seed);
+
+// ScenarioOfSeed for a seed that has killed a worker. If the probe run does
+// that, returns the unprobed scenario, which begins like the probe run.
+Scenario ScenarioOfFatalSeed(const SwarmFlags& flags, const Scenario& base,
+                             const std::vector<std::string>& settings,
+                             std::uint64_t seed);
+
 // Returns those of `settings` that do not hold in the scenario `drawn`, because
 // the swarm changed them to fit the rest of the design.
 std::vector<std::string> ChangedBySwarm(

@@ -83,11 +83,11 @@ std::optional<SeedSource> LoadSource(const CorpusSeed& seed) {
 }
 
 sim::Scenario Drawn(const Corpus& corpus, const PlannedScenario& planned,
-                    std::uint64_t seed) {
+                    std::uint64_t seed,
+                    decltype(&sim::ScenarioOfSeed) draw = sim::ScenarioOfSeed) {
   const auto at = corpus.sources.find(planned.path);
   if (at == corpus.sources.end()) return planned.scenario;
-  return sim::ScenarioOfSeed(at->second.swarm, planned.scenario,
-                             at->second.settings, seed);
+  return draw(at->second.swarm, planned.scenario, at->second.settings, seed);
 }
 
 bool LoadSeeds(const std::string& path, Corpus* corpus) {
@@ -142,7 +142,8 @@ absl::StatusOr<CorpusRuns> RunCorpus(const Corpus& corpus, bool seeds_only) {
   sim::CampaignOptions limits;
   for (const PlannedScenario& planned : scenarios) {
     limits.pool.job_real_ns = std::max<std::int64_t>(
-        limits.pool.job_real_ns, Drawn(corpus, planned, 0).run.limits.wall);
+        limits.pool.job_real_ns,
+        Drawn(corpus, planned, 0, sim::UnprobedScenarioOfSeed).run.limits.wall);
   }
   const sim::SeedPlan plan(std::move(scenarios), 0, std::nullopt,
                            std::move(extra));

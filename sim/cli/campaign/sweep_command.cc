@@ -168,7 +168,7 @@ class Sweep {
     for (const auto& [seed, path] : sample_) {
       for (const sim::PlannedScenario& planned : plan_->scenarios()) {
         if (planned.path != path) continue;
-        const sim::Scenario drawn = sim::ScenarioOfSeed(
+        const sim::Scenario drawn = sim::UnprobedScenarioOfSeed(
             options_.swarm, planned.scenario, options_.settings, seed);
         for (const auto& setting :
              sim::ChangedBySwarm(options_.settings, drawn)) {
@@ -312,8 +312,8 @@ class Sweep {
       // Read the time limit from a drawn scenario, because with --swarm only
       // drawn scenarios have the values of --set.
       const sim::Scenario drawn =
-          sim::ScenarioOfSeed(options_.swarm, planned.scenario,
-                              options_.settings, options_.first_seed);
+          sim::UnprobedScenarioOfSeed(options_.swarm, planned.scenario,
+                                      options_.settings, options_.first_seed);
       limits.pool.job_real_ns = std::max<std::int64_t>(limits.pool.job_real_ns,
                                                        drawn.run.limits.wall);
     }

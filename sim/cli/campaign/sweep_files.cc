@@ -191,8 +191,10 @@ absl::Status KeepFindings(const SweepOptions& options,
         results.File(absl::StrCat("findings/", listed.Id()));
     WR_RETURN_IF_ERROR(sim::MakeFolder(folder));
     const std::string scenario = folder + "/scenario.toml";
-    sim::Scenario drawn = sim::ScenarioOfSeed(options.swarm, planned->scenario,
-                                              options.settings, kind.seed);
+    const auto draw =
+        kind.digest == 0 ? sim::ScenarioOfFatalSeed : sim::ScenarioOfSeed;
+    sim::Scenario drawn =
+        draw(options.swarm, planned->scenario, options.settings, kind.seed);
     // The sweep checks the marks over all runs, so one run need not reach them.
     if (!planned->pinned) drawn.expect.marks.clear();
     if (kind.violation == "engine/hang" && options.run_ns)

@@ -38,6 +38,8 @@ struct SystemTraits {
   bool sharded = false;     // several groups divide the keys
   bool one_copy = false;    // no key has replicas that could differ
   bool uses_config_service = false;
+  bool sheds_load =
+      false;  // it promises goodput near its capacity under overload
   bool syncs_before_ack = true;
   // Otherwise a power loss may leave files that a node must refuse.
   bool syncs_its_store = true;
@@ -61,6 +63,9 @@ struct SwarmChoice {
   std::string feature{};  // one of SwarmNames::features; empty: any
   // Applies the user's settings. May be empty, and may be called several times.
   std::function<void(Scenario*)> adjust{};
+  // If false, makes no probe run that depends on the seed. Only the triggers of
+  // some faults then differ.
+  bool probes = true;
 };
 
 struct SwarmNames {

@@ -18,6 +18,7 @@ add_compile_options(${WR_RARE_FLAGS})
 wringer_library(
   sim_kv
   SOURCES
+    aim.cc
     for_campaigns.cc
     for_reports.cc
     kv_system.cc

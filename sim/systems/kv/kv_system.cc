@@ -2,6 +2,7 @@
 // as its default system.
 #include "sim/harness/record/recorders.h"
 #include "sim/harness/system/system.h"
+#include "sim/systems/kv/aim.h"
 #include "sim/systems/kv/check/checks.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/explain/kv_explainer.h"
@@ -88,6 +89,10 @@ class KvSystem final : public System {
             .sharded = Kv(scenario.cluster).groups > 1,
             .one_copy = design.CopiesOfAKey(scenario) == 1,
             .uses_config_service = design.TakesEpochsOf(scenario),
+            // Overload protection cannot help clients that evict each other.
+            .sheds_load =
+                Kv(scenario).overload.protection &&
+                Kv(scenario.cluster).sessions >= scenario.workload.clients,
             .syncs_before_ack = SyncsBeforeAck(Kv(scenario).wal),
             .syncs_its_store = SyncsItsStore(Kv(scenario).storage),
             .node_timeout = patience.wait,
@@ -119,11 +124,15 @@ class KvSystem final : public System {
   }
   Scenario DrawSwarm(const Scenario& base, std::uint64_t seed,
                      const SwarmChoice& choice) const override {
-    return sim::DrawSwarm(base, seed,
-                          {.beyond = choice.beyond,
-                           .model = FindName<ReplicationModel>(choice.model),
-                           .feature = FindFeature(choice.feature),
-                           .adjust = choice.adjust});
+    Scenario drawn =
+        sim::DrawSwarm(base, seed,
+                       {.beyond = choice.beyond,
+                        .model = FindName<ReplicationModel>(choice.model),
+                        .feature = FindFeature(choice.feature),
+                        .adjust = choice.adjust});
+    if (choice.probes && base.faults == FaultsSpec{})
+      AimAtReachedSites(seed, &drawn);
+    return drawn;
   }
   SwarmNames swarm_names() const override {
     SwarmNames names;

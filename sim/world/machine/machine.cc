@@ -30,8 +30,13 @@ void Machine::Boot(absl::FunctionRef<void(env::Env*)> start) {
       parts_.on_disk_event(event, id());
     };
   }
+  if (parts_.before_disk_call) {
+    watch.before = [this](Slice call, Slice path) {
+      if (up()) parts_.before_disk_call(&runtime_, call, path);
+    };
+  }
   if (parts_.trace->on(env::Component::kDisk)) watch.trace = parts_.trace;
-  if (watch.hook || watch.trace != nullptr) {
+  if (watch.hook || watch.before || watch.trace != nullptr) {
     files_ = WatchFiles(std::move(files_), std::move(watch));
   }
   env_ = env::Env{.self = id(),

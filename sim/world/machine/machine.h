@@ -20,12 +20,18 @@ namespace wringer::sim {
 // Called after every successful change of a file (see watched_files.h).
 using DiskEventHook = std::function<void(FaultEvent event, NodeId node)>;
 
+// Called on the calling fiber before a syscall, such as "fsync", on the file
+// `path`. May yield.
+using DiskCallHook =
+    std::function<void(NodeRuntime* runtime, Slice call, Slice path)>;
+
 // All must outlive the machine.
 struct MachineParts {
   World* world = nullptr;
   SimNetwork* network = nullptr;
   env::Trace* trace = nullptr;
-  DiskEventHook on_disk_event{};  // empty if no scenario trigger needs it
+  DiskEventHook on_disk_event{};    // empty if no scenario trigger needs it
+  DiskCallHook before_disk_call{};  // likewise
 };
 
 class Machine {

@@ -1,5 +1,8 @@
-// A file system that reports the file operations of a node, in two ways. It is
-// installed only if one of them is needed, so it does not slow down other runs.
+// A file system that reports the file operations of a node, in three ways. It
+// is installed only if one of them is needed, so it does not slow down other
+// runs.
+//
+// It calls a hook before each of kWatchedCalls, for the fault trigger `call`.
 //
 // It calls a hook after each successful change: a write, a sync, or a new name
 // or size. The fault triggers `disk-write`, `disk-sync` and `disk-change` need
@@ -22,11 +25,17 @@
 
 namespace wringer::sim {
 
+inline constexpr Slice kWatchedCalls[] = {
+    "open",  "read",   "write",  "ftruncate", "fallocate",
+    "fsync", "unlink", "rename", "link",      "mkdir"};
+
 // `trace` and `world` must outlive the file system.
 struct FileWatch {
   std::function<void(FaultEvent event)> hook;  // may be empty; must not yield
   env::Trace* trace = nullptr;                 // null: no trace
   const World* world = nullptr;
+  std::function<void(Slice call, Slice path)>
+      before{};  // may be empty or yield
 };
 
 // Takes ownership of `files`.

@@ -116,5 +116,16 @@ TEST_F(AdmissionTest, RequestsThatAreNeverAnsweredKeepNoOthersOut) {
   EXPECT_LT(Second(kMicrosecond, 3600 * kSecond).refused, 1000);
 }
 
+TEST_F(AdmissionTest, AWaitForTheStorageEngineDoesNotBecomeTheUsualLatency) {
+  request_.store_delay = 10 * kTimeout;
+  const Admission::Admitted queued = admission_.Admit(request_);
+  now_ += request_.store_delay;
+  admission_.OnAnswered(queued, /*served=*/true);
+  request_.store_delay = kTimeout * 3 / 4;
+  request_.store_backlog = 40;
+  Second(kMicrosecond);
+  EXPECT_EQ(Second(kMicrosecond).refused, 1000);
+}
+
 }  // namespace
 }  // namespace wringer::replica

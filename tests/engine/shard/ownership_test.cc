@@ -100,5 +100,29 @@ TEST(Ownership, IntervalsAndChangesRoundTrip) {
   }
 }
 
+// Without a purge, the bytes are those that older programs know.
+TEST(Ownership, AGrantAndAResultHaveAPurgeMarkOnlyIfItIsSet) {
+  std::size_t without = 0;
+  for (const std::uint64_t mark : {0u, 300u}) {
+    Change grant{.kind = Kind::kGrant, .keys = kRange, .epoch = ShardEpoch{3}};
+    grant.purge_mark = mark;
+    std::string bytes;
+    EncodeChange(grant, &bytes);
+    if (mark == 0) without = bytes.size();
+    EXPECT_EQ(bytes.size(), without + (mark == 0 ? 0 : 2));
+    Change back;
+    ASSERT_TRUE(DecodeChange(bytes, &back).ok());
+    EXPECT_EQ(back, grant);
+    EXPECT_FALSE(DecodeChange(bytes + '\0', &back).ok());
+
+    const ChangeResult result{.purge_mark = mark};
+    bytes.clear();
+    EncodeChangeResult(result, &bytes);
+    ChangeResult decoded;
+    ASSERT_TRUE(DecodeChangeResult(bytes, &decoded).ok());
+    EXPECT_EQ(decoded, result);
+  }
+}
+
 }  // namespace
 }  // namespace wringer::shard

@@ -1,6 +1,7 @@
 wringer_test(
   sim_campaign_test
   SOURCES
+    aim_test.cc
     campaign_test.cc
     capsule_test.cc
     ddmin_test.cc
@@ -14,8 +15,11 @@ wringer_test(
     shrinker_test.cc
     situations_test.cc
     stream_stability_test.cc
+    swarm_settings_test.cc
     swarm_test.cc
   ALONE
+    aim_test.cc
+    swarm_settings_test.cc
     materialise_test.cc
     situations_test.cc
     swarm_test.cc

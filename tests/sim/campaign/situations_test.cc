@@ -115,6 +115,28 @@ TEST(Situations, SingleMessagesArriveLate) {
       60);
 }
 
+TEST(Situations, TheLoadHasABurst) {
+  const Drawn drawn = [](const Scenario& s) {
+    return !s.workload.changes.empty();
+  };
+  ExpectSeen(drawn, Reached(Mark::kRequestShed), 30);
+}
+
+TEST(Situations, TombstonesArePurgedUnderLoad) {
+  const Drawn drawn = [](const Scenario& s) {
+    return Kv(s.cluster).keep_tombstones > 0 && s.workload.mix.cas > 0 &&
+           s.workload.mix.del > 0;
+  };
+  // Only a purge turns a compare-and-set into a read.
+  const Seen seen = [](const RunResult& result) {
+    return std::ranges::any_of(
+        result.history.ops(), [](const reports::Operation& op) {
+          return op.kind == reports::OpKind::kGet && op.written_digest != 0;
+        });
+  };
+  ExpectSeen(drawn, seen, 50);
+}
+
 TEST(Situations, TheOnlyBridgeRestarts) {
   ExpectSeen(Has("bridge-restart"), BridgeRestarted, 50);
 }

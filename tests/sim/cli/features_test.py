@@ -16,6 +16,7 @@ from house import wringer
 # Feature, and the planted bugs that it must expose within RUNS runs. A feature
 # gets at least 40 of 2,000 runs of the whole swarm.
 PROOFS = {
+    "purge": ["purge_removes_successor"],
     "sets": ["dots_revive_elements"],
     "scrub": ["scrub_skips_checksums"],
     "old-epoch": ["pb_accepts_old_ack"],

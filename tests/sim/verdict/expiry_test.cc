@@ -22,6 +22,17 @@ class Expiry : public testing::Test {
              {{.key = key_, .reads = true, .expired = expired, .seen = 1}}},
         at, reports::Outcome::kOk);
   }
+  // A read outside of a transaction, before the next transaction.
+  void ReadAlone(Nanos at, ExpiryRead::Saw saw, bool strong = true) {
+    ++count_;
+    Kv(run_).expiry_reads.push_back({.path = ReadPath::kQuery,
+                                     .key = "x",
+                                     .called = {2 * count_, at},
+                                     .returned = {2 * count_ + 1, at},
+                                     .saw = saw,
+                                     .version = 1,
+                                     .strong = strong});
+  }
   // The kind of the first finding; empty if there is none.
   std::string Found(bool linearizable = true) {
     const auto check = CheckExpiry(scenario_, run_, linearizable);
@@ -120,6 +131,43 @@ TEST_F(Expiry, AWriteWithoutAnAnswerMayHaveBeenExecutedLate) {
   Write(kSecond, reports::Outcome::kUnknown);
   run_.txn_versions[key_] = 1;
   EXPECT_EQ(Found(), "");
+}
+
+TEST_F(Expiry, NoReadPathReturnsAnExpiredValue) {
+  Write(kSecond);
+  ReadAlone(kSecond, ExpiryRead::Saw::kValue);
+  EXPECT_EQ(Found(), "");
+  ReadAlone(2 * kSecond, ExpiryRead::Saw::kValue, /*strong=*/false);
+  EXPECT_EQ(Found(), "late-expiry");
+}
+
+TEST_F(Expiry, NoReadPathFindsAValueExpiredEarly) {
+  Write(kSecond);
+  ReadAlone(kSecond / 2, ExpiryRead::Saw::kExpired);
+  EXPECT_EQ(Found(), "early-expiry");
+}
+
+TEST_F(Expiry, AMissingRowIsWrongOnlyIfItsVersionIsSeenLater) {
+  Write(kSecond);
+  ReadAlone(kSecond / 2, ExpiryRead::Saw::kNothing);
+  EXPECT_EQ(Found(), "");  // a newer version may have replaced it
+  Read(2 * kSecond, /*expired=*/true);
+  EXPECT_EQ(Found(), "early-expiry");
+  EXPECT_EQ(Found(/*linearizable=*/false), "");
+}
+
+TEST_F(Expiry, AStaleReadMayMissAValue) {
+  Write(kSecond);
+  ReadAlone(kSecond / 2, ExpiryRead::Saw::kNothing, /*strong=*/false);
+  Read(2 * kSecond, /*expired=*/true);
+  EXPECT_EQ(Found(), "");
+}
+
+TEST_F(Expiry, WithoutATimeToLiveOnlyThePurgeIsChecked) {
+  Kv(run_).purge.tombstones = 2;
+  const reports::CheckResult check = CheckExpiry(scenario_, run_, true);
+  EXPECT_EQ(check.name, "deleted keys are purged");
+  EXPECT_EQ(check.status, reports::CheckStatus::kHolds);
 }
 
 }  // namespace

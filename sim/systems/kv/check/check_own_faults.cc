@@ -1,6 +1,7 @@
 // Checks operator commands, and faults whose effect depends on the design.
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/group.h"
 #include "engine/base/suggest.h"
 #include "sim/scenario/check/target.h"
@@ -9,6 +10,7 @@
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/scenario/synced_store.h"
+#include "sim/world/machine/watched_files.h"
 
 namespace wringer::sim {
 namespace {
@@ -96,13 +98,28 @@ void RefuseFaultsOfPrograms(const FaultSpec& fault, const std::string& path,
         path + ".when.mark",
         absl::StrCat("unknown mark \"", trigger.text, "\""),
         similar.empty() ? "name a mark of engine/base/marks.def" : similar);
+  } else if (trigger.kind == FaultTrigger::Kind::kCall) {
+    if (!absl::c_linear_search(kWatchedCalls, trigger.text)) {
+      diagnostics->Error(
+          path + ".when.call",
+          absl::StrCat("the built-in database does not make the call \"",
+                       trigger.text, "\""),
+          "use one of " + absl::StrJoin(kWatchedCalls, ", "));
+    }
   } else if (WatchesProgram(trigger)) {
     diagnostics->Error(
         path + ".when",
-        "the built-in database has no log lines or syscalls to wait for",
-        "wait for a mark or an event");
+        "the built-in database has no log lines or symbols to wait for",
+        "wait for a mark, a call or an event");
   }
-  if (InfoOf(fault.kind).needs_guests) {
+  if (fault.kind == FaultKind::kStall) {
+    if (!HoldsThread(trigger) ||
+        fault.nodes != std::vector{Target::Of(Role::kSame)}) {
+      diagnostics->Error(path,
+                         "a stall holds the fiber that sets off its trigger",
+                         "write when = { call = \"fsync\" }, node = \"same\"");
+    }
+  } else if (InfoOf(fault.kind).needs_guests) {
     diagnostics->Error(path + ".do",
                        absl::StrCat(InfoOf(fault.kind).name,
                                     " is a fault of unmodified programs"),

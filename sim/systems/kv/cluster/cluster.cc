@@ -127,6 +127,9 @@ absl::Status Cluster::Build() {
     for (client::GroupNodes& group : places_) group.nodes = replicas_;
   }
   WatchGroups();
+  if (capabilities_.has_log && Kv(scenario_.cluster).keep_tombstones > 0) {
+    WatchPurges();
+  }
   for (const NodeId id : replicas_) {
     WR_ASSIGN_OR_RETURN(std::unique_ptr<SimNode> node, NewProcess(id));
     nodes_.push_back(std::move(node));
@@ -180,6 +183,17 @@ void Cluster::WatchGroups() {
   config_watch_ = std::make_unique<GroupWatch>(
       GroupWatchOptions{.group = kClusterGroup}, listener);
   record_roles(config_watch_.get());
+}
+
+void Cluster::WatchPurges() {
+  purges_ = std::make_unique<PurgeLedger>(born_.placement(), Witness());
+  for (const client::GroupNodes& group : groups_) {
+    AddObserver(purges_->ObserverOf(group.group), group.group);
+  }
+  recorder_.set_purged_version(
+      [this](GroupId group, LogPosition at, Slice key) {
+        return purges_->LastPurged(group, at, key);
+      });
 }
 
 GroupWatch& Cluster::WatchOf(GroupId group) const {
@@ -293,6 +307,12 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
       if (driver_ != nullptr) driver_->OnEvent(event, node);
     };
   }
+  if (options_.watch_calls && IsReplica(id)) {
+    parts.before_disk_call = [this](NodeRuntime* runtime, Slice call,
+                                    Slice path) {
+      BeforeDiskCall(runtime, call, path);
+    };
+  }
   WR_RETURN_IF_ERROR(node::Validate(OptionsOf(id)));
   auto node = std::make_unique<SimNode>(parts, id, disk,
                                         [this, id] { return OptionsOf(id); });
@@ -321,6 +341,25 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
   if (id.value() >= processes_.size()) processes_.resize(id.value() + 1);
   processes_[id.value()] = node.get();
   return node;
+}
+
+// The fiber polls instead of parking, because the database may unpark it for
+// its own reasons.
+void Cluster::BeforeDiskCall(NodeRuntime* runtime, Slice call, Slice path) {
+  if (driver_ == nullptr) return;
+  const Slice file = path.size() > 1 ? path.substr(1) : ".";
+  if (options_.on_site) {
+    options_.on_site(call, file,
+                     driver_->started() ? std::optional(world_->scenario_now())
+                                        : std::nullopt);
+  }
+  const auto held = std::make_shared<bool>(true);
+  const auto release = [held] { *held = false; };
+  if (!driver_->OnCall(call, file, runtime->id(), world_->now(), release))
+    return;
+  while (*held && runtime->alive()) {
+    runtime->BlockUntil(world_->now() + kMillisecond, EventKind::kDisk, 0);
+  }
 }
 
 // ---- clients ----
@@ -353,6 +392,7 @@ SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
       Kv(scenario_).replication.quorum.versions == VersionScheme::kMerge;
   options.open_loop = spec.pace.kind == PaceSpec::Kind::kOpen;
   options.load_length = scenario_.run.length;
+  options.log_hides_expired = !Kv(scenario_.cluster).upgrade;
   if (number == 1) options.index_at = spec.index_at;
   if (sharded()) {
     options.groups = groups_;
@@ -680,7 +720,7 @@ void Cluster::OnAnswered(const client::Completion& completion) {
                           .group = completion.group,
                           .keys = {key, key + '\0'},
                           .routed = operation.epoch,
-                          .at = completion.reply.position.index};
+                          .at = PositionOf(completion.reply).index};
   TellServed(served);
 }
 

@@ -30,6 +30,7 @@
 #include "sim/systems/kv/cluster/sim_node.h"
 #include "sim/systems/kv/cluster/supervisor.h"
 #include "sim/systems/kv/oracle/leaderless/store_mirror.h"
+#include "sim/systems/kv/oracle/log/purge_ledger.h"
 #include "sim/systems/kv/oracle/oracle.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/workload/op_source.h"
@@ -45,6 +46,11 @@ namespace wringer::sim {
 struct ClusterOptions {
   // Report disk writes and syncs to the fault driver.
   bool watch_files = false;
+  // Offer the disk calls of replicas to the fault driver, which may hold them.
+  bool watch_calls = false;
+  // See RunOptions::on_site. Needs `watch_calls`.
+  std::function<void(Slice call, Slice file, std::optional<Nanos> at)>
+      on_site{};
   // Tell clients that a message may arrive twice.
   bool links_duplicate = false;
   // The initial shard table; unset: that of the scenario.
@@ -110,6 +116,8 @@ class Cluster final : public FaultTarget,
                             Recorder* recorder);
   OpSource& source() { return source_; }
   const Recorder& recorder() const { return recorder_; }
+  // Null unless tombstones are purged under load.
+  const PurgeLedger* purges() const { return purges_.get(); }
 
   // ---- state ----
   bool AllServing() const;
@@ -260,6 +268,9 @@ class Cluster final : public FaultTarget,
   // Tells the oracles that the node's disk has lost or damaged stored bytes.
   void TellLosses(NodeId node, const DiskLosses& losses);
   void Boot(SimNode* process);
+  void WatchPurges();
+  // Blocks the calling fiber while a fault holds the call.
+  void BeforeDiskCall(NodeRuntime* runtime, Slice call, Slice path);
   void BuildClients();
   void BuildShardOperator();
   // Returns options for a sharded client with many retries and a long deadline.
@@ -303,6 +314,7 @@ class Cluster final : public FaultTarget,
   SimNetwork network_;
   FaultDriver* driver_ = nullptr;
   std::unique_ptr<StoreMirror> stores_;
+  std::unique_ptr<PurgeLedger> purges_;
   // Parallel to all_groups_. Never empty.
   std::vector<std::unique_ptr<GroupWatch>> watches_;
   std::unique_ptr<GroupWatch> config_watch_;  // null without a config service

@@ -125,6 +125,10 @@ void GroupWatch::OnApplied(const replica::EntryApplied& applied) {
   for (Oracle* oracle : observers_) oracle->OnApplied(applied);
 }
 
+void GroupWatch::OnPurging(const replica::TombstonesPurging& purging) {
+  for (Oracle* oracle : observers_) oracle->OnPurging(purging);
+}
+
 void GroupWatch::OnStoreChanged(const replica::StoreChanged& change) {
   served_[change.node] = 1;
   for (Oracle* oracle : observers_) oracle->OnStoreChanged(change);

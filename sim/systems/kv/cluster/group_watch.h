@@ -93,6 +93,7 @@ class GroupWatch final : public replica::ReplicaObserver {
   void OnPromise(const replica::PromisingMessageSent& promise) override;
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnApplied(const replica::EntryApplied& applied) override;
+  void OnPurging(const replica::TombstonesPurging& purging) override;
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnStoreRead(const replica::StoreRead& read) override;
   void OnStateLost(NodeId node, const absl::Status& damage) override;

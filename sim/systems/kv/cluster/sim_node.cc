@@ -28,7 +28,8 @@ SimNode::SimNode(const SimNodeParts& parts, NodeId id, const DiskOptions& disk,
                  OptionsOf options)
     : observer_of_(parts.observer_of),
       options_(std::move(options)),
-      machine_({parts.world, parts.network, parts.trace, parts.on_disk_event},
+      machine_({parts.world, parts.network, parts.trace, parts.on_disk_event,
+                parts.before_disk_call},
                id, disk) {}
 
 SimNode::~SimNode() {
@@ -50,7 +51,7 @@ void SimNode::StartProcess(env::Env* env) {
       // With ClusterSpec::upgrade, the first boot runs the old program, which
       // knows no newer log format.
       if (boot == Incarnation{1}) one.newest_format = one.born_format;
-      one.keep_tombstones = keep_tombstones_;
+      one.keep_tombstones = keep_tombstones_.value_or(one.keep_tombstones);
     }
   }
   if (options.shards.has_value()) {

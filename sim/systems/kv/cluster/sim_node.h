@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,7 +26,8 @@ struct SimNodeParts {
   env::Trace* trace = nullptr;
   // Returns the observer for the replica of a group.
   std::function<replica::ReplicaObserver*(GroupId)> observer_of;
-  DiskEventHook on_disk_event;  // empty if no scenario trigger needs it
+  DiskEventHook on_disk_event;      // empty if no scenario trigger needs it
+  DiskCallHook before_disk_call{};  // likewise
 };
 
 class SimNode {
@@ -110,6 +112,7 @@ class SimNode {
     OpId tag;
     std::uint64_t digest = 0;  // hash of the value; 0 for a tombstone
     bool found = false;
+    bool purged = false;  // a tombstone that the replica no longer stores
   };
   using OnDumped =
       std::function<void(std::vector<StoredItem> items, absl::Status audit)>;
@@ -139,7 +142,7 @@ class SimNode {
   // that data was lost.
   std::set<GroupId> born_;
   std::set<GroupId> left_;
-  Nanos keep_tombstones_ = 0;
+  std::optional<Nanos> keep_tombstones_;  // unset: as the options say
 
   std::unique_ptr<node::Node> node_;
 };

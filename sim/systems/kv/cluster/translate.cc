@@ -193,6 +193,8 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
   options.scrub = Kv(scenario).storage.scrub;
   options.overload_protection = Kv(scenario).overload.protection;
   options.keep_log = Kv(scenario).replication.keep_log;
+  options.keep_tombstones = Kv(scenario.cluster).keep_tombstones;
+  if (Kv(scenario.cluster).server_tuning) replica::TuneForServer(&options);
   if (Kv(scenario.cluster).upgrade) options.born_format = kFirstFormat;
   options.checkpoint_bytes = std::max(
       options.checkpoint_bytes, Kv(scenario).storage.memory.checkpoint_every);

@@ -36,11 +36,12 @@ constexpr DesignFacts kQuorumFacts = {
     .real_processes = true,
 };
 
-// Pauses, slow disks and slow CPUs are in the fault class kClocks, but they do
-// not change a clock. The node reads the correct time when it continues.
+// Pauses, stalls, slow disks and slow CPUs are in the fault class kClocks, but
+// they do not change a clock. The node reads the correct time when it
+// continues.
 bool ClockStaysTrue(const Scenario&, FaultKind kind) {
   return kind == FaultKind::kPause || kind == FaultKind::kSlowDisk ||
-         kind == FaultKind::kSlowCpu;
+         kind == FaultKind::kSlowCpu || kind == FaultKind::kStall;
 }
 
 // clang-format off

@@ -272,9 +272,9 @@ Splits SplitsOf(const RunResult& result, const std::vector<NodeId>& members,
 Nanos DelaysUntil(const RunResult& result, const LedgerEntry& entry,
                   Nanos open) {
   constexpr FaultKind kDelaying[] = {
-      FaultKind::kLink,        FaultKind::kSlowCpu,  FaultKind::kSlowDisk,
-      FaultKind::kDiskFull,    FaultKind::kIoError,  FaultKind::kIoHang,
-      FaultKind::kClockFreeze, FaultKind::kPartition};
+      FaultKind::kLink,        FaultKind::kSlowCpu,   FaultKind::kSlowDisk,
+      FaultKind::kDiskFull,    FaultKind::kIoError,   FaultKind::kIoHang,
+      FaultKind::kClockFreeze, FaultKind::kPartition, FaultKind::kStall};
   const FaultSpec& fault = entry.fault;
   if (absl::c_linear_search(kDelaying, fault.kind)) {
     return entry.ended_at < 0 ? open

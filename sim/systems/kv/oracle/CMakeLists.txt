@@ -1,7 +1,8 @@
 wringer_library(
   sim_oracle
   SOURCES log/admission_oracle.cc log/claim_oracle.cc log/decision_oracle.cc config_oracle.cc fence_oracle.cc
-          log/held_logs.cc leader_oracle.cc lease_oracle.cc log/lineage_oracle.cc
+          log/held_logs.cc log/kept_log_oracle.cc log/purge_ledger.cc
+          leader_oracle.cc lease_oracle.cc log/lineage_oracle.cc
           log/lock_oracle.cc log/log_oracle.cc log/leader_logs.cc log/once_oracle.cc oracle.cc owner_oracle.cc
           promise_oracle.cc state_oracle.cc log/term_runs.cc
           election/amnesia_oracle.cc election/commit_oracle.cc

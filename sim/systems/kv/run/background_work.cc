@@ -184,7 +184,8 @@ PurgeResult AwaitPurge(const Scenario& scenario, const Cluster& cluster,
   for (const auto& node : cluster.nodes()) {
     node->KeepTombstonesFor(kKeepTombstones);
   }
-  const Nanos limit = kSecond + RepairTimeOf(scenario);
+  const Nanos limit =
+      kSecond + RepairTimeOf(scenario) + Kv(scenario.cluster).keep_tombstones;
   for (Nanos waited = 0; !left.empty() && waited < limit;) {
     const Nanos pause = waited + 2 * kKeepTombstones;
     if (!dump_after(pause) || !look.dumps_done()) return {};

@@ -35,10 +35,9 @@ std::vector<std::string> LockedKeys(const Cluster& cluster,
 // a snapshot. Unlike Backlog, it includes replicas that do not vote yet.
 std::uint64_t WorkDone(const Cluster& cluster);
 
-// The last phase of a run with times to live. Until then the replicas keep
-// their tombstones, because the checks of the history identify a deletion by
-// the tag in its tombstone. This allows the purge (engine/replica/purger.h),
-// and waits until the tombstones are gone or a healthy cluster would be done.
+// The last phase of a run with times to live or with cluster.keep_tombstones.
+// Allows the purge (engine/replica/purger.h) of all tombstones that are left,
+// and waits until they are gone or a healthy cluster would be done.
 // `dump_after(pause)` runs the world for that long and makes new dumps in
 // `look`; it returns false if the run is over. Returns an empty result if the
 // purge could not be tested.

@@ -1,5 +1,6 @@
 #include "sim/systems/kv/run/final_reads.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -64,6 +65,25 @@ void FinalReads::StartDumps() {
   }
 }
 
+namespace {
+
+// Adds the tombstones that the replica has purged, so that the checkers know
+// which deletion removed each absent key.
+void AddPurged(const StringMap<OpId>& purged, shard::Placement placement,
+               std::vector<SimNode::StoredItem>* items) {
+  if (purged.empty()) return;
+  StringSet stored;
+  for (const SimNode::StoredItem& item : *items) stored.insert(item.key);
+  for (const auto& [name, tag] : purged) {
+    std::string key = shard::RoutingKey(placement, name);
+    if (stored.contains(key)) continue;
+    items->push_back({.key = std::move(key), .tag = tag, .purged = true});
+  }
+  std::ranges::sort(*items, {}, &SimNode::StoredItem::key);
+}
+
+}  // namespace
+
 // A group may still store keys of a range that has moved to another group. The
 // dump omits them, because no client can read them. It also omits keys with a
 // '/' (IsTxnKey) that no transaction in the history uses, such as the counters
@@ -74,29 +94,32 @@ void FinalReads::StartDump(SimNode* node, GroupId group, std::size_t place) {
   // data. That is correct behaviour and not a finding, but the data is then
   // unknown.
   const bool damaged = node->node_disk().damaged();
-  node->Dump(
-      group, [state = state_, cluster = cluster_, group, place, damaged](
-                 std::vector<SimNode::StoredItem> items, absl::Status audit) {
-        Dump& taken = state->dumps[place];
-        taken.unreadable |= !audit.ok() && !absl::IsInternal(audit);
-        const shard::Table& table = cluster->table();
-        for (SimNode::StoredItem& item : items) {
-          if (table.Find(item.key).group != group) continue;
-          item.key = std::string(shard::UserKey(table.placement(), item.key));
-          if (TxnSource::IsTxnKey(item.key)) {
-            if (audit.ok()) state->txn_versions[item.key] = item.tag.value();
-            if (!state->txn_keys.contains(item.key)) continue;
-          }
-          taken.items.push_back(std::move(item));
-        }
-        if (audit.ok()) state->groups_read.insert(group);
-        const bool waived =
-            damaged && (absl::IsDataLoss(audit) || absl::IsUnavailable(audit));
-        if (!waived) taken.audit.Update(audit);
-        if (--taken.open == 0) taken.complete = !taken.unreadable;
-        if (taken.unreadable) taken.items.clear();
-        --state->dumps_open;
-      });
+  node->Dump(group, [state = state_, cluster = cluster_, group, place, damaged](
+                        std::vector<SimNode::StoredItem> items,
+                        absl::Status audit) {
+    Dump& taken = state->dumps[place];
+    taken.unreadable |= !audit.ok() && !absl::IsInternal(audit);
+    const shard::Table& table = cluster->table();
+    if (const PurgeLedger* const purges = cluster->purges()) {
+      AddPurged(purges->PurgedOn(group, taken.node), table.placement(), &items);
+    }
+    for (SimNode::StoredItem& item : items) {
+      if (table.Find(item.key).group != group) continue;
+      item.key = std::string(shard::UserKey(table.placement(), item.key));
+      if (TxnSource::IsTxnKey(item.key)) {
+        if (audit.ok()) state->txn_versions[item.key] = item.tag.value();
+        if (!state->txn_keys.contains(item.key)) continue;
+      }
+      taken.items.push_back(std::move(item));
+    }
+    if (audit.ok()) state->groups_read.insert(group);
+    const bool waived =
+        damaged && (absl::IsDataLoss(audit) || absl::IsUnavailable(audit));
+    if (!waived) taken.audit.Update(audit);
+    if (--taken.open == 0) taken.complete = !taken.unreadable;
+    if (taken.unreadable) taken.items.clear();
+    --state->dumps_open;
+  });
 }
 
 void FinalReads::Audit(RunOracles* oracles) const {
@@ -151,7 +174,7 @@ std::set<std::pair<std::string, OpId>> FinalReads::Tombstones() const {
   std::set<std::pair<std::string, OpId>> tombstones;
   for (const Dump& dump : state_->dumps) {
     for (const SimNode::StoredItem& item : dump.items) {
-      if (!item.found) tombstones.emplace(item.key, item.tag);
+      if (!item.found && !item.purged) tombstones.emplace(item.key, item.tag);
     }
   }
   return tombstones;

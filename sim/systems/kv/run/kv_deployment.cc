@@ -211,9 +211,16 @@ class KvDeployment final : public Deployment,
 };
 
 absl::Status KvDeployment::Create() {
+  const bool watch_calls =
+      options_.on_site ||
+      absl::c_any_of(testbed_.plan, [](const FaultSpec& fault) {
+        return HoldsThread(fault.trigger);
+      });
   WR_ASSIGN_OR_RETURN(
       cluster_, Cluster::Create(scenario_,
                                 {.watch_files = testbed_.WantsDiskEvents(),
+                                 .watch_calls = watch_calls,
+                                 .on_site = options_.on_site,
                                  .links_duplicate = LinksMayDuplicate(
                                      scenario_, testbed_.plan),
                                  .shards = options_.own.As<KvOptions>().shards},
@@ -598,9 +605,12 @@ void KvDeployment::ProbeRequests() {
                    &result_.liveness);
 }
 
-// Lets the replicas purge the tombstones of expired values.
+// Lets the replicas purge the tombstones that are left.
 void KvDeployment::RunFinalChecks() {
-  if (asks_query() || scenario_.workload.ttl == 0 || !result_.converged_after ||
+  const bool purges =
+      scenario_.workload.ttl > 0 ||
+      (cluster_->purges() != nullptr && scenario_.workload.mix.del > 0);
+  if (asks_query() || !purges || !result_.converged_after ||
       result_.end != RunEnd::kCompleted || !cluster_->capabilities().has_log) {
     return;
   }
@@ -756,6 +766,7 @@ absl::Status KvDeployment::Report() {
   CollectMetrics();
   CollectOracles();
   Kv(result_).schedule = cluster_->source().schedule();
+  Kv(result_).expiry_reads = cluster_->recorder().expiry_reads();
   result_.curves = curves_->Curves();
   result_.halts = cluster_->halts();
   result_.shards = ShardMapsOf(cluster_->Tables());

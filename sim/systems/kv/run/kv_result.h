@@ -11,6 +11,7 @@
 #include "engine/query/run.h"
 #include "sim/harness/run.h"
 #include "sim/systems/kv/oracle/oracle_facts.h"
+#include "sim/systems/kv/workload/expiry_read.h"
 
 namespace wringer::sim {
 
@@ -31,7 +32,9 @@ struct KvResult {
   std::optional<LogForks> forks;
   // The keys of transactions whose last version has expired.
   std::set<reports::KeyId> txn_expired;
-  PurgeResult purge;  // only in runs with times to live
+  std::vector<ExpiryRead> expiry_reads;
+  // Only in runs with times to live or with cluster.keep_tombstones.
+  PurgeResult purge;
   // Set only for leaderless models.
   std::optional<CopyCoverage> copies;
   // Statistics of write conflicts, if several leaders accept writes.

@@ -92,6 +92,7 @@ void RunOracles::AfterEvent(const EventRecord& event) {
   if (IsReplica(node)) {
     if (elections_ != nullptr) ShowToElections(node, elections_.get());
     if (versions_ != nullptr) versions_->AfterEvent(node, StatusOf(node));
+    if (kept_logs_ != nullptr) ShowKeptLog(node);
   } else if (IsConfigNode(node) && group_elections_ != nullptr) {
     ShowToElections(node, group_elections_.get());
   }
@@ -116,6 +117,20 @@ void RunOracles::ShowToElections(NodeId node, Elections* elections) {
   elections->memberships.AfterEvent(node, status);
 }
 
+void RunOracles::ShowKeptLog(NodeId node) {
+  const replica::Replica* const replica = ReplicaOn(node);
+  if (replica == nullptr || replica->status() == nullptr) return;
+  // The replica's limit is twice the reserve. The rest allows for the space
+  // that this event has freed.
+  const std::uint64_t ample = 3 * replica->options().reserve_bytes();
+  const LogIndex base = replica->log().base().index;
+  kept_logs_->AfterEvent(
+      node, {.base = base,
+             .bytes = replica->log().BytesAfter(base),
+             .short_of_space =
+                 cluster_->FindNode(node)->disk().free_bytes() < ample});
+}
+
 void RunOracles::WatchReplicas() {
   if (!OracleGuaranteesOf(scenario_).synced) Observe(&unsynced_);
   for (Oracle* oracle :
@@ -136,6 +151,11 @@ void RunOracles::WatchReplicas() {
     Observe(claims_.get());
     cluster_->AddViewObserver(claims_.get());
     WatchAdmissions();
+    if (const std::uint64_t keep = Kv(scenario_).replication.keep_log) {
+      kept_logs_ = std::make_unique<KeptLogOracle>(
+          keep, SurvivesPowerLosses(scenario_), &findings_);
+      Observe(kept_logs_.get());
+    }
   }
 }
 

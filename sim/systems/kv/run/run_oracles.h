@@ -37,6 +37,7 @@
 #include "sim/systems/kv/oracle/log/admission_oracle.h"
 #include "sim/systems/kv/oracle/log/claim_oracle.h"
 #include "sim/systems/kv/oracle/log/decision_oracle.h"
+#include "sim/systems/kv/oracle/log/kept_log_oracle.h"
 #include "sim/systems/kv/oracle/log/leader_logs.h"
 #include "sim/systems/kv/oracle/log/lineage_oracle.h"
 #include "sim/systems/kv/oracle/log/lock_oracle.h"
@@ -119,6 +120,8 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   // Does nothing if the node's replica has not changed since the last call.
   void ShowToElections(NodeId node, Elections* elections);
 
+  void ShowKeptLog(NodeId node);
+
   void WatchReplicas();
   void WatchAdmissions();
   void WatchStores();
@@ -172,6 +175,7 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   std::unique_ptr<VersionOracle> versions_;      // last writer wins
   std::unique_ptr<ConflictOracle> conflicts_;    // multi-leader
   std::unique_ptr<ClaimOracle> claims_;          // models with a log
+  std::unique_ptr<KeptLogOracle> kept_logs_;     // with replication.keep_log
   std::unique_ptr<AdmissionOracle> admissions_;  // primary-backup, sync
   std::unique_ptr<OwnerOracle> owners_;          // checks all groups
   std::unique_ptr<DecisionOracle> decisions_;    // checks all groups

@@ -58,6 +58,10 @@ struct KvCluster {
   // All nodes begin with the previous version of the program. Each node runs
   // the new version after its next restart.
   bool upgrade = false;
+  // With a log: the leader purges tombstones of this age. 0: it purges none
+  // until the history is complete.
+  Nanos keep_tombstones = 0;
+  bool server_tuning = false;  // see replica::TuneForServer
   bool operator==(const KvCluster&) const = default;
 };
 

@@ -83,7 +83,17 @@ const Table& KvClusterTable() {
        Value<FlagCodec, &S::own, kAs<KvCluster>, &KvCluster::upgrade>(
            "upgrade",
            "all nodes begin with the former version of the program, and "
-           "each runs the new one from its next start on")});
+           "each runs the new one from its next start on"),
+       Value<DurationCodec, &S::own, kAs<KvCluster>,
+             &KvCluster::keep_tombstones>(
+           "keep_tombstones",
+           "models with a log: the leader purges tombstones of this age, as "
+           "wringerd does after 10 s; 0s: no purge under load",
+           "\"10s\""),
+       Value<FlagCodec, &S::own, kAs<KvCluster>, &KvCluster::server_tuning>(
+           "server_tuning",
+           "replicas run like those of wringerd: they keep no digest of their "
+           "data, and allow a longer backlog")});
   return kTable;
 }
 

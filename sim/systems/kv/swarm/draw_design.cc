@@ -14,6 +14,9 @@ namespace {
 constexpr std::uint64_t kDetectorStream = 4;
 constexpr std::uint64_t kExpiryStream = 100;
 constexpr std::uint64_t kKeptLogStream = 101;
+// Of SwarmGroup::kCluster.
+constexpr std::uint64_t kPurgeStream = 200;
+constexpr std::uint64_t kTuningStream = 201;
 
 std::uint64_t StreamOf(ReplicationModel model) {
   const auto number = static_cast<std::uint64_t>(model);
@@ -133,6 +136,16 @@ void DrawCluster(std::uint64_t seed, ClusterSpec* cluster) {
   Draw sessions(seed, SwarmGroup::kCluster, 1);
   const std::uint32_t few = sessions.Count(2, 10);
   if (sessions.Percent(10)) Kv(*cluster).sessions = few;
+  Kv(*cluster).server_tuning =
+      Draw(seed, SwarmGroup::kCluster, kTuningStream).Percent(15);
+  DrawPurge(seed, /*percent=*/60, cluster);
+}
+
+void DrawPurge(std::uint64_t seed, std::uint32_t percent,
+               ClusterSpec* cluster) {
+  Draw draw(seed, SwarmGroup::kCluster, kPurgeStream);
+  const Nanos keep = Nanos(draw.Doubling(4, 1024)) * kMillisecond;
+  if (draw.Percent(percent)) Kv(*cluster).keep_tombstones = keep;
 }
 
 // A model is listed several times to give it more weight. Any change of this

@@ -39,10 +39,16 @@
 //   left-out  The replicas form a chain: each forwards entries to the next. One
 //             of them is cut off from all but the clients, until the other
 //             replicas continue without it.
+//   site      One disk call of a node stalls, or the node dies before the call.
+//   held      The next messages of a node that has reached a mark arrive late.
+//   burst     For a short time, the clients send several times as many
+//   requests.
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/harness/nemesis/sites.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/swarm/draws.h"
@@ -489,6 +495,54 @@ void DrawRollbackJournal(Draw draw, Scenario* s) {
   Kv(*s).storage.sqlite.journal_mode = mode;
 }
 
+// ../aim.h replaces this trigger and the next by sites that the run reaches.
+void DrawSiteStrikes(Draw draw, Scenario* s) {
+  const std::uint32_t count = draw.Percent(20) ? draw.Count(1, 3) : 0;
+  const Site any_sync{.call = "fsync", .file = "", .may_fail = false};
+  // Rounds of DrawStrike: a power loss, a crash, and most often a stall.
+  constexpr std::uint64_t kRounds[] = {0, 2, 3, 3, 3};
+  for (std::uint32_t i = 1; i <= count; ++i) {
+    const std::uint64_t round = draw.Of(kRounds);
+    const Nanos from = draw.Moment(s->run.length * 3 / 4);
+    for (FaultSpec& fault :
+         DrawStrike(&draw, absl::StrCat(kMomentPrefix, "site-", i), any_sync,
+                    round, from, *s)) {
+      s->faults.timeline.push_back(std::move(fault));
+    }
+  }
+}
+
+void DrawHeldMessages(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(10);
+  FaultSpec held = Fault("held", FaultKind::kLink,
+                         draw.LogUniform(2 * kMillisecond, 60 * kMillisecond));
+  held.trigger.kind = FaultTrigger::Kind::kMark;
+  held.trigger.mark = Mark::kStorageCheckpoint;
+  held.trigger.node = Target::Of(Role::kAny);
+  held.link.from = {Target::Of(Role::kSame)};
+  held.link.to = {Target::Of(Role::kOthers)};
+  const Nanos delay = draw.LogUniform(100 * kMillisecond, 3 * kSecond);
+  held.link.delay = {delay, delay, 0};
+  if (!on) return;
+  s->network.order = MessageOrder::kAny;
+  s->faults.timeline.push_back(std::move(held));
+}
+
+// FitLoad lowers only the usual rate, so the burst often exceeds the capacity.
+// Only clients that do not wait for responses can overload a cluster.
+void DrawBurst(Draw draw, Scenario* s) {
+  const bool on = draw.Percent(8);
+  const Nanos length = draw.Between(100, 1000) * kMillisecond;
+  const LoadChange burst{.at = draw.Moment(s->run.length / 2),
+                         .load = draw.Count(3, 12) * Ppm{1'000'000},
+                         .duration = std::min(length, s->run.length / 2)};
+  const std::uint64_t rate = draw.Count(2, 6) * 50u;
+  if (!on) return;
+  s->workload.changes = {burst};
+  s->workload.pace = {
+      .kind = PaceSpec::Kind::kOpen, .think = {0, 0}, .per_second = rate};
+}
+
 struct Situation {
   void (*draw)(Draw, Scenario*);
   // The number of its random stream. The nemesis uses the lower numbers.
@@ -509,7 +563,8 @@ constexpr Situation kSituations[] = {
     {DrawTableErrors, 2010},     {DrawLeftOut, 2012, Origin::kLeftOut},
     {DrawTightLeases, 2013},     {DrawSmallSegments, 2014},
     {DrawRollbackJournal, 2015}, {DrawLongLease, 2021},
-    {DrawStragglers, 2030}};
+    {DrawStragglers, 2030},      {DrawSiteStrikes, 2031},
+    {DrawHeldMessages, 2032},    {DrawBurst, 2033}};
 
 }  // namespace
 

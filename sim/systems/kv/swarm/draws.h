@@ -68,6 +68,8 @@ void DrawCluster(std::uint64_t seed, ClusterSpec* cluster);
 // Gives the cluster several groups in `percent` of the runs.
 void DrawGroups(std::uint64_t seed, std::uint32_t percent,
                 ClusterSpec* cluster);
+// Lets the leader purge tombstones under load in `percent` of the runs.
+void DrawPurge(std::uint64_t seed, std::uint32_t percent, ClusterSpec* cluster);
 // If the balancer replaces dead members, makes sure that a spare node exists.
 void LeaveRoom(ClusterSpec* cluster);
 // Draws one of the models that have the feature.
@@ -139,7 +141,8 @@ void StageSlowUpgrade(std::uint64_t seed, Scenario* scenario);
 // costs about as much as before.
 void Lengthen(Nanos length, Scenario* scenario);
 // Lowers an open pace and raises the clients' timeout, until the cluster can
-// carry the load if there is no fault.
+// carry the load if there is no fault. Also slows down a load that would take
+// much CPU time to simulate.
 void FitLoad(Scenario* scenario);
 
 // Uses one group if the design has no shards, the WAL does not sync, or there

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "engine/design/server_defaults.h"
+#include "engine/replica/contract/options.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/swarm/draws.h"
@@ -23,6 +25,8 @@ bool IsLeaderless(const DesignFacts& facts) { return !facts.has_leader; }
 bool SparesANode(const DesignFacts& facts) {
   return ChangesLeader(facts) || IsLeaderless(facts);
 }
+
+bool RunsInServer(const DesignFacts& facts) { return facts.real_processes; }
 
 Draw OptionsDraw(std::uint64_t seed) {
   return Draw(seed, SwarmGroup::kFeature, 1);
@@ -66,6 +70,27 @@ void UseSnapshotIsolation(std::uint64_t seed, Scenario* s) {
 void UseExpiry(std::uint64_t seed, Scenario* s) {
   UseTransactions(seed, s);
   s->workload.ttl = Nanos(OptionsDraw(seed).Doubling(4, 1024)) * kMillisecond;
+}
+
+// Keys are often deleted, and clients expect them to stay absent.
+void UsePurge(std::uint64_t seed, Scenario* s) {
+  Draw draw = OptionsDraw(seed);
+  if (draw.Percent(50)) UseShards(seed, s);
+  DrawPurge(seed, /*percent=*/100, &s->cluster);
+  s->workload.mix.del = draw.Count(30, 90);
+  s->workload.mix.cas = draw.Count(10, 40);
+  s->workload.keys.count = draw.Doubling(16, 128);
+}
+
+// Only the replication model is drawn.
+void UseServerDefaults(std::uint64_t, Scenario* s) {
+  settings::ServerDefaults server;
+  server.replication.model = Kv(*s).replication.model;
+  Kv(*s).storage = server.storage;
+  Kv(*s).wal = server.wal;
+  Kv(*s).replication = server.replication;
+  Kv(s->cluster).keep_tombstones = replica::kServerKeepsTombstones;
+  Kv(s->cluster).server_tuning = true;
 }
 
 void UseIndex(std::uint64_t seed, Scenario* s) {
@@ -191,7 +216,9 @@ void UseLongestLease(std::uint64_t seed, Scenario* s) {
 
 // clang-format off
 constexpr Feature kFeatures[] = {
-    {"mixed",                  40, AnyModel,      UseAnything},
+    {"mixed",                  35, AnyModel,      UseAnything},
+    {"purge",                   3, HasLog,        UsePurge},
+    {"server-defaults",         2, RunsInServer,  UseServerDefaults},
     {"shards",                  2, HasGroups,     UseShards},
     {"balancer",                2, HasGroups,     UseBalancer},
     {"cross-group",             3, HasGroups,     UseCrossGroup},

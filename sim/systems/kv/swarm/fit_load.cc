@@ -2,10 +2,12 @@
 //
 // A cluster that is overloaded from the start answers few requests, so its run
 // tests little, and says nothing about recovery. The capacity is estimated from
-// the three usual bottlenecks: syncs, the replication window, and connections
-// that execute one command after another. The estimates are low on purpose.
+// the usual bottlenecks: syncs, the replication window, connections that
+// execute one command after another, and keys that transactions lock. The
+// estimates are low on purpose.
 #include <algorithm>
 
+#include "engine/design/engine_cost.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/swarm/draws.h"
@@ -87,6 +89,57 @@ Nanos ConnectionTime(const Scenario& s) {
   return 2 * (Latency(s) + stalls) / s.workload.clients;
 }
 
+// For how long one operation keeps other transactions from the hottest keys. A
+// transaction reads, votes and decides. With several groups it holds locks
+// meanwhile, also while it waits for one of about eight messages that was lost.
+Nanos ConflictTime(const Scenario& s) {
+  const WorkloadSpec& load = s.workload;
+  if (!load.mix.has_transactions() || load.through == ClientPath::kResp ||
+      !DesignOf(s).facts().has_log) {
+    return 0;
+  }
+  const Nanos stalls =
+      8 * load.timeout * Nanos{s.network.quality.loss} / 1'000'000;
+  const Nanos length =
+      Kv(s.cluster).groups > 1 ? 3 * Latency(s) + stalls : Latency(s);
+  // The weight of a kind, times the percentage of its pairs that share a key
+  // (../workload/txn_source.cc).
+  const Nanos hottest = std::max(
+      {Nanos{load.mix.transfer} * std::min<Nanos>(100, 400 / load.accounts),
+       Nanos{load.mix.multi} * 28, Nanos{load.mix.lock} * 33});
+  return length * hottest / (100 * Nanos(load.mix.total()));
+}
+
+// The real CPU time that simulating one operation takes.
+Nanos SimulationCost(const Scenario& s) {
+  const settings::EngineCost cost = CostOf(Kv(s).storage);
+  const WorkloadSpec& load = s.workload;
+  const Nanos per_copy =
+      cost.per_operation +
+      cost.per_byte * (Nanos(load.values.low + load.values.high) / 2);
+  // A scan with a filter may read all keys.
+  const auto scanned = Nanos(load.keys.count * load.mix.scan /
+                             std::max<std::uint64_t>(load.mix.total(), 1));
+  return per_copy * DesignOf(s).CopiesOfAKey(s) * EntriesPerWrite(s) +
+         cost.per_scanned_key * scanned;
+}
+
+// Without this, one run in a hundred takes a quarter of the time of a sweep.
+void LimitCost(Scenario* s) {
+  constexpr Nanos kSimulatedPerReal = 12;
+  const Nanos gap =
+      kSimulatedPerReal * SimulationCost(*s);  // between operations
+  PaceSpec& pace = s->workload.pace;
+  if (pace.kind == PaceSpec::Kind::kOpen) {
+    pace.per_second = std::min(
+        pace.per_second, std::max(kLeastRate, std::uint64_t(kSecond / gap)));
+    return;
+  }
+  // Only the upper bound rises, so that some operations still come together.
+  const Nanos think = gap * s->workload.clients / kMillisecond * kMillisecond;
+  pace.think.high = std::max(pace.think.high, 2 * think - pace.think.low);
+}
+
 }  // namespace
 
 void FitLoad(Scenario* s) {
@@ -95,11 +148,24 @@ void FitLoad(Scenario* s) {
   const Nanos slowest = Latency(*s) + workload.clients * service;
   workload.timeout =
       std::max(workload.timeout, 2 * slowest / kMillisecond * kMillisecond);
+  LimitCost(s);
   if (workload.pace.kind != PaceSpec::Kind::kOpen) return;
-  const auto capacity = std::uint64_t(
-      kSecond / std::max({service, ConnectionTime(*s), kMicrosecond}));
+  const Nanos conflicts =
+      std::min(ConflictTime(*s), kSecond / Nanos{kLeastRate});
+  const auto capacity =
+      std::uint64_t(kSecond / std::max({service, ConnectionTime(*s), conflicts,
+                                        kMicrosecond}));
   workload.pace.per_second =
       std::min(workload.pace.per_second, std::max<std::uint64_t>(capacity, 1));
+  // A leader admits a burst until responses are late, and needs time for what
+  // it has admitted. The recovery time allows for about a second of such work.
+  for (LoadChange& burst : workload.changes) {
+    if (!burst.duration || burst.load <= 1'000'000) continue;
+    const std::uint64_t extra =
+        workload.pace.per_second * (burst.load - 1'000'000) / 1'000'000 + 1;
+    burst.duration = std::min(
+        *burst.duration, Nanos(capacity * 1000 / extra + 1) * kMillisecond);
+  }
 }
 
 void Lengthen(Nanos length, Scenario* s) {

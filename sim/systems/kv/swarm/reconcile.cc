@@ -124,6 +124,8 @@ void Reconcile(const SwarmOptions& options, const FaultOrigins& origins,
     scenario->workload.ttl = 0;
   }
   FitSessions(scenario);
+  if (!DesignOf(*scenario).facts().has_log)
+    Kv(scenario->cluster).keep_tombstones = 0;
   if (!CanLoseNodes(*scenario)) scenario->run.core = CoreRule::kAll;
   ReconcileFaults(options, origins, scenario);
 }

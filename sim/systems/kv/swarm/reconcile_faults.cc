@@ -272,10 +272,10 @@ void FailAlone(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
   origins.Drop(Origin::kRolling, timeline);
 }
 
-// If a log gets damaged, removes frozen clocks and failing disks. Recovery
-// detects damage to the last entries of a log only if a marker follows them.
-// The WAL writes this marker on a timer. With a frozen clock or a failing disk
-// it cannot, and the node may silently lose its copy of a write.
+// If a log gets damaged, removes frozen clocks, stalls and failing disks.
+// Recovery detects damage to the last entries of a log only if a marker follows
+// them. The WAL writes this marker on a timer. With a frozen clock or a failing
+// disk it cannot, and the node may silently lose its copy of a write.
 void LetMarkersBeWritten(Scenario* s) {
   std::vector<FaultSpec>& timeline = s->faults.timeline;
   // Without a replicated log, the log is the journal of the storage engine.
@@ -291,7 +291,8 @@ void LetMarkersBeWritten(Scenario* s) {
   random.clock_freeze.weight = random.io_error.weight = 0;
   random.io_hang.weight = random.disk_full.weight = 0;
   std::erase_if(timeline, [](const FaultSpec& fault) {
-    return fault.kind == FaultKind::kClockFreeze ||
+    return HoldsThread(fault.trigger) ||
+           fault.kind == FaultKind::kClockFreeze ||
            fault.kind == FaultKind::kIoError ||
            fault.kind == FaultKind::kIoHang ||
            fault.kind == FaultKind::kDiskFull;

@@ -18,12 +18,15 @@ void Keep(const Part& base, Part* drawn, const Part& unset = Part{}) {
   if (!(base == unset)) *drawn = base;
 }
 
-// The balancer is drawn even if the base sets other cluster options.
+// The balancer and the purge are drawn even if the base sets other cluster
+// options.
 void KeepCluster(const ClusterSpec& base, ClusterSpec* drawn) {
-  const shard::BalancerOptions balancer = Kv(*drawn).balancer;
+  KvCluster own = Kv(*drawn);
+  Keep(Kv(base).balancer, &own.balancer);
+  Keep(Kv(base).keep_tombstones, &own.keep_tombstones);
   Keep(base, drawn);
-  if (Kv(base).balancer == shard::BalancerOptions{})
-    Kv(*drawn).balancer = balancer;
+  Kv(*drawn).balancer = own.balancer;
+  Kv(*drawn).keep_tombstones = own.keep_tombstones;
 }
 
 void KeepWorkload(const WorkloadSpec& base, WorkloadSpec* drawn) {
@@ -123,6 +126,12 @@ void CutToLength(Scenario* s) {
     return fault.trigger.at >= length;
   });
   swarm::DropDependents(&s->faults.timeline);
+  std::erase_if(s->workload.changes, [length](const LoadChange& change) {
+    return change.at >= length;
+  });
+  for (FaultSpec& fault : s->faults.timeline) {
+    if (fault.trigger.from >= length) fault.trigger.from = length / 2;
+  }
   auto& random = s->faults.random;
   if (random && random->until > length) random->until.reset();
   if (s->workload.index_at >= length) s->workload.index_at = length / 2;

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -36,6 +37,22 @@ Nanos ShiftOf(const LedgerEntry& entry, Nanos at) {
   return (lasted / 1'000'000 + 1) * std::abs(fault.rate);  // in ppm
 }
 
+Slice PathText(ReadPath path) {
+  switch (path) {
+    case ReadPath::kGet:
+      return " with a get";
+    case ReadPath::kRange:
+      return " with a range read";
+    case ReadPath::kQuery:
+      return " with a query";
+    case ReadPath::kCas:
+      return " with a compare-and-set";
+    case ReadPath::kBatch:
+      break;
+  }
+  return " in a batch";
+}
+
 // Values that missed their time only because a fault had moved a clock.
 struct Missed {
   std::set<std::pair<KeyId, Tag>> versions;
@@ -49,29 +66,43 @@ class ExpiryChecker {
       : run_(run),
         history_(run.history),
         linearizable_(linearizable),
-        spread_(WallClockSpread(scenario, run.ended)) {}
+        only_purge_(scenario.workload.ttl == 0 && Kv(run).purge.tombstones > 0),
+        spread_(WallClockSpread(scenario, run.ended)) {
+    if (only_purge_) result_.name = "deleted keys are purged";
+  }
 
   reports::CheckResult Run() {
     for (const Transaction& txn : history_.transactions()) {
       writers_[txn.op_id] = &txn;
     }
-    ForEachRead([this](const Transaction& txn, const TxnAccess& read) {
-      const Version version{read.key, read.seen};
+    const std::vector<Read> reads = ReadsOfVersions();
+    for (const Read& read : reads) {
       Nanos& seen =
-          first_seen_.try_emplace(version, txn.return_ns).first->second;
-      seen = std::min(seen, txn.return_ns);
-      if (!read.expired) return;
-      const Transaction*& first = expired_[version];
-      if (first == nullptr || txn.return_seq < first->return_seq) first = &txn;
-    });
-    for (const auto& [version, reader] : expired_) {
-      CheckNotEarly(version, reader->return_ns);
+          first_seen_.try_emplace(read.version, read.returned.ns).first->second;
+      seen = std::min(seen, read.returned.ns);
+      if (read.strong) {
+        std::uint64_t& last = last_seen_[read.version];
+        last = std::max(last, read.called.seq);
+      }
+      if (!read.expired) continue;
+      const Read*& first = expired_[read.version];
+      if (first == nullptr || read.returned.seq < first->returned.seq)
+        first = &read;
     }
-    ForEachRead([this](const Transaction& txn, const TxnAccess& read) {
-      if (read.expired || !writers_.contains(read.seen)) return;
-      CheckNotLate(txn, {read.key, read.seen});
-      if (linearizable_) CheckNotRevived(txn, {read.key, read.seen});
-    });
+    for (const auto& [version, read] : expired_) {
+      CheckNotEarly(version, read->returned.ns);
+    }
+    for (const Read& read : reads) {
+      if (read.expired || !writers_.contains(read.version.second)) continue;
+      CheckNotLate(read);
+      if (linearizable_ && read.strong) CheckNotRevived(read);
+    }
+    for (const ExpiryRead& read : Kv(run_).expiry_reads) {
+      if (linearizable_ && read.strong &&
+          read.saw == ExpiryRead::Saw::kNothing) {
+        CheckMissed(read);
+      }
+    }
     for (const auto& [key, tag] : run_.txn_versions) CheckAtEnd({key, tag});
     CheckPurged();
     Summarize();
@@ -82,12 +113,57 @@ class ExpiryChecker {
  private:
   using Version = std::pair<KeyId, Tag>;
 
-  template <typename Visit>
-  void ForEachRead(Visit visit) const {
+  // A read whose response names a version.
+  struct Read {
+    Version version;
+    bool expired = false;
+    bool strong = true;
+    std::uint32_t client = 0;
+    reports::Moment called;
+    reports::Moment returned;
+    Slice how;  // ends the sentence "read the value"
+  };
+
+  std::vector<Read> ReadsOfVersions() {
+    std::vector<Read> reads;
     for (const Transaction& txn : history_.transactions()) {
       for (const TxnAccess& access : txn.accesses) {
-        if (access.reads) visit(txn, access);
+        keys_.emplace(history_.key_name(access.key), access.key);
+        if (!access.reads) continue;
+        reads.push_back({{access.key, access.seen},
+                         access.expired,
+                         true,
+                         txn.client,
+                         {txn.call_seq, txn.call_ns},
+                         {txn.return_seq, txn.return_ns},
+                         ""});
       }
+    }
+    for (const ExpiryRead& read : Kv(run_).expiry_reads) {
+      if (read.saw == ExpiryRead::Saw::kNothing) continue;
+      reads.push_back({{keys_.at(read.key), read.version},
+                       read.saw == ExpiryRead::Saw::kExpired,
+                       read.strong,
+                       read.client,
+                       read.called,
+                       read.returned,
+                       PathText(read.path)});
+    }
+    return reads;
+  }
+
+  // The read found no value. If a version was written before the read and was
+  // still the newest one after it, the read has treated it as expired.
+  void CheckMissed(const ExpiryRead& read) {
+    const KeyId key = keys_.at(read.key);
+    for (auto at = last_seen_.lower_bound({key, 0});
+         at != last_seen_.end() && at->first.first == key; ++at) {
+      const auto writer = writers_.find(at->first.second);
+      if (at->second < read.returned.seq || writer == writers_.end() ||
+          writer->second->return_seq > read.called.seq) {
+        continue;
+      }
+      CheckNotEarly(at->first, read.returned.ns);
     }
   }
 
@@ -116,7 +192,7 @@ class ExpiryChecker {
   void CheckNotEarly(const Version& version, Nanos by) {
     const auto found = writers_.find(version.second);
     if (found == writers_.end()) return;  // the transaction check reports it
-    ++result_.coverage;
+    if (checked_.insert(version).second) ++result_.coverage;
     const Transaction& writer = *found->second;
     const Nanos early = writer.call_ns + writer.ttl_ns - by;
     if (writer.ttl_ns != 0 && !IsWrong(version, early, by, &early_)) return;
@@ -126,37 +202,41 @@ class ExpiryChecker {
   }
 
   // This holds at every read level: a stale replica has a clock, too.
-  void CheckNotLate(const Transaction& reader, const Version& version) {
+  void CheckNotLate(const Read& reader) {
+    const Version& version = reader.version;
     const Transaction& writer = *writers_[version.second];
     if (writer.ttl_ns == 0) return;
-    Nanos written = writer.outcome == reports::Outcome::kOk ? writer.return_ns
-                                                            : reader.return_ns;
+    Nanos written = writer.outcome == reports::Outcome::kOk
+                        ? writer.return_ns
+                        : reader.returned.ns;
     // In a design that may lose a write, a retry may write it a second time.
     if (linearizable_) written = std::min(written, first_seen_[version]);
-    const Nanos late = reader.call_ns - written - writer.ttl_ns;
-    if (!IsWrong(version, late, reader.return_ns, &late_)) return;
-    Add({.kind = "late-expiry", .key = version.first}, writer, reader.return_ns,
+    const Nanos late = reader.called.ns - written - writer.ttl_ns;
+    if (!IsWrong(version, late, reader.returned.ns, &late_)) return;
+    Add({.kind = "late-expiry", .key = version.first}, writer,
+        reader.returned.ns,
         absl::StrCat("It was written by ", MomentText(written), ". Client ",
-                     reader.client, " began at ", MomentText(reader.call_ns),
-                     " and read the value."),
+                     reader.client, " began at ", MomentText(reader.called.ns),
+                     " and read the value", reader.how, "."),
         "an expired value exists for no command.");
   }
 
-  void CheckNotRevived(const Transaction& reader, const Version& version) {
+  void CheckNotRevived(const Read& reader) {
+    const Version& version = reader.version;
     const auto first = expired_.find(version);
     if (first == expired_.end()) return;
-    const Transaction& finder = *first->second;
-    if (finder.return_seq >= reader.call_seq) return;
+    const Read& finder = *first->second;
+    if (finder.returned.seq >= reader.called.seq) return;
     // The two reads may have used the clocks of different nodes. `spread_`
     // includes a millisecond for rounding, which does not matter here.
-    const Nanos gap = reader.call_ns - finder.return_ns + kMillisecond;
-    if (!IsWrong(version, gap, reader.return_ns, &revived_)) return;
+    const Nanos gap = reader.called.ns - finder.returned.ns + kMillisecond;
+    if (!IsWrong(version, gap, reader.returned.ns, &revived_)) return;
     Add({.kind = "revived-value", .key = version.first},
-        *writers_[version.second], reader.return_ns,
-        absl::StrCat("At ", MomentText(finder.return_ns), " client ",
+        *writers_[version.second], reader.returned.ns,
+        absl::StrCat("At ", MomentText(finder.returned.ns), " client ",
                      finder.client, " found it expired. Client ", reader.client,
-                     " began at ", MomentText(reader.call_ns),
-                     " and read the value."),
+                     " began at ", MomentText(reader.called.ns),
+                     " and read the value", reader.how, "."),
         "an expired value does not come back.");
   }
 
@@ -197,6 +277,11 @@ class ExpiryChecker {
   void Summarize() {
     if (!result_.holds()) {
       result_.summary = Counted(result_.violations, "value");
+      return;
+    }
+    if (only_purge_) {
+      result_.coverage = Kv(run_).purge.tombstones;
+      result_.summary = Counted(result_.coverage, "tombstone");
       return;
     }
     Measure(early_, "up to ", " early");
@@ -259,11 +344,16 @@ class ExpiryChecker {
   const RunResult& run_;
   const reports::History& history_;
   const bool linearizable_;
-  const Nanos spread_;  // how far wall clocks differ without faults
+  const bool only_purge_;  // no value has a time to live
+  const Nanos spread_;     // how far wall clocks differ without faults
   std::map<Tag, const Transaction*> writers_;
   std::map<Version, Nanos> first_seen_;
-  // For each version, the first transaction that found it expired.
-  std::map<Version, const Transaction*> expired_;
+  std::map<Version, std::uint64_t>
+      last_seen_;  // the last call of a strong read
+  // For each version, the first read that found it expired.
+  std::map<Version, const Read*> expired_;
+  std::set<Version> checked_;  // by CheckNotEarly
+  StringMap<KeyId> keys_;      // of transactions
   Missed early_;
   Missed late_;
   Missed revived_;

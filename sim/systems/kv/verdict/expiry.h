@@ -10,6 +10,9 @@
 //   no-expiry      a value is still stored at the end, long after its time
 //   no-purge       a tombstone is still stored long after it may be purged
 //
+// The first three rules apply to the reads of transactions, and to those on all
+// other paths (workload/expiry_reader.h).
+//
 // Nodes measure a time to live with their wall clocks. So the first three rules
 // allow for the offsets and drifts of the scenario's clocks. A fault that moves
 // a clock by X loosens them by X. Values that break only the tighter rules are

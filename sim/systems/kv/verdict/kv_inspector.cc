@@ -75,7 +75,7 @@ void KvInspector::ChooseChecks(const Scenario& scenario, const RunResult&,
 
 void KvInspector::AddChecks(const Scenario& scenario, const RunResult& result,
                             bool strict, Checks* checks) const {
-  if (scenario.workload.ttl > 0) {
+  if (scenario.workload.ttl > 0 || Kv(result).purge.tombstones > 0) {
     checks->push_back(CheckExpiry(scenario, result, strict));
   }
   if (!Kv(result).term_reused || scenario.expect.violation) return;

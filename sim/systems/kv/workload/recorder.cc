@@ -158,6 +158,11 @@ void Recorder::Called(std::uint32_t client, const PlannedOp& op,
   }
   if (!op.value.empty()) record.written_digest = Hash64(op.value);
   record.expected_tag = op.expected_tag.value();
+  // A compare-and-set expects the last tag that any client got for its key.
+  if (purged_ && op.kind == wire::OpKind::kCas &&
+      IsAbsentTag(op.expected_tag)) {
+    record.expected_tag = last_absent_[record.key];
+  }
   if (record.kind == reports::OpKind::kDelete && tombstones_last_ > 0) {
     first_delete_.try_emplace(record.key, world_->now());
   }
@@ -200,6 +205,29 @@ void Recorder::FillReply(const client::Completion& completion,
                                        : reports::LogPlace::kAfterAll;
 }
 
+void Recorder::NamePurgedVersion(const client::Completion& completion,
+                                 reports::Operation* op) {
+  const wire::ClientReply& reply = completion.reply;
+  if (reply.found || !IsAbsentTag(reply.tag)) return;
+  if (completion.group == GroupId{}) {
+    op->tag_known = false;
+    return;
+  }
+  op->observed_tag = last_absent_[op->key] =
+      purged_(completion.group, PositionOf(reply), history_->key_name(op->key))
+          .value();
+  // A purge changes the tag of an absent key. It may thus make a
+  // compare-and-set fail although nobody has written the key
+  // (engine/replica/purger.h). That leaves a read.
+  if (op->kind == reports::OpKind::kCas &&
+      op->observed_tag == op->expected_tag &&
+      reply.tag != completion.operation.expected_tag) {
+    op->kind = reports::OpKind::kGet;
+    op->expected_tag = reports::kInitialTag;
+    op->read_given = reports::ReadLevel::kStrong;
+  }
+}
+
 // After a tombstone is removed, a read returns kInitialTag, as if the key had
 // never been written. A node with a fast clock removes a tombstone early. So
 // this assumes that it may be gone after half of `tombstones_last_`.
@@ -226,6 +254,7 @@ void Recorder::Returned(const client::Completion& completion) {
   }
   if (completion.fate == client::Fate::kOk) {
     FillReply(completion, &op);
+    if (purged_) NamePurgedVersion(completion, &op);
     if (MayHaveMissedTombstone(op)) op.tag_known = false;
     if (listener_ != nullptr) listener_->OnAnswered(completion);
   } else {
@@ -257,6 +286,19 @@ void Recorder::TxnCalled(std::uint32_t client, const PlannedOp& op) {
   ++counts_.called;
 }
 
+void Recorder::TxnStepReturned(const client::Completion& completion,
+                               shard::Placement placement) {
+  if (purged_) txn_places_.Note(completion, placement);
+}
+
+OpId Recorder::VersionAt(OpId txn, KeyPlaces::Use use, Slice key,
+                         OpId tag) const {
+  if (!IsAbsentTag(tag)) return tag;
+  const KeyPlaces::Place place = txn_places_.Find(txn, use, key);
+  return place.group == GroupId{} ? OpId{}
+                                  : purged_(place.group, place.at, key);
+}
+
 void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
                            const client::UpdateResult& result) {
   const auto it = open_txns_.find(op.id.value());
@@ -273,14 +315,18 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
     reports::TxnAccess& access = txn.accesses.emplace_back();
     access.key = history_->InternKey(op.txn.keys[i]);
     access.reads = result.fate == client::Fate::kOk;
-    access.seen = wire::TagBeforeExpiry(result.read[i].tag).value();
-    access.expired = access.seen != result.read[i].tag.value();
+    const OpId seen = VersionAt(op.id, KeyPlaces::Use::kRead, op.txn.keys[i],
+                                result.read[i].tag);
+    access.seen = wire::TagBeforeExpiry(seen).value();
+    access.expired = access.seen != seen.value();
     access.number = NumberIn(op.txn, result.read[i]);
     for (std::size_t j = 0; j < result.writes.size(); ++j) {
       if (result.writes[j].key != op.txn.keys[i]) continue;
       access.writes = true;
       if (j < result.replaced.size()) {
-        access.replaced = wire::TagBeforeExpiry(result.replaced[j]).value();
+        const OpId replaced = VersionAt(op.id, KeyPlaces::Use::kWrite,
+                                        op.txn.keys[i], result.replaced[j]);
+        access.replaced = wire::TagBeforeExpiry(replaced).value();
       }
       // If the answer lacks the result of a group, it does not say which
       // version the write replaced. Use the version that the transaction read:

@@ -8,6 +8,9 @@
 #define WR_SIM_SYSTEMS_KV_WORKLOAD_RECORDER_H_
 
 #include <cstdint>
+#include <functional>
+#include <utility>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
@@ -18,10 +21,25 @@
 #include "engine/query/run.h"
 #include "reports/history/history.h"
 #include "sim/harness/workload_counts.h"
+#include "sim/systems/kv/workload/expiry_read.h"
+#include "sim/systems/kv/workload/key_places.h"
 #include "sim/systems/kv/workload/op_source.h"
 #include "sim/world/core/world.h"
 
 namespace wringer::sim {
+
+// True if `tag` is a result of wire::AbsentTag. The ids of operations are below
+// 2^62, so no other tag has both of the highest bits.
+inline bool IsAbsentTag(OpId tag) {
+  return tag == OpId{} || tag.value() >> 62 == 3;
+}
+
+// The state that a reply comes from. RespClient clears `position` if it cannot
+// order the operations of the key, but leaves the token.
+inline LogPosition PositionOf(const wire::ClientReply& reply) {
+  if (reply.position.index != LogIndex{}) return reply.position;
+  return {Term(reply.token.version), reply.token.index};
+}
 
 // Is notified of replies to clients, within the event of the client that got
 // the reply.
@@ -45,6 +63,14 @@ class Recorder {
         listener_(listener),
         tombstones_last_(tombstones_last) {}
 
+  // See PurgeLedger::LastPurged. If it is set, the history has this tag in
+  // place of each wire::AbsentTag.
+  using PurgedVersion = std::function<OpId(GroupId, LogPosition, Slice key)>;
+  void set_purged_version(PurgedVersion purged) { purged_ = std::move(purged); }
+
+  // A new moment, later than all calls and returns so far.
+  reports::Moment Now();
+
   void Called(std::uint32_t client, const PlannedOp& op,
               const client::Operation& operation);
   void Returned(const client::Completion& completion);
@@ -59,10 +85,18 @@ class Recorder {
   void TxnCalled(std::uint32_t client, const PlannedOp& op);
   void TxnReturned(const PlannedOp& op, txn::Isolation isolation,
                    const client::UpdateResult& result);
+  // Call it for each request of a transaction, before its client handles it.
+  void TxnStepReturned(const client::Completion& completion,
+                       shard::Placement placement);
   // Call it for a transaction that has read its keys with a query.
   void TxnQueried(const PlannedOp& op, const query::Answer& answer) {
     if (listener_ != nullptr) listener_->OnScanned(op.id, answer);
   }
+
+  void AddExpiryRead(ExpiryRead read) {
+    expiry_reads_.push_back(std::move(read));
+  }
+  const std::vector<ExpiryRead>& expiry_reads() const { return expiry_reads_; }
 
   // The number of the event in which an operation was called or returned.
   static std::uint64_t EventOf(std::uint64_t seq) {
@@ -77,7 +111,10 @@ class Recorder {
  private:
   static constexpr std::uint64_t kPlacesPerEvent = 1024;
 
-  reports::Moment Now();
+  // Returns `tag`, or the purged tombstone for which it stands.
+  OpId VersionAt(OpId txn, KeyPlaces::Use use, Slice key, OpId tag) const;
+  void NamePurgedVersion(const client::Completion& completion,
+                         reports::Operation* op);
   static void FillReply(const client::Completion& completion,
                         reports::Operation* op);
   // True if the read may have found nothing because a tombstone was removed.
@@ -103,6 +140,11 @@ class Recorder {
   // Indexes into the history, by op id; also never iterated.
   absl::flat_hash_map<std::uint64_t, std::size_t> open_scans_;
   absl::flat_hash_map<std::uint64_t, std::size_t> open_txns_;
+  PurgedVersion purged_;
+  KeyPlaces txn_places_;  // only with `purged_`
+  // The version for which the last AbsentTag of each key stood. Never iterated.
+  absl::flat_hash_map<reports::KeyId, reports::Tag> last_absent_;
+  std::vector<ExpiryRead> expiry_reads_;
   // Maps each key to its routing key: its hash slot, followed by the key. Used
   // only for scans when keys are assigned to shards by their hash.
   StringMap<std::string> by_name_;

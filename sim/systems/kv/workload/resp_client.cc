@@ -107,6 +107,9 @@ RespClient::RespClient(const client::ShardedOptions& options, OpId first_txn,
                this),
       draws_(env->Stream(Purpose("workload.resp"))),
       next_number_(FirstNumberOf(env->self)) {
+  client_.ObserveParts([this](const Completion& part) {
+    places_.Note(part, client_.Table().placement());
+  });
   Connect();
 }
 
@@ -362,16 +365,27 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
   if (continues) return;
   for (std::size_t i = 0; i < commands; ++i) {
     WR_CHECK(executed_ < commands_.size());
-    const client::Operation& command = commands_[executed_].operation;
+    client::Operation& command = commands_[executed_].operation;
     Completion& done = commands_[executed_++].done;
     done.reason = completion.reason;
     done.node = completion.node;
+    done.group = completion.group;
+    command.epoch = completion.operation.epoch;
     done.attempts = completion.attempts;
     done.client = completion.client;
     done.seq = completion.seq;
     done.reply = completion.reply;
     done.reply.value.clear();
     if (results.empty()) continue;
+    if (done.group == GroupId{}) {  // several groups took part
+      const KeyPlaces::Place place =
+          completion.operation.kind == OpKind::kRead
+              ? places_.Find(completion.op, KeyPlaces::Use::kRead, command.key)
+              : places_.Find(command.op, KeyPlaces::Use::kWrite, command.key);
+      done.group = place.group;
+      done.reply.token = {place.at.index, place.at.term.value()};
+      command.epoch = place.routed;
+    }
     DateKey(command.key, completion.operation.epoch, &done.reply);
     // A put in a batch does not read. Its tag is its own id, as for a single
     // put.

@@ -32,6 +32,7 @@
 #include "engine/server/gateway/connection.h"
 #include "engine/server/gateway/gateway.h"
 #include "engine/server/resp/reply.h"
+#include "sim/systems/kv/workload/key_places.h"
 
 namespace wringer::sim {
 
@@ -113,6 +114,7 @@ class RespClient final : private gateway::Cluster,
   env::Env* const env_;
   client::CompletionSink* const sink_;
   client::SpreadClient client_;
+  KeyPlaces places_;
   gateway::Gateway gateway_;
   RandomStream draws_;
   OpId next_number_;

@@ -80,6 +80,7 @@ void SimClient::StartScript(std::vector<PlannedOp> script, std::size_t window,
 void SimClient::Stop() {
   stopped_ = true;
   env_->fibers->CancelTimer(timer_);
+  if (expiry_ != nullptr) expiry_->Stop();
 }
 
 void SimClient::ArmNext() {
@@ -326,9 +327,29 @@ void SimClient::CallTxn(PlannedOp op) {
         if (result.fate == client::Fate::kOk) {
           if (auto taken = LockTaken(planned->txn, result.writes))
             lock_ = taken;
+          ReadAgainLater(*planned, result);
         }
         AfterReturn();
       });
+}
+
+void SimClient::ReadAgainLater(const PlannedOp& op,
+                               const client::UpdateResult& result) {
+  if (stopped_ || op.txn.ttl == 0 || result.writes.empty()) return;
+  if (expiry_ == nullptr) {
+    expiry_ = std::make_unique<ExpiryReader>(
+        ExpiryReader::Options{.client = options_.number,
+                              .read_level = options_.read_level,
+                              .write_level = options_.client.register_level,
+                              .through_log = options_.log_hides_expired},
+        env_, &client_,
+        [this](const query::Query& query, OpId id,
+               client::QueryRunner::Done done) {
+          Ask(query, id, std::move(done));
+        },
+        recorder_);
+  }
+  expiry_->OnWritten(op.id, result.writes.front().key, op.txn.ttl);
 }
 
 // Reads all accounts with a snapshot query, and records it as a transaction.
@@ -384,12 +405,14 @@ void SimClient::NoteElement(client::Completion& completion) {
 }
 
 void SimClient::OnCompleted(client::Completion& completion) {
+  if (expiry_ != nullptr && expiry_->Takes(completion)) return;
   if (completion.operation.to_group) {
     const auto query = queries_.find(completion.op);
     if (query != queries_.end()) return query->second->OnCompleted(completion);
     if (completion.op == kIndexOp) {
       if (index_ != nullptr) index_->OnCompleted(completion);
     } else if (updates_ != nullptr) {
+      recorder_->TxnStepReturned(completion, Table().placement());
       updates_->Takes(completion);
     }
     return;

@@ -28,6 +28,7 @@
 #include "engine/client/updates.h"
 #include "engine/env/env.h"
 #include "sim/scenario/workload_spec.h"
+#include "sim/systems/kv/workload/expiry_reader.h"
 #include "sim/systems/kv/workload/op_source.h"
 #include "sim/systems/kv/workload/recorder.h"
 #include "sim/systems/kv/workload/resp_client.h"
@@ -54,6 +55,8 @@ struct SimClientOptions {
   Nanos index_at = 0;  // when this client creates an index; 0: never
   // Writes from this time on spare some keys (op_source.h).
   Nanos load_length = LoadCurve::kForever;
+  // False if the log may have a format in which commands see expired values.
+  bool log_hides_expired = true;
 };
 
 class SimClient final : private client::CompletionSink,
@@ -107,6 +110,9 @@ class SimClient final : private client::CompletionSink,
   void WriteChanged(const PlannedOp& op, client::Completion& read);
   void NoteElement(client::Completion& completion);
   void CallTxn(PlannedOp op);
+  // Plans a read of a value that the transaction has written with a time to
+  // live.
+  void ReadAgainLater(const PlannedOp& op, const client::UpdateResult& result);
   void CallAudit(const PlannedOp& op);
   void CreateIndex();
   void StartQuery(const query::Query& query, OpId op, std::uint32_t examine,
@@ -143,6 +149,7 @@ class SimClient final : private client::CompletionSink,
   std::map<OpId, bool> had_element_;  // what that read has shown, by change
   std::unique_ptr<client::IndexRunner> index_;  // while an index is created
   std::unique_ptr<client::Updates> updates_;  // made for the first transaction
+  std::unique_ptr<ExpiryReader> expiry_;      // made for the first time to live
   std::optional<HeldLock> lock_;              // used by the next `lock` txn
 };
 

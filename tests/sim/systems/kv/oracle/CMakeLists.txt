@@ -4,6 +4,7 @@ wringer_test(
           fence_oracle_test.cc held_logs_test.cc leader_oracle_test.cc
           lease_oracle_test.cc lineage_oracle_test.cc lock_oracle_test.cc log_oracle_test.cc
           leader_logs_test.cc once_oracle_test.cc owner_oracle_test.cc
+          kept_log_oracle_test.cc purge_ledger_test.cc
           promise_oracle_test.cc state_oracle_test.cc term_runs_test.cc
           election/amnesia_oracle_test.cc election/commit_oracle_test.cc
           election/majority_oracle_test.cc election/membership_oracle_test.cc

@@ -2,6 +2,7 @@
 #include "sim/systems/kv/workload/recorder.h"
 
 #include "engine/base/hash.h"
+#include "engine/client/batches.h"
 #include "gtest/gtest.h"
 
 namespace wringer::sim {
@@ -140,6 +141,73 @@ TEST(Recorder, AllCallsAndReturnsHaveDistinctMomentsInOrder) {
   EXPECT_LT(b.history.op(0).call_seq, b.history.op(1).call_seq);
   EXPECT_LT(b.history.op(1).call_seq, b.history.op(1).return_seq);
   EXPECT_LT(b.history.op(1).return_seq, b.history.op(0).return_seq);
+}
+
+// In entry 17, the last purged tombstone of every key is that of operation 3.
+struct PurgingBench : Bench {
+  PurgingBench() {
+    recorder.set_purged_version([](GroupId, LogPosition at, Slice) {
+      return OpId(at.index == LogIndex(17) ? 3 : 0);
+    });
+  }
+  const reports::Operation& Absent(std::uint64_t id, OpId tag,
+                                   OpId expected = {}) {
+    client::Completion c = Reply(id);
+    c.group = kFirstDataGroup;
+    c.operation.expected_tag = expected;
+    c.reply.found = false;
+    c.reply.tag = tag;
+    recorder.Returned(c);
+    return history.ops().back();
+  }
+};
+
+const OpId kAbsent = wire::AbsentTag(LogIndex(9));
+
+TEST(Recorder, AnAbsentKeyHasTheVersionOfItsPurgedTombstone) {
+  PurgingBench b;
+  b.Call(5, wire::OpKind::kGet);
+  const reports::Operation& read = b.Absent(5, kAbsent);
+  EXPECT_EQ(read.observed_tag, 3u);
+  EXPECT_TRUE(read.tag_known);
+  b.Call(6, wire::OpKind::kCas, "v", kAbsent.value());
+  EXPECT_EQ(b.history.ops().back().expected_tag, 3u);
+}
+
+TEST(Recorder, AStoredTombstoneKeepsItsTag) {
+  PurgingBench b;
+  b.Call(5, wire::OpKind::kGet);
+  EXPECT_EQ(b.Absent(5, OpId(4)).observed_tag, 4u);
+  EXPECT_FALSE(IsAbsentTag(wire::ExpiredTag(OpId(std::uint64_t{1} << 61))));
+}
+
+TEST(Recorder, ACompareAndSetThatOnlyAPurgeHasRefusedIsARead) {
+  PurgingBench b;
+  b.Call(5, wire::OpKind::kCas, "v", 3);
+  const reports::Operation& refused = b.Absent(5, kAbsent, OpId(3));
+  EXPECT_EQ(refused.kind, reports::OpKind::kGet);
+  EXPECT_TRUE(refused.WasRefused());
+  // Without a change of the tag, the refusal is wrong, and stays one.
+  b.Call(6, wire::OpKind::kCas, "v", kAbsent.value());
+  EXPECT_EQ(b.Absent(6, kAbsent, kAbsent).kind, reports::OpKind::kCas);
+}
+
+TEST(KeyPlaces, TheLastRequestOfAnOperationCounts) {
+  KeyPlaces places;
+  const auto read = [&](std::uint64_t cookie, client::Fate fate) {
+    client::Completion c;
+    c.operation = client::ReadOperation(OpId(5), {.keys = {"a"}}, {});
+    c.operation.cookie = cookie;
+    c.fate = fate;
+    c.group = kFirstDataGroup;
+    c.reply.position = {Term(1), LogIndex(cookie)};
+    places.Note(c, shard::Placement::kRange);
+    return places.Find(OpId(5), KeyPlaces::Use::kRead, "a");
+  };
+  EXPECT_EQ(read(2, client::Fate::kOk).at.index, LogIndex(2));
+  EXPECT_EQ(read(1, client::Fate::kOk).at.index, LogIndex(2));
+  EXPECT_EQ(read(3, client::Fate::kFailed).group, GroupId{});
+  EXPECT_EQ(places.Find(OpId(5), KeyPlaces::Use::kWrite, "a").group, GroupId{});
 }
 
 }  // namespace

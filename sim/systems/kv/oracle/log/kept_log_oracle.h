@@ -1,0 +1,56 @@
+// A replica that drops old log entries keeps at least `replication.keep_log`
+// bytes of them, so that other replicas can catch up without a snapshot.
+//
+// It may drop more if its disk is nearly full, if a snapshot replaces its log,
+// or if recovery finds damage.
+#ifndef WR_SIM_SYSTEMS_KV_ORACLE_LOG_KEPT_LOG_ORACLE_H_
+#define WR_SIM_SYSTEMS_KV_ORACLE_LOG_KEPT_LOG_ORACLE_H_
+
+#include <cstdint>
+#include <map>
+
+#include "sim/systems/kv/oracle/oracle.h"
+
+namespace wringer::sim {
+
+class KeptLogOracle final : public Oracle {
+ public:
+  // The log of a serving replica.
+  struct Log {
+    LogIndex base;
+    std::uint64_t bytes = 0;
+    bool short_of_space = false;
+  };
+
+  // `synced`: a power loss cannot damage the log.
+  KeptLogOracle(std::uint64_t keep, bool synced, FindingLog* log)
+      : keep_(keep), synced_(synced), log_(log) {}
+
+  // Call it after each event of a node whose replica serves.
+  void AfterEvent(NodeId node, const Log& log);
+
+  void OnBoot(NodeId node, Incarnation) override;
+  void OnDiskDamaged(NodeId node) override { replicas_[node].damaged = true; }
+  void OnInstalling(const replica::SnapshotInstalling& installing) override {
+    replicas_[installing.node].snapshot = installing.position.index;
+  }
+
+ private:
+  struct Replica {
+    LogIndex base;
+    LogIndex snapshot;  // the end of the last one that it began to install
+    bool booting = true;
+    bool damaged = false;
+    // At some time since the boot. A replica notices late that space is back.
+    bool short_of_space = false;
+  };
+
+  const std::uint64_t keep_;
+  const bool synced_;
+  FindingLog* const log_;
+  std::map<NodeId, Replica> replicas_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_ORACLE_LOG_KEPT_LOG_ORACLE_H_

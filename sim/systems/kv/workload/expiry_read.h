@@ -1,0 +1,36 @@
+// A read of a value with a time to live, outside of a transaction. Such reads
+// are not in the history: only sim/systems/kv/verdict/expiry.h judges them.
+#ifndef WR_SIM_SYSTEMS_KV_WORKLOAD_EXPIRY_READ_H_
+#define WR_SIM_SYSTEMS_KV_WORKLOAD_EXPIRY_READ_H_
+
+#include <cstdint>
+#include <string>
+
+#include "reports/history/history.h"
+
+namespace wringer::sim {
+
+// The ways in which a replica reads a value for a client. Transactions use the
+// remaining one, the read of a list of keys.
+enum class ReadPath : std::uint8_t { kGet, kRange, kQuery, kCas, kBatch };
+
+struct ExpiryRead {
+  enum class Saw : std::uint8_t {
+    kValue,
+    kExpired,
+    kNothing,  // the response names no version
+  };
+
+  ReadPath path = ReadPath::kGet;
+  std::uint32_t client = 0;
+  std::string key;
+  reports::Moment called{};
+  reports::Moment returned{};
+  Saw saw = Saw::kNothing;
+  reports::Tag version = reports::kInitialTag;  // unless kNothing
+  bool strong = false;  // it read at that level, or through the log
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_WORKLOAD_EXPIRY_READ_H_

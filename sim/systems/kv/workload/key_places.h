@@ -1,0 +1,42 @@
+// Remembers where in which log an operation over several groups has read and
+// written each key. Its result does not say that, but the recorder needs it to
+// name a purged tombstone.
+#ifndef WR_SIM_SYSTEMS_KV_WORKLOAD_KEY_PLACES_H_
+#define WR_SIM_SYSTEMS_KV_WORKLOAD_KEY_PLACES_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <tuple>
+
+#include "engine/client/operation.h"
+#include "engine/shard/placement.h"
+
+namespace wringer::sim {
+
+class KeyPlaces {
+ public:
+  enum class Use : std::uint8_t {
+    kRead,
+    kWrite
+  };  // kWrite: any part of a batch
+  struct Place {
+    GroupId group{};  // 0: unknown, because the last request has failed
+    LogPosition at{};
+    ShardEpoch routed{};
+    std::uint64_t cookie = 0;  // orders the requests of one operation
+  };
+
+  // Call it for each request that the operation has sent to a group.
+  void Note(const client::Completion& completion, shard::Placement placement);
+  // The place of the last request for the user key `key`. `op` is the id of the
+  // read, or txn::Op::op of the write.
+  Place Find(OpId op, Use use, Slice key) const;
+
+ private:
+  std::map<std::tuple<OpId, Use, std::string>, Place> places_;
+};
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_SYSTEMS_KV_WORKLOAD_KEY_PLACES_H_
