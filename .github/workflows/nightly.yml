@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [sanitizers, gallery, playground]
+        check: [sanitizers, gallery, playground, swarm]
     runs-on: ubuntu-latest
     container:
       image: debian:bookworm
@@ -40,3 +40,10 @@ jobs:
 
       - name: Check
         run: scripts/nightly ${{ matrix.check }}
+
+      - name: Keep the findings
+        if: failure() && matrix.check == 'swarm'
+        uses: actions/upload-artifact@v4
+        with:
+          name: swarm-findings
+          path: results/*/findings

@@ -17,7 +17,7 @@ import unittest
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 REAL_TOOLS = ("sh bash env dirname readlink mkdir tail sed flock touch getconf "
-              "grep rm cat sleep").split()
+              "grep rm cat sleep date").split()
 BOOST = ("libboost-context1.81-dev"
          if "=bookworm" in pathlib.Path("/etc/os-release").read_text()
          else "libboost-context-dev")
@@ -273,6 +273,10 @@ class Nightly(Machine):
         self.assertEqual(self.run_script("scripts/nightly", "sanitizers"), 8)
         self.assertIn("cmake --preset asan", self.calls)
         self.assertIn("-LE ^long$", self.out)
+
+    def test_the_swarm_runs_the_seeds_of_the_day(self):
+        self.run_script("scripts/nightly", "swarm", "--runs", "5")
+        self.assertRegex(self.out, r"sweep --swarm --seeds (\d{8})000000\.\.(\1)049999 --runs 5")
 
     def test_an_unknown_check_is_refused_before_anything_is_built(self):
         self.assertEqual(self.run_script("scripts/nightly", "all"), 2)
