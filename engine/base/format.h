@@ -11,14 +11,14 @@
 //   2   batches may have the operations kPutPart, kAddDecimal and kSetNewFields
 //       (engine/txn/batch.h); a leader may add log entries that build an
 //       index (engine/replica/index_builder.h)
-//   3   a batch that writes more than kMostWrittenBytes is refused. The same
+//   3   a batch that writes more than kMaxWrittenBytes is refused. The same
 //       limit holds for all prepared transactions of a group together. A pin
 //       keeps new writers away while it waits for the old ones
 //       (engine/txn/pin.h). A transaction may have more than 16 groups. A large
 //       result of a session has its own record (engine/session/session_table.h)
-//   4   a batch that would return more than kMostReturnedBytes is refused as a
+//   4   a batch that would return more than kMaxReturnedBytes is refused as a
 //       whole
-//   5   a batch whose work on values exceeds kMostWork is refused as a whole
+//   5   a batch whose work on values exceeds kMaxWork is refused as a whole
 //   6   a command does not see a value that had expired at the time in its log
 //       entry. A leader may purge tombstones (engine/replica/purger.h), and a
 //       group discards a copy of a moving range that differs from the original.

@@ -30,7 +30,7 @@ Operation StepOperation(OpId op, const txn::Step& step, wire::WriteLevel level);
 // operation was made by BatchOperation or ReadOperation, respectively.
 absl::StatusOr<txn::BatchResult> BatchResultOf(const Completion& completion);
 absl::StatusOr<txn::MultiReadResult> ReadResultOf(const Completion& completion);
-// Returns nullopt if the step got no answer, or one that cannot be decoded.
+// Returns nullopt if the step got no response, or one that cannot be decoded.
 std::optional<txn::StepResult> StepResultOf(const Completion& completion);
 txn::Version VersionOf(txn::ReadItem item);
 

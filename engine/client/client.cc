@@ -531,9 +531,9 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
 // an overloaded node gets a new number. That is safe only if all its attempts
 // were certainly not executed and never will be.
 Client::Requests::iterator Client::Renumber(Requests::iterator it) {
-  constexpr std::uint64_t kMostOvertaken = 128;
+  constexpr std::uint64_t kMaxOvertaken = 128;
   if (!it->second.open.empty() || it->second.client != client_ ||
-      next_seq_.value() - it->first.value() <= kMostOvertaken) {
+      next_seq_.value() - it->first.value() <= kMaxOvertaken) {
     return it;
   }
   Pending moved = std::move(it->second);

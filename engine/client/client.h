@@ -9,7 +9,7 @@
 //     says that it was not executed and never will be.
 //  3. The result is ok if any attempt succeeded, failed if the client gave up
 //     and no attempt is open, and unknown if it gave up while an attempt is
-//     open. A read has no effect, so a read without an answer has failed.
+//     open. A read has no effect, so a read without a response has failed.
 //  4. Without sessions, a write with an open attempt is never sent again: the
 //     cluster could execute it twice. Each attempt carries the boot number of
 //     the target node, so the node rejects a late copy after it restarts.

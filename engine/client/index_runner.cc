@@ -30,7 +30,7 @@ absl::Status StatusOf(const IndexOrder& order, IndexAnswer::Status status) {
                                               "\"; \"indexes\" lists all"));
     case IndexAnswer::Status::kTooMany:
       return absl::ResourceExhaustedError(
-          absl::StrCat("there are ", query::kMostIndexes,
+          absl::StrCat("there are ", query::kMaxIndexes,
                        " indexes already: drop one first"));
   }
   return absl::OkStatus();

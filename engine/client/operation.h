@@ -43,7 +43,7 @@ struct Operation {
 // it must never claim more than is certain.
 enum class Fate : std::uint8_t {
   kOk,       // executed; `reply` holds the result
-  kFailed,   // not executed, and never will be; or a read without an answer
+  kFailed,   // not executed, and never will be; or a read without a response
   kUnknown,  // may have been executed, or may still be
 };
 const char* FateName(Fate fate);

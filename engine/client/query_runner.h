@@ -51,7 +51,7 @@ struct QueryOptions {
   // Write level for pins, which must survive the loss of a leader.
   wire::WriteLevel pin_level{wire::WriteLevelKind::kQuorum, 0};
   // Limit of keys that one page reads.
-  std::uint32_t examine = query::kMostExamined;
+  std::uint32_t examine = query::kMaxExamined;
 };
 
 class QueryRunner final : private env::TimerTarget {

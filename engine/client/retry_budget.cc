@@ -10,20 +10,20 @@ namespace {
 constexpr Nanos kToken = 500 * kMillisecond;
 constexpr Nanos kEarnedBySuccess = kToken + kToken / 8;
 // What a client can save by waiting.
-constexpr Nanos kMostSaved = 10 * kToken;
+constexpr Nanos kMaxSaved = 10 * kToken;
 // What it can save by successes. One sync answers many writes at once.
-constexpr Nanos kMostEarned = 256 * kToken;
+constexpr Nanos kMaxEarned = 256 * kToken;
 constexpr Nanos kOverloadedFor = 1 * kSecond;
 
 }  // namespace
 
 RetryBudget::Account& RetryBudget::AccountOf(Service service, Nanos now) {
   Account& account = accounts_
-                         .try_emplace(service, Account{.balance = kMostSaved,
+                         .try_emplace(service, Account{.balance = kMaxSaved,
                                                        .refilled_at = now})
                          .first->second;
   const Nanos refilled =
-      std::min(kMostSaved, account.balance + now - account.refilled_at);
+      std::min(kMaxSaved, account.balance + now - account.refilled_at);
   account.balance = now < account.overloaded_until
                         ? std::max(account.balance, refilled)
                         : refilled;
@@ -65,7 +65,7 @@ void RetryBudget::OnOutcome(Service service, wire::Outcome outcome, Nanos now) {
   if (overloaded) account.overloaded_until = now + kOverloadedFor;
   // The node has also executed a request that met a lock.
   if (outcome == wire::Outcome::kOk || outcome == wire::Outcome::kLocked) {
-    account.balance = std::min(kMostEarned, account.balance + kEarnedBySuccess);
+    account.balance = std::min(kMaxEarned, account.balance + kEarnedBySuccess);
   }
 }
 

@@ -10,7 +10,7 @@ namespace wringer::client {
 
 // Changes Operation::key, and the keys inside a batch or multi-key read. With
 // hash placement, the longest allowed key in a batch is 2 bytes shorter than
-// txn::kMostKeyBytes. REQUIRES: with hash placement, a multi-key read lists its
+// txn::kMaxKeyBytes. REQUIRES: with hash placement, a multi-key read lists its
 // keys. A key range spans many shards, so use a query for it.
 void ToRoutingKeys(shard::Placement placement, Operation* operation);
 // The inverse of ToRoutingKeys.

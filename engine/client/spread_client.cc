@@ -153,7 +153,7 @@ void SpreadClient::ReadKeys(Operation operation,
         for (const std::string& key : wanted) {
           // Stop at the size limit; the caller asks again for the rest. The
           // limit can be reached here because a key may be named many times.
-          result.more = bytes >= txn::kMostAnswerBytes;
+          result.more = bytes >= txn::kMaxAnswerBytes;
           if (result.more) break;
           const auto at = std::lower_bound(keys.begin(), keys.end(), key);
           const txn::Version& version =
@@ -174,7 +174,7 @@ void SpreadClient::ReadKeys(Operation operation,
 void SpreadClient::ReadRange(Operation operation, const MultiRead& read) {
   query::Query scan;
   scan.keys = {read.begin, read.end};
-  scan.select.limit = std::min(read.limit, query::kMostRows);
+  scan.select.limit = std::min(read.limit, query::kMaxRows);
   const OpId op = operation.op;
   const Nanos called = env_->clock->Monotonic();
   QueryGroups* const groups = this;

@@ -27,7 +27,7 @@ constexpr Nanos kLongestPause = 50 * kMillisecond;
 // Both limits hold while fewer than this many transactions are restarting.
 constexpr Nanos kFewRestarting = 2;
 // If attempts are slow, a pause may last as long as this many of them.
-constexpr Nanos kMostAttemptTimes = 8;
+constexpr Nanos kMaxAttemptTimes = 8;
 // After more than this many conflicts, the client asks the groups one at a
 // time. Then one of the conflicting transactions succeeds
 // (engine/txn/coordinator.h).
@@ -302,7 +302,7 @@ Nanos TxnClient::PauseAfterConflict(const Run& run, Nanos left) {
   };
   const Nanos crowd = 1 + absl::c_count_if(runs_, restarts) / kFewRestarting;
   const Nanos took = env_->clock->Monotonic() - run.attempt_began;
-  const Nanos slow = Doubled(took, run.conflicts, kMostAttemptTimes * took);
+  const Nanos slow = Doubled(took, run.conflicts, kMaxAttemptTimes * took);
   const Nanos bound =
       crowd * std::max(Doubled(kConflictPause, run.conflicts, kLongestPause),
                        std::min(slow, left / 2));
@@ -355,7 +355,7 @@ void TxnClient::ShortenNextPause(bool got_through, Nanos took) {
   });
   const Nanos pause = got_through && took < kLongestPause
                           ? 0
-                          : std::max(kLongestPause, kMostAttemptTimes * took);
+                          : std::max(kLongestPause, kMaxAttemptTimes * took);
   if (next == runs_.end() || next->second.restart_at <= now + pause) return;
   env_->fibers->CancelTimer(next->second.timer);
   next->second.timer = env_->fibers->ArmTimer(pause, this, next->first);

@@ -11,7 +11,7 @@
 //
 // If a key is locked by another transaction, or its shard moves, the client
 // tries again until the deadline. Each transaction seems to take effect at one
-// moment between its call and its answer (strict serializability).
+// moment between its call and its response (strict serializability).
 //
 // This class never yields: it uses only handlers and timers.
 #ifndef WR_ENGINE_CLIENT_TXN_CLIENT_H_
@@ -108,7 +108,7 @@ class TxnClient final : private env::TimerTarget {
     env::TimerId timer{};
     bool begins_anew = false;      // the timer will begin a new attempt
     Nanos restart_at = 0;          // when it will do so
-    std::uint32_t unanswered = 0;  // how often requests got no answer
+    std::uint32_t unanswered = 0;  // how often requests got no response
   };
   using Runs = std::map<std::uint64_t, Run>;
   struct Sent {

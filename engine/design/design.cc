@@ -162,7 +162,7 @@ const Table& PrimaryBackupTable() {
            "degrade", "what happens when backups do not answer"),
        Value<DurationCodec, &S::degrade_after>(
            "degrade_after",
-           "time without an answer until the degrade rule applies")
+           "time without a response until the degrade rule applies")
            .AtLeast(1),
        Value<ChoiceCodec<FailoverRule>, &S::failover>(
            "failover", "how a primary is replaced that does not answer"),
@@ -299,7 +299,7 @@ const Table& DetectorTable() {
            .AtLeast(1),
        Value<DurationCodec, &S::timeout>(
            "timeout",
-           "timeout, swim: time without an answer until a node is "
+           "timeout, swim: time without a response until a node is "
            "suspected")
            .AtLeast(1),
        Value<Count32, &S::phi>("phi",
@@ -370,7 +370,7 @@ const Table& ReplicationTable() {
        Value<SizeCodec, &S::keep_log>(
            "keep_log",
            "how much of its log each replica keeps at least, so that "
-           "one that was away gets what it missed, and not all data"),
+           "one that was down gets what it missed, and not all data"),
        SubTable<&S::primary_backup>("primary_backup", PrimaryBackupTable),
        SubTable<&S::raft>("raft", RaftTable),
        SubTable<&S::quorum>("quorum", QuorumTable),

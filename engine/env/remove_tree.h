@@ -1,4 +1,4 @@
-// Recursive removal of a folder.
+// Recursive removal of a directory.
 #ifndef WR_ENGINE_ENV_REMOVE_TREE_H_
 #define WR_ENGINE_ENV_REMOVE_TREE_H_
 
@@ -9,7 +9,7 @@
 
 namespace wringer::env {
 
-// Removes the file or folder `path` with all its contents. Returns OK if it
+// Removes the file or directory `path` with all its contents. Returns OK if it
 // does not exist. After an error or a crash, some files may remain. May yield.
 absl::Status RemoveTree(FileSystem* files, const std::string& path);
 

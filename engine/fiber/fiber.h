@@ -1,4 +1,4 @@
-// Fibers with their own stacks. No code outside this folder switches stacks.
+// Fibers with their own stacks. No code outside this directory switches stacks.
 //
 // The event loop resumes a fiber, and the fiber suspends back to the loop;
 // fibers never switch to each other.

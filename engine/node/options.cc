@@ -23,7 +23,7 @@ absl::Status Fit(const ReplicaOptions& one, const ReplicaOptions& other) {
   }
   if (one.log.directory == other.log.directory ||
       one.engine.directory == other.engine.directory) {
-    return error("share a folder");
+    return error("share a directory");
   }
   return absl::OkStatus();
 }

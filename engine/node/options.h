@@ -34,7 +34,7 @@ struct TxnResolverOptions {
 
 struct NodeOptions {
   // One for each group in which the node takes part. All must have the same
-  // node id and cluster, and different folders.
+  // node id and cluster, and different directories.
   std::vector<replica::ReplicaOptions> replicas;
   // One for each other group that the node may join while it runs. Such a
   // replica never starts a new group, so `bootstrap` must not be set.

@@ -1,16 +1,16 @@
 // Where a node keeps its replica of a group, and how it deletes it.
 //
 // A node may be a member of a group several times. Each time it begins with an
-// empty replica, which has a number and a folder of its own:
+// empty replica, which has a number and a directory of its own:
 //
 //   /g2/log, /g2/data       replica 0 of group 2
 //   /g2.deleted-0           an empty file: replica 0 is deleted
 //   /g2.1/log, /g2.1/data   replica 1
 //
 // The empty file makes the deletion atomic. While that file is absent, replica
-// 0 is intact. Once the file is durable, the folder is garbage; if the node
-// crashes while removing the folder, the next start removes the rest. The file
-// stays, so no number is used twice.
+// 0 is intact. Once the file is durable, the directory is garbage; if the node
+// crashes while removing the directory, the next start removes the rest. The
+// file stays, so no number is used twice.
 //
 // Replica 0 may have voted and acknowledged entries, and a later replica does
 // not remember that. So it starts like a replica that has lost its disk
@@ -31,8 +31,9 @@ namespace wringer::node {
 
 class ReplicaFolder {
  public:
-  // `options` are the options of replica 0. REQUIRES: the folders of its log
-  // and its engine have the same parent folder, which contains nothing else.
+  // `options` are the options of replica 0. REQUIRES: the directories of its
+  // log and its engine have the same parent directory, which contains nothing
+  // else.
   explicit ReplicaFolder(replica::ReplicaOptions options);
 
   // Reads which replicas are deleted. All functions that return a status may
@@ -40,7 +41,8 @@ class ReplicaFolder {
   absl::Status Read(env::FileSystem* files);
   // The number of the present replica, which is the first one not deleted.
   std::uint32_t number() const { return number_; }
-  // True if Read found the present replica's folder, or NoteCreated was called.
+  // True if Read found the present replica's directory, or NoteCreated was
+  // called.
   bool exists() const { return exists_; }
   // The options of the present replica.
   replica::ReplicaOptions options() const;

@@ -7,7 +7,8 @@
 // In a cluster that replaces dead members (engine/shard/members.h), a running
 // node may become a member of further groups, and may leave groups. Then this
 // class creates empty replicas, and closes and deletes others. When the node
-// starts, the folders on its disk say which replicas it has (replica_folder.h).
+// starts, the directories on its disk say which replicas it has
+// (replica_folder.h).
 #ifndef WR_ENGINE_NODE_REPLICA_SET_H_
 #define WR_ENGINE_NODE_REPLICA_SET_H_
 
@@ -60,7 +61,7 @@ class ReplicaSet {
   // Join creates and starts an empty replica of `group`, if there is none.
   // Leave closes the replica, and deletes it in the background. Both do nothing
   // if `changes` is false, if the options do not list the group, before the
-  // node has read its folders, and while a replica of this group is being
+  // node has read its directories, and while a replica of this group is being
   // deleted. Neither yields.
   void Join(GroupId group);
   void Leave(GroupId group);
@@ -92,7 +93,7 @@ class ReplicaSet {
   env::Env* const env_;
   const ObserverOf observer_of_;
   const OnDirectory on_directory_;
-  bool found_ = false;  // the folders have been read
+  bool found_ = false;  // the directories have been read
   std::map<GroupId, std::unique_ptr<Place>> places_;
   Replicas all_;
   // The same as `all_`. Find runs for each message, and needs no other memory.

@@ -29,7 +29,7 @@ constexpr mode_t kDirectoryMode = 0700;
 // Direct I/O needs memory, offsets and lengths that are multiples of a sector.
 constexpr std::size_t kDirectAlignment = 4096;
 // Larger writes are slow enough to need a disk thread.
-constexpr std::size_t kMostBytesBriefly = 64 << 10;
+constexpr std::size_t kMaxBytesBriefly = 64 << 10;
 
 // Memory for direct I/O.
 class AlignedBuffer {
@@ -133,7 +133,7 @@ class PosixFile final : public env::File {
 
   absl::Status WriteAt(std::uint64_t offset, Slice bytes) override {
     pool_->stats.bytes_written += bytes.size();
-    if (!direct_ && bytes.size() <= kMostBytesBriefly) {
+    if (!direct_ && bytes.size() <= kMaxBytesBriefly) {
       int error = 0;
       pool_->RunBriefly(
           [&] { error = WriteFully(fd_, offset, bytes.data(), bytes.size()); });
@@ -339,7 +339,8 @@ class PosixFiles final : public env::FileSystem {
     if (options.data_sync) flags |= O_DSYNC;
     return flags;
   }
-  // Returns `path` relative to the folder, as openat and similar calls need it.
+  // Returns `path` relative to the directory, as openat and similar calls need
+  // it.
   static absl::StatusOr<std::string> Locate(Slice path) {
     const auto refuse = [path] {
       return absl::InvalidArgumentError(absl::StrCat(

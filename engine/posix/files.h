@@ -1,4 +1,4 @@
-// An env::FileSystem in a real folder: the engine's path "/log/1" is
+// An env::FileSystem in a real directory: the engine's path "/log/1" is
 // FOLDER/log/1.
 //
 // Every call that may wait for the disk goes through DiskPool::Run, and the

@@ -69,7 +69,7 @@ absl::Status ReplaceFile(const std::string& path, Slice text, Owner owner) {
   const std::string what = "cannot write " + path;
   const std::string folder = path.substr(0, path.rfind('/') + 1);
   const std::string draft = path + ".tmp";
-  // Root may be writing into a folder of another user, who could have put a
+  // Root may be writing into a directory of another user, who could have put a
   // link there. So remove the old draft, and create a new file.
   ::unlink(draft.c_str());
   const Fd file = OpenFile(draft, O_WRONLY | O_CREAT | O_EXCL);

@@ -36,13 +36,13 @@ absl::StatusOr<std::string> ReadFile(const std::string& path,
                                      std::size_t most = SIZE_MAX);
 // The message of an error begins with `what`.
 absl::Status WriteAll(int fd, Slice bytes, Slice what);
-// Makes a file or a folder durable.
+// Makes a file or a directory durable.
 absl::Status SyncPath(const std::string& path);
-// Creates the folder and its missing parents, and makes their names durable.
+// Creates the directory and its missing parents, and makes their names durable.
 absl::Status MakeDurableFolder(const std::string& path);
 
 // Who owns a file that root writes. kOfFolder gives it to the owner of the
-// folder, so that a service that runs as that user can read it.
+// directory, so that a service that runs as that user can read it.
 enum class Owner : std::uint8_t { kOfFolder, kThisUser };
 // Replaces the file atomically: readers see the old or the new text, also after
 // a power loss. Only the file's owner may read it. `path` must contain a '/'.

@@ -278,7 +278,7 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::CreateLocal(
     absl::AnyInvocable<void(int fd, const Address& from)> on_accept) {
   const std::string path = absl::StrCat(folder, "/", name);
   // A Unix socket address holds only 107 bytes, and the path may be longer. So
-  // refer to the folder by its file descriptor.
+  // refer to the directory by its file descriptor.
   const Fd place = OpenFile(folder, O_RDONLY | O_DIRECTORY);
   Fd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   sockaddr_un local{};

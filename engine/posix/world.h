@@ -1,5 +1,5 @@
 // The environment of a real process. Creates and destroys its parts in the
-// right order: event loop, disk threads, log, files in one folder, network.
+// right order: event loop, disk threads, log, files in one directory, network.
 //
 //   WR_ASSIGN_OR_RETURN(auto world, posix::World::Create(options));
 //   auto bus = world->network().Join(NodeId(1));

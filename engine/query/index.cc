@@ -19,7 +19,7 @@ constexpr char kNumber = '\1';
 constexpr char kText = '\2';
 constexpr char kAfterTexts = '\3';
 constexpr std::size_t kNumberBytes = 16;
-constexpr std::size_t kMostTextBytes = 64;
+constexpr std::size_t kMaxTextBytes = 64;
 // A text ends with the bytes 0x00 and kEnd. So it sorts before every longer
 // text that begins with it.
 constexpr char kEnd = '\1';
@@ -42,7 +42,7 @@ std::string PlaceOfNumber(const Number& number) {
 // The place of `text`, without the end marker.
 std::string TextBytes(Slice text) {
   std::string place(1, kText);
-  for (const char byte : text.substr(0, kMostTextBytes)) {
+  for (const char byte : text.substr(0, kMaxTextBytes)) {
     place.push_back(byte);
     if (byte == '\0') place.push_back('\xff');
   }
@@ -181,7 +181,7 @@ IndexSpec DecodeSpec(Reader& in) {
   IndexSpec spec{
       .name = in.String(), .prefix = in.String(), .field = in.String()};
   spec.placement = in.Enum(shard::Placement::kHash);
-  if (spec.name.size() > kMostIndexNameBytes) in.Fail();
+  if (spec.name.size() > kMaxIndexNameBytes) in.Fail();
   return spec;
 }
 

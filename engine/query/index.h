@@ -42,8 +42,8 @@
 
 namespace wringer::query {
 
-inline constexpr std::size_t kMostIndexes = 16;
-inline constexpr std::size_t kMostIndexNameBytes = 64;
+inline constexpr std::size_t kMaxIndexes = 16;
+inline constexpr std::size_t kMaxIndexNameBytes = 64;
 // Number of records that one build step reads.
 inline constexpr std::size_t kIndexedAtOnce = 500;
 
@@ -79,7 +79,7 @@ struct IndexAnswer {
     kDone = 0,
     kOther = 1,    // kCreate: an index of this name has another spec
     kUnknown = 2,  // there is no index with this name
-    kTooMany = 3,  // kCreate: the limit kMostIndexes is reached
+    kTooMany = 3,  // kCreate: the limit kMaxIndexes is reached
   };
   Status status = Status::kDone;
   std::vector<Index> indexes{};  // the group's indexes after the command

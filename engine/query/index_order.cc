@@ -62,7 +62,7 @@ class OrderParser {
     const bool valid = (token.kind == Token::Kind::kWord ||
                         token.kind == Token::Kind::kText) &&
                        !token.text.empty() &&
-                       token.text.size() <= kMostIndexNameBytes;
+                       token.text.size() <= kMaxIndexNameBytes;
     if (!valid) {
       return InputError(text_, token, absl::StrCat("expected ", what),
                         absl::StrCat("as in: ", kCreate));

@@ -74,8 +74,8 @@ std::optional<Decimal> AsDecimal(Slice text) {
   // double has at most 1074 decimals.
   constexpr std::size_t kLongest = 1100;
   if (text.size() > kLongest) return std::nullopt;
-  constexpr std::size_t kMostUpToPoint = 21;  // sign, 19 digits, point
-  const std::size_t point = text.substr(0, kMostUpToPoint).find('.');
+  constexpr std::size_t kMaxUpToPoint = 21;  // sign, 19 digits, point
+  const std::size_t point = text.substr(0, kMaxUpToPoint).find('.');
   if (point == Slice::npos) return std::nullopt;
   const std::size_t cut = std::min(point + 1 + kDecimals, text.size());
   const std::optional<Number> head = AsNumber(text.substr(0, cut));

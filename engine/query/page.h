@@ -27,8 +27,8 @@ namespace wringer::query {
 
 // Limits of one page: the number of keys that it reads (including deleted
 // ones), and the bytes of its rows. One row may exceed the byte limit.
-inline constexpr std::uint32_t kMostExamined = 10'000;
-inline constexpr std::size_t kMostPageBytes = 1 << 20;
+inline constexpr std::uint32_t kMaxExamined = 10'000;
+inline constexpr std::size_t kMaxPageBytes = 1 << 20;
 
 struct Page {
   std::vector<shard::KeyRange> keys;  // routing keys; ascending, no overlap
@@ -44,7 +44,7 @@ struct Page {
   Nanos within = 0;
   // Limit of keys to read. 0: reads nothing, and only reports which index it
   // would use.
-  std::uint32_t examine = kMostExamined;
+  std::uint32_t examine = kMaxExamined;
   bool operator==(const Page&) const = default;
 };
 

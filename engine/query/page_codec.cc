@@ -174,7 +174,7 @@ absl::Status DecodePage(Slice bytes, Page* page) {
   if (within > std::uint64_t(std::numeric_limits<Nanos>::max())) in.Fail();
   page->within = Nanos(within);
   page->examine = in.Varint32();
-  if (page->examine > kMostExamined) in.Fail();
+  if (page->examine > kMaxExamined) in.Fail();
   if (in.ok() && !in.done()) {
     page->placement = shard::Placement::kHash;
     page->user_keys.begin = in.String();

@@ -25,7 +25,7 @@ std::string Projected(const std::vector<std::string>& fields,
 // rows. Otherwise it keeps reading, and AddRow drops the last rows.
 [[gnu::always_inline]] inline bool PageScan::IsFull(Slice key) {
   const bool enough = in_order_ && (rows_.size() >= page_.select.limit ||
-                                    rows_.bytes() >= kMostPageBytes);
+                                    rows_.bytes() >= kMaxPageBytes);
   if (!enough && result_.examined < page_.examine) [[likely]] {
     ++result_.examined;
     return false;
@@ -66,7 +66,7 @@ void PageScan::AddRow(const Item& item) {
              .value = select.fields.empty() ? std::string(item.value)
                                             : Projected(select.fields, item)});
   if (!in_order_) {
-    rows_.Limit(select.limit, kMostPageBytes);
+    rows_.Limit(select.limit, kMaxPageBytes);
   }
 }
 

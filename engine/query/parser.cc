@@ -19,7 +19,7 @@ namespace {
 using Kind = Condition::Kind;
 
 constexpr std::size_t kLongestQuery = 64 << 10;
-constexpr int kMostNested = 32;
+constexpr int kMaxNested = 32;
 constexpr Nanos kLongestWithin = 3600 * kSecond;
 
 constexpr std::pair<Slice, Kind> kComparisons[] = {
@@ -191,7 +191,7 @@ class Parser {
     const Token limit = Take();
     const std::optional<std::int64_t> number = ParseInteger(limit.text);
     if (limit.kind != Token::Kind::kWord || !number || *number < 1 ||
-        *number > kMostRows) {
+        *number > kMaxRows) {
       return Fail(limit, "a limit is a number from 1 to 10000",
                   "for more rows, continue with: after 'last key'");
     }
@@ -273,7 +273,7 @@ class Parser {
   }
 
   Condition ReadOne(int depth) {
-    if (depth > kMostNested) {
+    if (depth > kMaxNested) {
       Fail(Now(), "this condition is nested too deeply", "use fewer brackets");
     }
     if (TakeIf("not")) {

@@ -84,8 +84,7 @@ std::string ClausesOf(const Query& query) {
   }
   if (select.by) absl::StrAppend(&text, " by ", ToText(*select.by));
   if (select.descending) text += " desc";
-  if (select.limit != kMostRows)
-    absl::StrAppend(&text, " limit ", select.limit);
+  if (select.limit != kMaxRows) absl::StrAppend(&text, " limit ", select.limit);
   if (query.after) absl::StrAppend(&text, " after ", WordText(*query.after));
   if (query.level) absl::StrAppend(&text, " at ", LevelText(*query.level));
   if (query.within > 0) absl::StrAppend(&text, " within ", query.within, "ns");

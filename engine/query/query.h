@@ -17,7 +17,7 @@ namespace wringer::query {
 
 // Limit of the rows that one query returns. It also limits the number of
 // different values of `by`.
-inline constexpr std::uint32_t kMostRows = 10'000;
+inline constexpr std::uint32_t kMaxRows = 10'000;
 
 // What a condition or a sum reads of a stored key: a field (only records have
 // fields), the key itself, or the value (only if it is no record).
@@ -73,7 +73,7 @@ struct Selection {
   // For kScan: the fields of a record to return; empty: all.
   std::vector<std::string> fields{};
   bool descending = false;
-  std::uint32_t limit = kMostRows;  // maximum number of rows
+  std::uint32_t limit = kMaxRows;  // maximum number of rows
   // For all verbs except kScan: return one result for each value of this
   // operand.
   std::optional<Operand> by{};

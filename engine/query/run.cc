@@ -18,7 +18,7 @@ namespace {
 
 absl::Status TooManyTotals() {
   return absl::InvalidArgumentError(
-      absl::StrCat("\"by\" finds more than ", kMostRows,
+      absl::StrCat("\"by\" finds more than ", kMaxRows,
                    " different values, or more than 4 MiB of them: choose "
                    "another field, or fewer keys"));
 }
@@ -147,7 +147,7 @@ void Run::AddRows(PageResult* result, Part* part) {
   }
   for (Row& row : rows) part->rows.Add(std::move(row));
   if (InOrder()) return;
-  part->rows.Limit(std::size_t{query_.select.limit} + 1, kMostAnswerBytes);
+  part->rows.Limit(std::size_t{query_.select.limit} + 1, kMaxAnswerBytes);
 }
 
 void Run::GoOn(const PageResult& result, Part* part) {
@@ -156,7 +156,7 @@ void Run::GoOn(const PageResult& result, Part* part) {
     return;
   }
   const bool enough = InOrder() && (part->rows.size() > query_.select.limit ||
-                                    part->rows.bytes() >= kMostAnswerBytes);
+                                    part->rows.bytes() >= kMaxAnswerBytes);
   if (enough) {
     part->rows.EndHere();
     part->done = true;
@@ -209,7 +209,7 @@ void Run::MergeRows(Answer* answer) {
   std::size_t bytes = 0;
   for (; kept < rows.size() && kept < query_.select.limit; ++kept) {
     bytes += SizeOf(rows[kept]);
-    if (kept > 0 && bytes > kMostAnswerBytes) break;
+    if (kept > 0 && bytes > kMaxAnswerBytes) break;
   }
   const bool more = border.has_value() || kept < rows.size();
   rows.erase(rows.begin() + std::ptrdiff_t(kept), rows.end());

@@ -29,7 +29,7 @@ namespace wringer::query {
 
 // Limit of the bytes of all rows that a query returns. The first row is
 // returned even if it is larger.
-inline constexpr std::size_t kMostAnswerBytes = 4 << 20;
+inline constexpr std::size_t kMaxAnswerBytes = 4 << 20;
 
 struct GroupAnswer {
   GroupId group;
@@ -65,7 +65,7 @@ class Run {
  public:
   // Each page reads at most `examine` keys.
   Run(const Query& query, const shard::Table& table,
-      std::uint32_t examine = kMostExamined);
+      std::uint32_t examine = kMaxExamined);
   Run(const Run&) = delete;
   Run& operator=(const Run&) = delete;
 

@@ -37,10 +37,10 @@ class Totals {
   // Adds an item for which the condition holds, or the total of a group.
   void Add(const Item& item);
   void Add(const Total& part);
-  // True if `by` has more than kMostRows different values, or if the totals
+  // True if `by` has more than kMaxRows different values, or if the totals
   // hold more than 4 MiB of values.
   bool too_many() const {
-    return totals_.size() > kMostRows || bytes_ > std::size_t{4} << 20;
+    return totals_.size() > kMaxRows || bytes_ > std::size_t{4} << 20;
   }
   // Sorted by the value of `by`; the total without a value comes first. If the
   // query has no `by`, there is exactly one.

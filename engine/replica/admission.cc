@@ -17,7 +17,7 @@ constexpr Nanos kOver = 500 * kMillisecond;
 // the other replicas and the applier. Together that may take half its timeout.
 constexpr Nanos kCpuShare = 8;
 // Well below the usual election timeouts.
-constexpr Nanos kMostCpuDelay = 40 * kMillisecond;
+constexpr Nanos kMaxCpuDelay = 40 * kMillisecond;
 
 void Smooth(Nanos sample, Nanos* average) {
   *average += *average == 0 ? sample : (sample - *average) / 4;
@@ -63,7 +63,7 @@ Admission::Decision Admission::Decide(const Request& request) {
   if (request.timeout == 0) return Decision::kAdmit;
   const Nanos now = clock_->Monotonic();
   const bool cpu_late =
-      request.waited > std::min(request.timeout / kCpuShare, kMostCpuDelay);
+      request.waited > std::min(request.timeout / kCpuShare, kMaxCpuDelay);
   if (cpu_late) cpu_.Note(now);
   if (request.waited >= request.timeout) return Decision::kDrop;
   if (WR_PLANTED(kAdmissionAdmitsAll)) return Decision::kAdmit;

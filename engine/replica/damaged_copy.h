@@ -2,7 +2,7 @@
 // from the other replicas.
 //
 // A replica with damaged data must not serve, but the other replicas have the
-// same state. So the damaged folder is renamed, and the next start finds an
+// same state. So the damaged directory is renamed, and the next start finds an
 // empty engine and gets the data from the other replicas. The damaged copy is
 // kept until the replica has its state again. If all replicas were damaged, the
 // copy would be needed to recover the remaining data.

@@ -137,11 +137,11 @@ class Driver final : public Host,
   // Whether the data lost by `failure` can be restored from other replicas.
   bool Restorable(const absl::Status& failure) const;
   // Halts, because this replica has executed entries that the group has lost.
-  // If other replicas can restore the data, first renames the folders of the
-  // log and the storage engine (damaged_copy.h).
+  // If other replicas can restore the data, first renames the directories of
+  // the log and the storage engine (damaged_copy.h).
   void OnDiverged();
-  // Removes the renamed folder of the storage engine once the replica has got
-  // its data back from other replicas.
+  // Removes the renamed directory of the storage engine once the replica has
+  // got its data back from other replicas.
   void NoticeRestored();
 
   Parts* const parts_;

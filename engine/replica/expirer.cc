@@ -17,10 +17,10 @@ constexpr Nanos kPauseInMoves = 100 * kMillisecond;
 // Limits for the keys that are proposed together, because writes of clients
 // wait behind them. While expired values pile up, the number grows by the
 // expiry times that clients have written since the last proposal.
-constexpr std::size_t kMostKeysAtOnce = 2000;
-constexpr std::size_t kMostBytesAtOnce = 2 << 20;
+constexpr std::size_t kMaxKeysAtOnce = 2000;
+constexpr std::size_t kMaxBytesAtOnce = 2 << 20;
 // Limit for one log entry. A replica sends no heartbeats while it executes one.
-constexpr std::size_t kMostKeysInEntry = 500;
+constexpr std::size_t kMaxKeysInEntry = 500;
 // The wall clock may jump, so check it at least this often.
 constexpr Nanos kLookEvery = 1 * kSecond;
 // The pause after the model has refused a proposal.
@@ -67,7 +67,7 @@ absl::StatusOr<Nanos> Expirer::Look() {
   std::vector<std::vector<EndedValue>> due;  // one list for each log entry
   const std::uint64_t written = applier_->ends_written();
   std::uint64_t keys_left =
-      kMostKeysAtOnce + written - behind_at_.value_or(written);
+      kMaxKeysAtOnce + written - behind_at_.value_or(written);
   behind_at_.reset();
   std::size_t bytes = 0;
   Nanos pause = kPause;
@@ -85,12 +85,11 @@ absl::StatusOr<Nanos> Expirer::Look() {
     // A key that a transaction will write is not deleted now. If it counted,
     // enough such keys would stop the expiry of all others.
     const bool counts = applier_->locks().MayRead(KeyOfEnd(it->key()));
-    if (bytes > kMostBytesAtOnce || (counts && keys_left-- == 0)) {
+    if (bytes > kMaxBytesAtOnce || (counts && keys_left-- == 0)) {
       behind_at_ = written;
       break;
     }
-    if (due.empty() || due.back().size() == kMostKeysInEntry)
-      due.emplace_back();
+    if (due.empty() || due.back().size() == kMaxKeysInEntry) due.emplace_back();
     due.back().push_back({end, std::string(KeyOfEnd(it->key()))});
   }
   WR_RETURN_IF_ERROR(it->status());

@@ -18,14 +18,14 @@ constexpr Nanos kSlicePause = 1 * kMillisecond;
 constexpr Nanos kPausePerKey = 20 * kMicrosecond;
 // Limits for one log entry. A replica sends no heartbeats while it executes
 // one.
-constexpr std::size_t kMostKeysInPurge = 500;
-constexpr std::size_t kMostBytesInPurge = 256 << 10;
+constexpr std::size_t kMaxKeysInPurge = 500;
+constexpr std::size_t kMaxBytesInPurge = 256 << 10;
 // Limit for entries that are not executed yet. Writes of clients wait behind
 // them.
-constexpr std::uint64_t kMostEntriesAtOnce = 8;
+constexpr std::uint64_t kMaxEntriesAtOnce = 8;
 
 bool IsFull(const Purge& purge, std::size_t bytes) {
-  return purge.keys.size() == kMostKeysInPurge || bytes >= kMostBytesInPurge;
+  return purge.keys.size() == kMaxKeysInPurge || bytes >= kMaxBytesInPurge;
 }
 
 }  // namespace
@@ -115,7 +115,7 @@ void Purger::Propose(Sweep* sweep) {
   }
   sweep->purge.keys.clear();
   sweep->bytes = 0;
-  if (sweep->entries % kMostEntriesAtOnce != 0 && !sweep->next.empty()) return;
+  if (sweep->entries % kMaxEntriesAtOnce != 0 && !sweep->next.empty()) return;
   const LogIndex awaited = replicator_->status().last.index;
   while (Leads(sweep->term) && applier_->applied().index < awaited) {
     env_->fibers->Sleep(5 * kSlicePause);

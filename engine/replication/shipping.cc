@@ -8,7 +8,7 @@
 namespace wringer::replication {
 namespace {
 
-// After this many heartbeats without an answer, a follower gets no snapshot
+// After this many heartbeats without a response, a follower gets no snapshot
 // parts.
 constexpr int kSilentAfter = 64;
 

@@ -22,15 +22,15 @@ constexpr std::uint8_t kEvicted = 2;
 constexpr std::size_t kRecordKeyBytes = 10;
 
 // A result is "large" if its value would make the record of its session longer
-// than kMostRecordBytes. If the session has other results, the limit is
-// kMostSmallBytes: the client then has several requests open, and each of them
+// than kMaxRecordBytes. If the session has other results, the limit is
+// kMaxSmallBytes: the client then has several requests open, and each of them
 // would write the value again.
-constexpr std::size_t kMostSmallBytes = 256;
-constexpr std::size_t kMostRecordBytes = 16 << 10;
+constexpr std::size_t kMaxSmallBytes = 256;
+constexpr std::size_t kMaxRecordBytes = 16 << 10;
 // If a record holds this many results, further ones are stored like large ones.
 // Otherwise each request would cost more the more requests are open, and an
 // overload would lower the capacity.
-constexpr std::size_t kMostResultsInRecord = 16;
+constexpr std::size_t kMaxResultsInRecord = 16;
 
 // Big-endian, so that records sort by the number.
 std::string KeyWith(Slice prefix, std::uint64_t number) {
@@ -198,10 +198,10 @@ void SessionTable::Remember(ClientId client, RequestSeq seq,
   const std::size_t end = session.bytes.size();
   const std::size_t size = result.value.size();
   const std::size_t room =
-      session.results.empty() ? kMostRecordBytes : kMostSmallBytes;
+      session.results.empty() ? kMaxRecordBytes : kMaxSmallBytes;
   const bool large = size > 0 && end + size > room;
   const bool full =
-      session.results.size() - session.large.size() >= kMostResultsInRecord;
+      session.results.size() - session.large.size() >= kMaxResultsInRecord;
   if ((large || full) && format >= 3) {
     Writer writer(batch->PutAt(KeyWith(session.key, seq.value())));
     EncodeResult(result, writer);

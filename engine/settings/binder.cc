@@ -45,9 +45,9 @@ struct Place {
 
 // Lists all keys, or only the first few if there are many.
 std::string Sample(std::vector<Slice> keys) {
-  constexpr std::size_t kMost = 14;
-  if (keys.size() <= kMost) return Listed(keys);
-  keys.resize(kMost / 2);
+  constexpr std::size_t kMax = 14;
+  if (keys.size() <= kMax) return Listed(keys);
+  keys.resize(kMax / 2);
   return absl::StrCat(Listed(keys), ", ...");
 }
 

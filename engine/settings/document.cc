@@ -103,7 +103,7 @@ void DiagnosticLog::Error(Span span, std::string message, std::string help) {
 }
 
 void DiagnosticLog::Warning(Span span, std::string message, std::string help) {
-  if (warnings_ >= kMost) return;
+  if (warnings_ >= kMax) return;
   ++warnings_;
   entries_.push_back(
       {Severity::kWarning, span, std::move(message), std::move(help)});

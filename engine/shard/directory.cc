@@ -290,7 +290,7 @@ DirectoryRead::DirectoryRead(Directory known, const Table* born)
 }
 
 void DirectoryRead::Ask(Part part, const std::string& from) {
-  constexpr std::uint32_t kMostRows = 100'000;
+  constexpr std::uint32_t kMaxRows = 100'000;
   part_ = part;
   request_ = {};
   if (part != Part::kRows) {
@@ -300,7 +300,7 @@ void DirectoryRead::Ask(Part part, const std::string& from) {
   const KeyRange rows = RangeOfPrefix(kRowPrefix);
   request_.begin = from.empty() ? std::string(kHeadKey) : from;
   request_.end = rows.end;
-  request_.limit = kMostRows;
+  request_.limit = kMaxRows;
 }
 
 absl::StatusOr<bool> DirectoryRead::OnAnswer(

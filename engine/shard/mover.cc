@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t kLittle = 64 << 10;
 // After this many passes a range is frozen, even if it is written faster than
 // it can be copied.
-constexpr std::uint32_t kMostPasses = 8;
+constexpr std::uint32_t kMaxPasses = 8;
 
 }  // namespace
 
@@ -79,7 +79,7 @@ void Mover::AfterPart() {
 
 void Mover::AfterPass() {
   after_ = began_;
-  const bool little = bytes_ < kLittle || passes_ >= kMostPasses;
+  const bool little = bytes_ < kLittle || passes_ >= kMaxPasses;
   if (frozen_ || (little && WR_MUTANT(kShardGrantBeforeFreeze))) {
     Ask(move_.to, Change::Kind::kGrant);
     step_.change.contents = contents_;

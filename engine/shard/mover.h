@@ -5,7 +5,7 @@
 //   copy     Copies the records to the new owner, while the old owner still
 //            serves clients. One "pass" reads the whole range. Clients keep
 //            writing, so each further pass sends the records that changed.
-//            This ends when a pass sends little, or after kMostPasses passes.
+//            This ends when a pass sends little, or after kMaxPasses passes.
 //   freeze   The old owner stops serving the range, so it no longer changes.
 //   copy     A last pass sends the remaining changes. It also computes a
 //            summary of the range: the number of records and their hash.

@@ -26,17 +26,17 @@ class PartSize {
     fastest_ = std::min(fastest_, took);
     const Nanos queued = took - fastest_;
     if (queued > 2 * kHarmless) {
-      records_ = std::max(records_ / 2, kFewest);
+      records_ = std::max(records_ / 2, kMin);
     } else if (queued <= kHarmless && records >= records_) {
       records_ *= 2;
     }
   }
 
  private:
-  static constexpr std::uint32_t kFewest = 8;
+  static constexpr std::uint32_t kMin = 8;
   static constexpr Nanos kHarmless = 25 * kMillisecond;
 
-  std::uint32_t records_ = kFewest;
+  std::uint32_t records_ = kMin;
   Nanos fastest_ = std::numeric_limits<Nanos>::max();
 };
 

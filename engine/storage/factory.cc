@@ -8,7 +8,7 @@
 
 namespace wringer::storage {
 
-// Declares the function that each engine's folder defines.
+// Declares the function that each engine's directory defines.
 #define WR_STORAGE_ENGINE(name, about)                                         \
   namespace name {                                                             \
   std::unique_ptr<StorageEngine> NewEngine(const EngineOptions& options,       \

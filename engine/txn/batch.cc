@@ -66,7 +66,7 @@ class Execution {
 
   // Call after each expectation and operation. Counts the bytes of the key's
   // value. Drops an unchanged value from memory if the values read so far
-  // exceed kMostWrittenBytes.
+  // exceed kMaxWrittenBytes.
   void Account(const std::string& key) {
     const auto it = keys_.find(key);
     if (it == keys_.end()) return;
@@ -75,7 +75,7 @@ class Execution {
     if (held.fields && !held.stays_decoded) {
       const std::size_t fields = held.fields->size();
       held.stays_decoded =
-          size >= kLongField * fields || (decoded_ += fields) <= kMostDecoded;
+          size >= kLongField * fields || (decoded_ += fields) <= kMaxDecoded;
       if (!held.stays_decoded) {
         work_ += size + kWorkOfField * fields;
         held.Encoded();
@@ -84,7 +84,7 @@ class Execution {
     if (held.changed) {
       written_ = written_ - std::exchange(held.written, size) + size;
     } else if (!held.kept) {
-      held.kept = kept_ + size <= kMostWrittenBytes;
+      held.kept = kept_ + size <= kMaxWrittenBytes;
       if (held.kept) {
         kept_ += size;
       } else {
@@ -95,8 +95,8 @@ class Execution {
   }
 
   bool IsTooLarge(Format format) const {
-    return (format >= 3 && written_ > kMostWrittenBytes) ||
-           (format >= 4 && overfull_) || (format >= 5 && work_ > kMostWork);
+    return (format >= 3 && written_ > kMaxWrittenBytes) ||
+           (format >= 4 && overfull_) || (format >= 5 && work_ > kMaxWork);
   }
 
   void Write(absl::FunctionRef<void(Slice, const Version&)> write) {
@@ -108,9 +108,9 @@ class Execution {
  private:
   // At most this many short fields stay decoded, because they take up to 20
   // times the memory of their bytes.
-  static constexpr std::size_t kMostDecoded = 256'000;
+  static constexpr std::size_t kMaxDecoded = 256'000;
   static constexpr std::size_t kLongField = 64;  // bytes, on average
-  // Costs that count towards kMostWork: decoding and encoding one field, and
+  // Costs that count towards kMaxWork: decoding and encoding one field, and
   // parsing one byte of a number.
   static constexpr std::size_t kWorkOfField = 512;
   static constexpr std::size_t kWorkOfDigit = 8;
@@ -253,7 +253,7 @@ class Execution {
 
   // Returns false if the answer of the batch has no room for `value`.
   bool Return(const std::string& value, OpResult* result) {
-    if (returned_ + value.size() > kMostReturnedBytes) {
+    if (returned_ + value.size() > kMaxReturnedBytes) {
       result->status = OpResult::Status::kTooLong;
       overfull_ = true;
       return false;
@@ -342,7 +342,7 @@ class Execution {
       bytes += FieldBytes(name, *value);
     }
     if (count == 0) return Set(held, op, std::nullopt);
-    if (count > kMostFields || bytes > kMostValueBytes) {
+    if (count > kMaxFields || bytes > kMaxValueBytes) {
       result->status = OpResult::Status::kTooLong;
       result->number = 0;
       return;
@@ -420,7 +420,7 @@ class Execution {
 
   // Writes `op.value` at offset `at`, without copying the rest of the value.
   void WriteAt(std::size_t at, Held* held, const Op& op, OpResult* result) {
-    if (at > kMostValueBytes || at + op.value.size() > kMostValueBytes) {
+    if (at > kMaxValueBytes || at + op.value.size() > kMaxValueBytes) {
       result->status = OpResult::Status::kTooLong;
       return;
     }
@@ -460,7 +460,7 @@ class Execution {
   bool overfull_ = false;    // a value did not fit into the answer
   std::size_t written_ = 0;  // bytes of the changed values
   std::size_t kept_ = 0;     // bytes of the values that were read and kept
-  std::size_t work_ = 0;     // see kMostWork
+  std::size_t work_ = 0;     // see kMaxWork
 };
 
 BatchResult TooLarge() {

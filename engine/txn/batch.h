@@ -37,19 +37,19 @@
 
 namespace wringer::txn {
 
-inline constexpr std::size_t kMostKeyBytes = 4 << 10;
-inline constexpr std::size_t kMostValueBytes = 1 << 20;
+inline constexpr std::size_t kMaxKeyBytes = 4 << 10;
+inline constexpr std::size_t kMaxValueBytes = 1 << 20;
 // Limit for all values that one batch returns, because the session keeps them
 // for retries.
-inline constexpr std::size_t kMostReturnedBytes = 1 << 20;
+inline constexpr std::size_t kMaxReturnedBytes = 1 << 20;
 // Limit for all values that one batch writes. A short operation can write a
 // long value, and all written values are in memory until the batch ends.
-inline constexpr std::size_t kMostWrittenBytes = 64 << 20;
+inline constexpr std::size_t kMaxWrittenBytes = 64 << 20;
 // Limit for the work of one batch on values, in units of one copied byte. A
 // short operation can read, fill or parse a long value, and the node does
 // nothing else meanwhile. The way in which batch.cc counts this work is part of
 // the log format.
-inline constexpr std::size_t kMostWork = 1 << 30;
+inline constexpr std::size_t kMaxWork = 1 << 30;
 
 struct Expect {
   enum class Kind : std::uint8_t {
@@ -199,8 +199,8 @@ struct OpResult {
 struct BatchResult {
   std::optional<std::size_t> failed;  // the first expectation that did not hold
   std::vector<OpResult> results;      // one per operation, if executed
-  // Not encoded. True if nothing was executed, because of kMostWrittenBytes,
-  // kMostReturnedBytes or kMostWork.
+  // Not encoded. True if nothing was executed, because of kMaxWrittenBytes,
+  // kMaxReturnedBytes or kMaxWork.
   bool too_large = false;
   bool operator==(const BatchResult&) const = default;
 };
@@ -216,7 +216,7 @@ struct Version {
 };
 
 // Calls `read` for each key whose old version is needed. Reads a key twice only
-// if the values read exceed kMostWrittenBytes. Then calls `write` once for each
+// if the values read exceed kMaxWrittenBytes. Then calls `write` once for each
 // changed key, in key order. Fails only if `read` does; then nothing is
 // written.
 absl::StatusOr<BatchResult> Execute(

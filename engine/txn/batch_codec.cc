@@ -57,7 +57,7 @@ std::uint8_t DecodeMatch(Reader& in, Format format, Op::Match* match) {
     return first;
   }
   match->kind = Op::Match::Kind(kind);
-  match->value = in.String(kMostValueBytes);
+  match->value = in.String(kMaxValueBytes);
   return in.U8();
 }
 
@@ -83,7 +83,7 @@ void DecodeHead(Reader& in, Format format, Op* op) {
 Expect DecodeExpect(Reader& in) {
   Expect expect;
   expect.kind = in.Enum(Expect::Kind::kNoWriter);
-  expect.key = in.String(kMostKeyBytes);
+  expect.key = in.String(kMaxKeyBytes);
   if (expect.kind == Expect::Kind::kTag) expect.tag = in.As<OpId>();
   return expect;
 }
@@ -92,8 +92,8 @@ void DecodeFields(Reader& in, Op* op) {
   const bool sets = SetsFields(op->kind);
   for (std::size_t n = in.Count(sets ? 2 : 1); n > 0 && in.ok(); --n) {
     Field& field = op->fields.emplace_back();
-    field.name = in.String(kMostValueBytes);
-    if (sets) field.value = in.String(kMostValueBytes);
+    field.name = in.String(kMaxValueBytes);
+    if (sets) field.value = in.String(kMaxValueBytes);
   }
   if (op->fields.empty()) in.Fail();
   if (op->kind == Op::Kind::kAddField && op->fields.size() != 1) in.Fail();
@@ -121,8 +121,8 @@ Op DecodeOp(Reader& in, Format format) {
   Op op;
   DecodeHead(in, format, &op);
   op.op = in.As<OpId>();
-  op.key = in.String(kMostKeyBytes);
-  if (HasValue(op.kind)) op.value = in.String(kMostValueBytes);
+  op.key = in.String(kMaxKeyBytes);
+  if (HasValue(op.kind)) op.value = in.String(kMaxValueBytes);
   if (op.is_record && !IsRecord(op.value)) in.Fail();
   if (HasNumber(op.kind)) op.number = in.SignedVarint();
   if (op.kind == Op::Kind::kPutPart && op.number < 0) in.Fail();
@@ -210,7 +210,7 @@ bool DecodeBlindPuts(Slice bytes, std::vector<BlindPut>* puts) {
     put.op = in.As<OpId>();
     put.key = in.Bytes();
     put.value = in.Bytes();
-    if (put.key.size() > kMostKeyBytes || put.value.size() > kMostValueBytes ||
+    if (put.key.size() > kMaxKeyBytes || put.value.size() > kMaxValueBytes ||
         (put.is_record && !IsRecord(put.value))) {
       return false;
     }
@@ -243,7 +243,7 @@ absl::Status DecodeBatchResult(Slice bytes, BatchResult* result) {
     one.status = in.Enum(OpResult::Status::kWrongType);
     ReadPresence(in, &one.found, &one.is_record);
     one.tag = in.As<OpId>();
-    one.value = in.String(kMostReturnedBytes);
+    one.value = in.String(kMaxReturnedBytes);
     one.number = in.SignedVarint();
   }
   return in.Finish("batch result");

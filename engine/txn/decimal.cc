@@ -13,7 +13,7 @@ using Scaled = __int128;
 // Digits kept after the point; further digits are dropped. A Scaled is the
 // number times 10^kDigits.
 constexpr int kDigits = 17;
-constexpr int kMostWhole = 20;  // digits before the point
+constexpr int kMaxWhole = 20;  // digits before the point
 
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 
@@ -24,10 +24,10 @@ bool TakeExponent(Slice* text, int* exponent) {
   if (at == Slice::npos) return true;
   const Slice digits = text->substr(at + 1);
   *text = text->substr(0, at);
-  constexpr int kMost = 1000;
+  constexpr int kMax = 1000;
   return !digits.empty() && digits.back() != ' ' && digits.front() != ' ' &&
-         absl::SimpleAtoi(digits, exponent) && *exponent < kMost &&
-         *exponent > -kMost;
+         absl::SimpleAtoi(digits, exponent) && *exponent < kMax &&
+         *exponent > -kMax;
 }
 
 std::optional<Scaled> Parse(Slice text) {
@@ -51,7 +51,7 @@ std::optional<Scaled> Parse(Slice text) {
   // `count` digits are used: all before the point, and kDigits after it.
   const int count = point + exponent + kDigits;
   const auto first = std::min(digits.find_first_not_of('0'), digits.size());
-  if (count - int(first) > kMostWhole + kDigits && first < digits.size()) {
+  if (count - int(first) > kMaxWhole + kDigits && first < digits.size()) {
     return {};
   }
   Scaled value = 0;

@@ -103,7 +103,7 @@ absl::StatusOr<StepResult> Participant::Prepare(
   // Prepared writes stay in memory, so their total size is limited. kLocked
   // makes the client retry later, when there may be room again.
   if (step.part.format >= 3 &&
-      prepared_bytes_ + BytesOf(record) > kMostWrittenBytes) {
+      prepared_bytes_ + BytesOf(record) > kMaxWrittenBytes) {
     return StepResult{.vote = Vote::kLocked};
   }
   for (const Expect& expect : step.part.expects) {

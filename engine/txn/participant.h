@@ -15,7 +15,7 @@
 //                            decide            aborted           no
 //
 // The "part" is this group's share of the transaction. "locked": the part
-// conflicts with a lock, or the prepared writes would exceed kMostWrittenBytes.
+// conflicts with a lock, or the prepared writes would exceed kMaxWrittenBytes.
 // "refused": a condition of the part does not hold, or the part is too large.
 // The step "vote" asks how the group has voted. The step "forget" turns
 // committed and aborted into unknown. All other steps change nothing.

@@ -20,7 +20,7 @@ bool IsRecord(Slice bytes) {
   while (in.Next()) {
     if (count > 0 && in.name() <= last) return false;
     last = in.name();
-    if (++count > kMostFields) return false;
+    if (++count > kMaxFields) return false;
   }
   return in.ok() && count > 0;
 }

@@ -16,7 +16,7 @@
 
 namespace wringer::txn {
 
-inline constexpr std::size_t kMostFields = 1000;
+inline constexpr std::size_t kMaxFields = 1000;
 
 using Fields = StringMap<std::string>;
 
@@ -45,7 +45,7 @@ class FieldReader {
 
 // Returns a view into the record, or nullopt if it has no such field.
 std::optional<Slice> FindField(Slice record, Slice name);
-// True if `bytes` are a valid encoding of 1 to kMostFields fields.
+// True if `bytes` are a valid encoding of 1 to kMaxFields fields.
 bool IsRecord(Slice bytes);
 // Stops at the first malformed byte.
 Fields DecodeRecord(Slice record);

@@ -1,5 +1,5 @@
-// The byte format of a WAL: segment header and record. README.md in this folder
-// is the specification. No other code encodes or decodes this format.
+// The byte format of a WAL: segment header and record. README.md in this
+// directory is the specification. No other code encodes or decodes this format.
 //
 // The checksum of a record includes its position (WAL id, segment, file
 // offset). So intact bytes at the wrong position are not accepted as a record.

@@ -291,10 +291,10 @@ absl::Status WalWriter::WriteGroup(const WorkItem& item) {
 // zeros, so their syncs need not update the file size. Skips large groups,
 // because writing their space twice takes longer than that update.
 absl::Status WalWriter::Prefill(const WorkItem& group) {
-  constexpr std::uint64_t kLeastGroups = 8;
+  constexpr std::uint64_t kMinGroups = 8;
   const std::uint64_t end = group.offset + group.bytes.size();
   if (end <= filled_ || end >= options_.segment ||
-      group.bytes.size() > options_.prefill / kLeastGroups) {
+      group.bytes.size() > options_.prefill / kMinGroups) {
     return absl::OkStatus();
   }
   filled_ = std::min(end + options_.prefill, options_.segment);

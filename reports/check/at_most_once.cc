@@ -64,7 +64,7 @@ class AtMostOnceChecker {
       const Operation& op = history_.op(i);
       const OpIndex made = index_.WriterOf(key, op.observed_tag);
       if (made == kNoOp) continue;
-      // No version is certainly newer than a write without an answer. So
+      // No version is certainly newer than a write without a response. So
       // replace such a write by any other version that is not older.
       if (newest == kNoOp || OlderVersion(history_, newest, made) ||
           (made != newest && !history_.op(newest).WriteAcknowledged() &&

@@ -242,7 +242,7 @@ class SearchStory {
                  " the state was ", StatesText(model_, shrunk_.initial),
                  shrunk_.past_cut ? ", whatever order came before." : ".");
     if (!shrunk_.failure.states.empty()) {
-      finding_.Say("Just before the answer of line ", Failed().ret_line,
+      finding_.Say("Just before the response of line ", Failed().ret_line,
                    " it could only be ",
                    StatesText(model_, shrunk_.failure.states), ".");
     }
@@ -544,7 +544,7 @@ void NoteLeftOut(const ForeignHistory& history, CheckResult* result) {
     if (count > 0) parts.push_back(absl::StrCat(count, " ", what));
   };
   add(left.failed, "failed without effect");
-  add(left.unanswered, "reads without an answer");
+  add(left.unanswered, "reads without a response");
   add(left.nil_reads,
       "reads of nil, which may stand for anything (--nil-reads absent judges "
       "them)");

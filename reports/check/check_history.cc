@@ -87,7 +87,7 @@ void JoinDoubtfulLosses(const HistoryIndex& index,
                      ? "lost-ack"
                      : "dirty-read";
       reason =
-          "Nobody saw this write again, and the history proves that other "
+          "No client saw this write again, and the history proves that other "
           "writes were lost.";
     }
   }

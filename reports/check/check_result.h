@@ -103,7 +103,7 @@ struct Finding {
 
 inline constexpr char kLinearizableRule[] =
     "Rule broken: every operation takes effect at one moment between its call "
-    "and its answer (linearizability).";
+    "and its response (linearizability).";
 
 struct LevelResult {
   std::string name{};  // "snapshot isolation"

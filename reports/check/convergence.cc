@@ -129,7 +129,7 @@ class ConvergenceChecker {
   // Returns the latest faults that had an effect, because they most likely
   // delayed the convergence.
   std::vector<std::uint32_t> LastFaults() const {
-    constexpr std::size_t kMost = 4;
+    constexpr std::size_t kMax = 4;
     const std::vector<FaultWindow>& all = history_.faults();
     std::vector<std::uint32_t> last;
     for (std::uint32_t i = 0; i < all.size(); ++i) {
@@ -138,7 +138,7 @@ class ConvergenceChecker {
     absl::c_stable_sort(last, [&all](auto a, auto b) {
       return all[a].start_ns > all[b].start_ns;
     });
-    if (last.size() > kMost) last.resize(kMost);
+    if (last.size() > kMax) last.resize(kMax);
     return last;
   }
 

@@ -112,12 +112,12 @@ class Explainer {
     Show(conflict.a_late);
     const Operation& op = history_.op(conflict.a_late);
     Tell(conflict.a_late);
-    finding_.Say("The answer carries the tag of ", VersionText(op.observed_tag),
-                 " but ", op.found ? "other bytes" : "no value", " (",
-                 op.found
-                     ? absl::StrCat("digest ", absl::Hex(op.observed_digest))
-                     : "not found",
-                 ") than that operation wrote.");
+    finding_.Say(
+        "The response carries the tag of ", VersionText(op.observed_tag),
+        " but ", op.found ? "other bytes" : "no value", " (",
+        op.found ? absl::StrCat("digest ", absl::Hex(op.observed_digest))
+                 : "not found",
+        ") than that operation wrote.");
     finding_.Say("Rule broken: a read returns the value that was written.");
   }
 

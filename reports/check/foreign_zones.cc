@@ -45,9 +45,8 @@ class ZoneStory {
         Show(conflict.a_write);
         break;
       case ConflictKind::kCasCycle:
-        finding_.Say(
-            Text(conflict.a_late), " and ", Text(conflict.a_write),
-            " each need the value that the other one wrote: a circle.");
+        finding_.Say(Text(conflict.a_late), " and ", Text(conflict.a_write),
+                     " each need the value that the other one wrote: a cycle.");
         break;
       // kWrongRefusal needs a compare-and-set that failed. It cannot occur
       // here, because Check does not run the zone test on a key that has one.

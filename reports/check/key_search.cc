@@ -120,7 +120,7 @@ Finding Explain(const HistoryIndex& index, KeyId key,
       shrunk.failure.refutation == Refutation::kNeverMade
           ? absl::StrCat(answer, "nothing can have led to what it saw.")
       : shrunk.failure.refutation == Refutation::kOvertaken
-          ? absl::StrCat(answer, "what it saw had been replaced for good.")
+          ? absl::StrCat(answer, "what it saw had been replaced permanently.")
           : absl::StrCat(answer, "it could only hold ",
                          StatesText(model, shrunk.failure.states), "."));
   finding.Say(kLinearizableRule);

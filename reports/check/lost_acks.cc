@@ -335,7 +335,7 @@ class LostAckChecker {
       }
     }
     finding.Say(
-        "Rule broken: what was acknowledged stays, until it is overwritten.");
+        "Rule broken: an acknowledged write stays until it is overwritten.");
     return finding;
   }
 
@@ -363,7 +363,7 @@ class LostAckChecker {
     const bool cas = op.kind == OpKind::kCas && op.call_seq > write.return_seq;
     if (cas)
       return absl::StrCat("Later ", what, ", replaced an older version.");
-    return absl::StrCat("But ", what, ", was given the same place in the log, ",
+    return absl::StrCat("But ", what, ", was given the same log index, ",
                         op.place.entry(), ", in term ", op.place.term,
                         " instead of ", write.place.term, ".");
   }

@@ -229,7 +229,7 @@ class SessionChecker {
       if (OlderVersion(history_, seen, step->version)) {
         return Violation(g, read, *step, kNoOp);
       }
-      // A write without an answer has no known place, so look further back.
+      // A write without a response has no known place, so look further back.
       if (history_.op(step->version).WriteAcknowledged()) return;
       step = LastBefore(steps, session_of_[read], op.key, ReturnOf(*step));
     }

@@ -184,7 +184,7 @@ Finding Explain(const HistoryIndex& index, const ReadAge& age,
               ActionText(history, read), "; it was ",
               OutcomeText(history, read), " at ", MomentText(read.return_ns),
               ".");
-  finding.Say("So the answer was at least ", DurationText(age.ns), " and ",
+  finding.Say("So the response was at least ", DurationText(age.ns), " and ",
               age.versions, age.versions == 1 ? " version" : " versions",
               " old.");
   finding.reason = finding.explanation.size();
@@ -282,7 +282,7 @@ CheckResult CheckStaleness(const HistoryIndex& index,
   for (const ReadAge& age : ages) {
     if (!bound.ns || age.ns <= *bound.ns) continue;
     AddFinding(index, age,
-               absl::StrCat("Rule broken: answers are no older than ",
+               absl::StrCat("Rule broken: responses are no older than ",
                             DurationText(*bound.ns), "."),
                &result);
   }

@@ -242,7 +242,7 @@ void NoteOutages(const Comparison& comparison,
   NoteRunsWith(comparison, &ComparedRun::ends_in_outage,
                "The load ended during a write outage, so it may be longer than "
                "measured",
-               "A greater run.length shows whether it ends.", notes);
+               "A longer run.length shows whether it ends.", notes);
 }
 
 // True if `axis` had no effect: cells that differ only in this axis had equal
@@ -322,7 +322,7 @@ std::string PriceOf(const Comparison& comparison, const ComparedCell& taken) {
         " with ", best->name));
   }
   if (prices.empty()) return "";
-  return absl::StrCat(" The price: ", absl::StrJoin(prices, "; "), ".");
+  return absl::StrCat(" The cost: ", absl::StrJoin(prices, "; "), ".");
 }
 
 // A rare outage may appear in too few runs to decide the recommendation. Warns
@@ -549,7 +549,7 @@ std::vector<std::string> FairnessOf(const Comparison& comparison) {
     // below 3/n, with a confidence of 95 %.
     notes.push_back(absl::StrCat(
         seeds,
-        " runs without a violation are no proof: one that shows in 1 of ",
+        " runs without a violation are not a proof: one that shows in 1 of ",
         seeds / 3, " runs can still hide."));
   }
   return notes;

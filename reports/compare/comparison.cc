@@ -54,7 +54,7 @@ const char* ExampleOf(Unit unit) {
 
 // Parses "1.5ms" as 1500000. False if the text is not an amount of `unit`.
 bool ParseAmount(Slice text, Unit unit, std::int64_t* out) {
-  constexpr std::int64_t kMost = 1'000'000'000;
+  constexpr std::int64_t kMax = 1'000'000'000;
   std::int64_t digits = 0;
   std::int64_t scale = 1;
   bool fraction = false;
@@ -65,7 +65,7 @@ bool ParseAmount(Slice text, Unit unit, std::int64_t* out) {
     } else if (absl::ascii_isdigit(static_cast<unsigned char>(text[at]))) {
       digits = digits * 10 + (text[at] - '0');
       if (fraction) scale *= 10;
-      if (digits > kMost || scale > kMost) return false;
+      if (digits > kMax || scale > kMax) return false;
     } else {
       break;
     }
@@ -114,7 +114,7 @@ std::string ParseNeed(Slice text, Need* need) {
   const Slice id = absl::StripAsciiWhitespace(text.substr(0, at));
   const std::optional<Measure> measure = FindMeasure(id);
   if (!measure) {
-    return absl::StrCat("\"", id, "\" is no measure and no guarantee");
+    return absl::StrCat("\"", id, "\" is neither a metric nor a guarantee");
   }
   const Slice rest = at == Slice::npos ? Slice() : text.substr(at);
   for (const auto& [sign, op] : kOps) {
@@ -125,7 +125,7 @@ std::string ParseNeed(Slice text, Need* need) {
         absl::StripAsciiWhitespace(rest.substr(Slice(sign).size()));
     const Unit unit = Info(*measure).unit;
     if (ParseAmount(amount, unit, &need->value)) return "";
-    return absl::StrCat("\"", amount, "\" is no value of ", id,
+    return absl::StrCat("\"", amount, "\" is not a value of ", id,
                         ": write it like ", ExampleOf(unit));
   }
   return absl::StrCat("\"", text, "\" compares nothing: write ", id,

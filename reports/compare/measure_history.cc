@@ -114,20 +114,20 @@ void FillStaleness(const History& history, std::int64_t from_ns,
 void FillRegions(const History& history, const Interval& load,
                  std::int64_t steady_from_ns, std::size_t regions,
                  MeasuredValues* values) {
-  constexpr std::size_t kMost = 3;
-  ClientLatency latency[2][kMost];  // writes, reads
-  bool wrote[kMost] = {};
+  constexpr std::size_t kMax = 3;
+  ClientLatency latency[2][kMax];  // writes, reads
+  bool wrote[kMax] = {};
   for (const Operation& op : history.ops()) {
     const bool counts =
         op.call_ns >= load.from_ns && op.call_ns < load.to_ns && op.client > 0;
-    if (!counts || regions == 0 || regions > kMost) continue;
+    if (!counts || regions == 0 || regions > kMax) continue;
     const std::size_t region = (op.client - 1) % regions;
     wrote[region] |= !IsRead(op);
     if (op.call_ns < steady_from_ns) continue;
     latency[IsRead(op)][region].Add(op, load.to_ns);
   }
   std::int64_t slowest = kNoValue;
-  for (std::size_t i = 0; i < kMost; ++i) {
+  for (std::size_t i = 0; i < kMax; ++i) {
     const auto fill = [&](Measure first, const ClientLatency& one) {
       return Fill(Measure(std::size_t(first) + i), one, 500'000, values);
     };

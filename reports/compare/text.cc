@@ -39,7 +39,7 @@ class TextPage {
     AddWorst();
     AddSection("In a year", c_.years);
     AddSection("What was tested", c_.tested);
-    AddSection("Is it fair?", FairnessOf(c_));
+    AddSection("Is the comparison fair?", FairnessOf(c_));
     Line("\n  Every run as data: add --format json, csv or md");
     return std::move(out_);
   }

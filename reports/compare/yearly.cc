@@ -99,12 +99,12 @@ std::string ParseRates(Slice text, FailureRates* rates) {
           part.unit.empty() || absl::ConsumeSuffix(&number, part.unit);
       if (part.found || !unit || !absl::SimpleAtod(number, part.value) ||
           !(*part.value >= 0 && *part.value <= 1e6)) {
-        return absl::StrCat("\"", word, "\" is no rate: ", kExample);
+        return absl::StrCat("\"", word, "\" is not a rate: ", kExample);
       }
       if (share) *part.value /= 100;
       part.found = true;
     }
-    if (!known) return absl::StrCat("\"", word, "\" is no rate: ", kExample);
+    if (!known) return absl::StrCat("\"", word, "\" is not a rate: ", kExample);
   }
   for (const Part& part : parts) {
     if (!part.found) {

@@ -253,7 +253,7 @@ CheckResult CheckCounter(const CallsOfType& calls) {
               " changed the counter by ", sure, ".");
     if (low < high) {
       proof.Say(
-          "With some of the adds that got no answer, the sum may be "
+          "With some of the adds that got no response, the sum may be "
           "between ",
           low, " and ", high,
           read > low && read < high

@@ -88,7 +88,8 @@ class Translator {
     finding.at_ns = 0;
     finding.key = 0;
     const std::string key = std::exchange(finding.key_text, "");
-    if (finding.title.empty()) finding.title = "no order explains the answers";
+    if (finding.title.empty())
+      finding.title = "no order explains the responses";
     if (!key.empty()) finding.title += " (key " + key + ")";
     for (auto& row : finding.picture.rows) row.about = Sentence(row.about);
     Proof proof(&calls_.history(), std::move(finding));

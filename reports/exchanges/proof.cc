@@ -53,7 +53,7 @@ Proof& Proof::Show(const Exchange& call) {
     return call.outcome == Outcome::kFail
                ? Say(sent, ". It failed: ", Excerpt(history_.name(call.error)),
                      ".")
-               : Say(sent, ", and got no answer.");
+               : Say(sent, ", and got no response.");
   }
   // The request may have been forwarded to another node.
   if (call.response_message) {

@@ -28,7 +28,7 @@ CheckResult CheckEcho(const CallsOfType& calls) {
       continue;
     }
     Proof(&calls.history(),
-          {.kind = "wrong-echo", .title = "a reply has another payload"})
+          {.kind = "wrong-echo", .title = "a reply has a different payload"})
         .Show(call)
         .Breaks("the reply has the payload of the request", &result);
   }

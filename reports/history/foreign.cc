@@ -13,10 +13,10 @@ constexpr std::array<const char*, 4> kModels = {
 
 // A value as text, shortened: a value may be as long as its file.
 std::string Shown(Slice text) {
-  constexpr std::size_t kMost = 60;
-  if (text.size() <= kMost) return PrintableText(text);
-  return absl::StrCat(PrintableText(text.substr(0, kMost / 2)), "..",
-                      PrintableText(text.substr(text.size() - kMost / 2)));
+  constexpr std::size_t kMax = 60;
+  if (text.size() <= kMax) return PrintableText(text);
+  return absl::StrCat(PrintableText(text.substr(0, kMax / 2)), "..",
+                      PrintableText(text.substr(text.size() - kMax / 2)));
 }
 
 std::string TxnText(const ForeignHistory& history, const ForeignOp& op) {

@@ -96,9 +96,9 @@ void History::Complete(OpIndex index, Outcome outcome, Moment now) {
 }
 
 NameId History::InternName(Slice name) {
-  constexpr std::size_t kMost = std::numeric_limits<NameId>::max();
-  if (names_.size() >= kMost && names_.Find(name) == names_.size()) {
-    return static_cast<NameId>(kMost - 1);
+  constexpr std::size_t kMax = std::numeric_limits<NameId>::max();
+  if (names_.size() >= kMax && names_.Find(name) == names_.size()) {
+    return static_cast<NameId>(kMax - 1);
   }
   return static_cast<NameId>(names_.Intern(name));
 }

@@ -197,8 +197,9 @@ class EdnImporter {
     } else if (type == EventType::kOk && Answers(op->kind)) {
       if (call->key != op->key ||
           !absl::c_equal(call->txn, op->txn, IsAnswerTo)) {
-        return LineError(event.line,
-                         "the answer is not of the operation that was called");
+        return LineError(
+            event.line,
+            "the response does not match the operation that was called");
       }
       call->value = op->value;
       call->txn = std::move(op->txn);
@@ -217,8 +218,8 @@ class EdnImporter {
       // The string may be the new value, the old value, or a status like "OK".
       return LineError(
           event.line,
-          "the call has no :value, but its answer has one; name the "
-          "written value in the call, and in the answer the same or nil");
+          "the call has no :value, but its response has one; name the written "
+          "value in the call, and in the response the same or nil");
     }
     return added;
   }

@@ -230,9 +230,9 @@ bool Json::GetUint(std::uint64_t* out) const {
 }
 
 bool Json::GetInt(std::int64_t* out) const {
-  constexpr auto kMost =
+  constexpr auto kMax =
       static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
-  if (type != Type::kInteger || magnitude > kMost + negative) return false;
+  if (type != Type::kInteger || magnitude > kMax + negative) return false;
   *out = static_cast<std::int64_t>(negative ? 0 - magnitude : magnitude);
   return true;
 }

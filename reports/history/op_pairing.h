@@ -158,7 +158,7 @@ class OpPairing {
   void LeaveOut(Slice f) { events_.LeaveOut(f); }
 
   // Call at the end of the file. Erases the operations passed to Drop(), and
-  // reads without an answer. The outcome of open writes stays unknown. Returns
+  // reads without a response. The outcome of open writes stays unknown. Returns
   // the errors of EventPairing::Finish.
   absl::Status Finish(EventOrder order);
 

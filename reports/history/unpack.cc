@@ -16,9 +16,8 @@ namespace {
 constexpr std::size_t kBlock = std::size_t{1} << 18;
 
 absl::Status Damaged(Slice packer) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("the file is packed with ", packer,
-                   " and damaged, or its end is missing"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the file is compressed with ", packer, " but is corrupt or truncated"));
 }
 
 absl::Status TooLong(std::size_t most) {
@@ -92,8 +91,8 @@ constexpr Foreign kForeign[] = {
     {{"\xfe\xff", 2},
      "the file is UTF-16, and histories are UTF-8; convert it: iconv -f UTF-16 "
      "-t UTF-8"},
-    {{"\xfd\x37zXZ", 5}, "the file is packed with xz; unpack it: xz -d"},
-    {{"BZh", 3}, "the file is packed with bzip2; unpack it: bzip2 -d"},
+    {{"\xfd\x37zXZ", 5}, "the file is compressed with xz; unpack it: xz -d"},
+    {{"BZh", 3}, "the file is compressed with bzip2; unpack it: bzip2 -d"},
     {{"PK\x03\x04", 4}, "the file is a zip archive; unpack it: unzip"},
 };
 

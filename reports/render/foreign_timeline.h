@@ -25,7 +25,7 @@ std::vector<std::string> ForeignFaults(const ForeignHistory& history,
                                        const Finding& finding);
 
 // Ends in a newline; empty if the finding has no operations, or too many, or if
-// the lines are not in the order of time.
+// the lines are not in time order.
 std::string ForeignTimelineText(const ForeignHistory& history,
                                 const Finding& finding, const Style& style);
 

@@ -23,7 +23,7 @@ struct Topic {
 const std::vector<Topic>& Topics() {
   static const auto* const topics = new std::vector<Topic>{
       {"Lost writes",
-       "When is a confirmed write really safe?",
+       "When is an acknowledged write really safe?",
        1,
        {"durability", "failover", "semi-sync"}},
       {"Old answers",

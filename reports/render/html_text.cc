@@ -47,7 +47,7 @@ std::string NodeLogHtml(const ReportSequence::NodeLog& log) {
   const std::size_t omitted = log.line_count - log.last_lines.size();
   std::string text =
       omitted == 0 ? ""
-                   : absl::StrCat("(earlier lines left out: ", omitted, ")\n");
+                   : absl::StrCat("(earlier lines omitted: ", omitted, ")\n");
   for (const SequenceRow& line : log.last_lines) {
     absl::StrAppend(&text, PadLeft(MomentText(line.at_ns), 10), "  ", line.text,
                     "\n");
@@ -101,7 +101,7 @@ std::string SequenceSections(const ReportSequence& sequence) {
 // The link holds the file, so that the reader needs nothing but the page.
 std::string Download(const RunReport& r) {
   if (r.scenario_text.empty()) return "";
-  // The name of the program, without the sender's folder.
+  // The name of the program, without the sender's directory.
   Slice program = Slice(r.repro).substr(0, r.repro.find(' '));
   program.remove_prefix(program.rfind('/') + 1);
   return absl::StrCat(
@@ -260,7 +260,7 @@ class ShardPicture {
   explicit ShardPicture(const RunReport& r) : report_(r) {
     for (const ReportShard& shard : r.shards) cuts_.push_back(shard.begin);
     SortUnique(cuts_);
-    row_ = std::clamp<std::int64_t>(kMostHeight / Rows(), 1, 28);
+    row_ = std::clamp<std::int64_t>(kMaxHeight / Rows(), 1, 28);
   }
 
   std::string Html() const {
@@ -291,7 +291,7 @@ class ShardPicture {
  private:
   static constexpr std::int64_t kWidth = 1000;
   static constexpr std::int64_t kLeft = 100;  // room for the key labels
-  static constexpr std::int64_t kMostHeight = 400;
+  static constexpr std::int64_t kMaxHeight = 400;
   static constexpr std::int64_t kTextHeight = 14;
   static constexpr std::int64_t kAxis = 20;
 
@@ -385,10 +385,10 @@ std::string Anomalies(const RunReport& r) {
 
 std::string Stage(const RunReport& r) {
   std::string out =
-      "<section class=\"stage\" aria-label=\"Time line and steps\">\n"
+      "<section class=\"stage\" aria-label=\"Timeline and steps\">\n"
       "<div class=\"main\"><div id=\"picture\"><noscript><p class=\"note\">The "
-      "picture of the run needs JavaScript. Everything it shows is also said "
-      "in words on this page.</p></noscript></div>\n";
+      "timeline needs JavaScript. The text of this report has the same "
+      "information.</p></noscript></div>\n";
   absl::StrAppend(&out, Shards(r), Observations(r.causes),
                   "</div>\n<div class=\"side\">\n");
   for (std::size_t i = 0; i < r.stories.size(); ++i) {
@@ -522,7 +522,7 @@ std::string Figures(const RunReport& r) {
       {"Operations",
        absl::StrCat(CountText(r.called), ": ", CountText(r.answered),
                     " answered, ", CountText(r.failed), " failed, ",
-                    CountText(r.unknown), " without an answer")},
+                    CountText(r.unknown), " without a response")},
       {"Simulated time", DurationText(r.boot_ns + r.end_ns)},
       {"Events", CountText(r.events)},
       {"Messages", CountText(r.messages_sent)},

@@ -127,7 +127,7 @@ struct ReportShard {
 struct ReportMembersChange {
   std::int64_t at_ns = 0;
   std::uint32_t group = 0;
-  std::string text;  // "n4 took the place of n2 in group 3"
+  std::string text;  // "n4 replaced n2 in group 3"
 };
 
 // A planned fault and what it did.

@@ -67,7 +67,7 @@ std::string Sentence(const History& history, const Operation& op,
 // "n1 acknowledged it as leader of term 1, after 2.6 ms."
 std::string Answer(const History& history, const Operation& op) {
   if (op.outcome == Outcome::kUnknown) {
-    return "No answer came: it may take effect at any time, or never.";
+    return "There was no response: it may take effect at any time, or never.";
   }
   if (op.outcome == Outcome::kFail)
     return "The client was told that it failed, so it must have no effect.";
@@ -374,7 +374,8 @@ std::string WhatWasSeen(const History& history, const Finding& finding,
           ? absl::StrCat(" deleted ", key)
           : absl::StrCat(" wrote ", key, " = ", VersionText(write.op_id)));
   if (write.node != 0) {
-    absl::StrAppend(&text, ", and ", history.name(write.node), " confirmed it");
+    absl::StrAppend(&text, ", and ", history.name(write.node),
+                    " acknowledged it");
   }
   std::string reader = Who(read, clients);
   reader[0] = absl::ascii_tolower(static_cast<unsigned char>(reader[0]));

@@ -31,8 +31,8 @@ bool ReadsOlderVersion(const History& history, const Finding& finding);
 std::string ReasonOf(const Finding& finding);
 
 // Describes what the client saw, in one or two sentences: "Client 1 wrote k2 =
-// v197, and n1 confirmed it. Later client 2 read the older value v182." Client
-// numbers above `clients` belong to the checks after the run.
+// v197, and n1 acknowledged it. Later client 2 read the older value v182."
+// Client numbers above `clients` belong to the checks after the run.
 std::string WhatWasSeen(const History& history, const Finding& finding,
                         std::uint32_t clients);
 

@@ -30,9 +30,9 @@ constexpr Slice kNames[] = {"bank", "set", "counter", "queue",
                             "linearizable set"};
 
 std::string TextOf(const ForeignCall& call) {
-  constexpr std::size_t kMost = 120;
+  constexpr std::size_t kMax = 120;
   std::string value = PrintableText(EdnText(call.value));
-  if (value.size() > kMost) value = value.substr(0, kMost) + " ...";
+  if (value.size() > kMax) value = value.substr(0, kMax) + " ...";
   return absl::StrCat("process ", PrintableText(call.process), ": ",
                       PrintableText(call.f), " ", value, " (line ", call.line,
                       ")");
@@ -421,13 +421,13 @@ class CollectionChecker {
     if (facts.missing > 0 && facts.unknown_dequeues > 0) {
       result_.notes.push_back(absl::StrCat(
           "missing elements: ", facts.missing,
-          "; dequeues without an answer, which may have taken one each: ",
+          "; dequeues without a response, which may have taken one each: ",
           facts.unknown_dequeues));
     }
     if (facts.missing > facts.unknown_dequeues && facts.unknown_drains > 0) {
       result_.status = CheckStatus::kInconclusive;
       result_.notes.push_back(
-          "elements are missing, but a drain without an answer may have taken "
+          "elements are missing, but a drain without a response may have taken "
           "them");
     }
     for (const ElementAnomaly& anomaly : facts.anomalies) {
@@ -437,7 +437,7 @@ class CollectionChecker {
             text +
                 " was enqueued, and never dequeued, although the queue was "
                 "drained.",
-            "what was enqueued comes out again");
+            "every enqueued element is dequeued");
       } else if (anomaly.kind == AnomalyKind::kDuplicate) {
         result_.notes.push_back(
             absl::StrCat(text, " was dequeued more often than enqueued (line ",
@@ -506,10 +506,10 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
     if (!one.ok()) return one;
     Merge(calls[begin].key, *std::move(one), &all);
   }
-  constexpr std::size_t kMostNotes = 8;
-  if (const std::size_t count = all.notes.size(); count > kMostNotes + 1) {
-    all.notes.resize(kMostNotes);
-    all.notes.push_back(absl::StrCat(count - kMostNotes, " more notes"));
+  constexpr std::size_t kMaxNotes = 8;
+  if (const std::size_t count = all.notes.size(); count > kMaxNotes + 1) {
+    all.notes.resize(kMaxNotes);
+    all.notes.push_back(absl::StrCat(count - kMaxNotes, " more notes"));
   }
   all.summary = absl::StrCat(keys, keys == 1 ? " key, " : " keys, ",
                              calls.size(), " operations");

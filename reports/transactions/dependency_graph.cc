@@ -373,7 +373,7 @@ Cycle DependencyGraph::Classify(std::vector<Dependency> edges) {
           JoinEdges(edges, 0)};
 }
 
-std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,
+std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t max_steps,
                                                bool* all_tried) {
   Prepare();
   *all_tried = true;
@@ -383,7 +383,7 @@ std::vector<Cycle> DependencyGraph::FindCycles(std::uint64_t most_steps,
     for (const TxnOrder order : kTxnOrders) {
       shape.order = order;
       if (order > known_ || !FindComponents(shape)) continue;
-      steps_left_ = std::max<std::uint64_t>(most_steps, 4 * edges_.size());
+      steps_left_ = std::max<std::uint64_t>(max_steps, 4 * edges_.size());
       std::vector<Dependency> edges = FindShape(shape);
       *all_tried &= !edges.empty() || steps_left_ > 0;
       if (edges.empty()) continue;

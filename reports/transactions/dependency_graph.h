@@ -90,10 +90,10 @@ class DependencyGraph {
   // Returns the shortest cycle found for each kind of anomaly. A kind has
   // variants, such as G0, G0-process and G0-realtime (levels.h). Only the first
   // variant that the graph has is returned, because it violates the most
-  // isolation levels. Each search visits at most `most_steps` edges, but enough
+  // isolation levels. Each search visits at most `max_steps` edges, but enough
   // to find G0 and G1c. Sets `*all_tried` to false if a search reached this
   // limit without finding a cycle.
-  std::vector<Cycle> FindCycles(std::uint64_t most_steps, bool* all_tried);
+  std::vector<Cycle> FindCycles(std::uint64_t max_steps, bool* all_tried);
 
   // Counts the cases of the kinds in `*cycles` that `level` forbids, and keeps
   // the shortest example. With `add_kinds`, adds the other forbidden kinds that

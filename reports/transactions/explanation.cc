@@ -23,7 +23,7 @@ class CycleExplainer {
 
   Finding Tell(const Cycle& cycle) {
     std::vector<Dependency> edges = cycle.edges;
-    // Two transactions are easiest to follow in the order of time.
+    // Two transactions are easiest to follow in time order.
     const bool in_turn = edges.size() == 2 && edges[1].IsOrder();
     if (in_turn) std::swap(edges[0], edges[1]);
     const auto shown = absl::MakeConstSpan(edges).subspan(0, kEdgesShown);

@@ -20,10 +20,10 @@ namespace {
 class Reachability {
  public:
   explicit Reachability(const TopologicalOrder& order) : order_(order) {
-    constexpr std::size_t kMostWords = 8 << 20;
+    constexpr std::size_t kMaxWords = 8 << 20;
     const std::size_t count = order.nodes().size();
     width_ =
-        std::clamp<std::size_t>(kMostWords / (count + 1), 2, count / 64 + 2);
+        std::clamp<std::size_t>(kMaxWords / (count + 1), 2, count / 64 + 2);
     bits_.resize(count * width_);
     for (std::size_t from = count; from-- > 0;) {
       std::uint64_t* const row = &bits_[from * width_];

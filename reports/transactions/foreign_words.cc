@@ -13,9 +13,8 @@ namespace {
 
 // A value may be as long as its file.
 std::string ShortText(Slice text) {
-  constexpr std::size_t kMost = 60;
-  return PrintableText(text.substr(0, kMost)) +
-         (text.size() > kMost ? ".." : "");
+  constexpr std::size_t kMax = 60;
+  return PrintableText(text.substr(0, kMax)) + (text.size() > kMax ? ".." : "");
 }
 
 }  // namespace

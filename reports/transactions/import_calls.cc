@@ -45,7 +45,8 @@ absl::Status ReadValue(const Edn& event, bool tuples, ForeignCall* call) {
   }
   if (key != nullptr && !key->IsNil()) {
     if (!call->key.empty() && call->key != EdnText(*key)) {
-      return LineError(event.line, "the answer has another key than the call");
+      return LineError(event.line,
+                       "the response has a different key than the call");
     }
     call->key = EdnText(*key);
   }

@@ -110,7 +110,7 @@ class TxnImporter {
     }
     if (!prefix.empty() && prefix != prefixes_[event.op]) {
       return LineError(txn.line,
-                       "the call does not have the :key of this answer");
+                       "the call does not have the :key of this response");
     }
     const std::ptrdiff_t called = WritesOf(txn);
     txn.first = static_cast<std::uint32_t>(history_.steps.size());
@@ -122,7 +122,7 @@ class TxnImporter {
     if (WritesOf(txn) >= called) return absl::OkStatus();
     return LineError(
         txn.line,
-        "the answer lacks a write of its call; list all steps in both");
+        "the response lacks a write of its call; list all steps in both");
   }
 
   std::ptrdiff_t WritesOf(const ForeignTxn& txn) const {

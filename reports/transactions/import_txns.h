@@ -39,7 +39,7 @@ namespace wringer::reports {
 struct TxnStep {
   enum class Kind : std::uint8_t { kRead, kWrite, kAppend };
   Kind kind = Kind::kRead;
-  bool known = true;        // false for a read without an answer
+  bool known = true;        // false for a read without a response
   std::uint32_t key = 0;    // index in ForeignTxns::keys
   std::uint32_t value = 0;  // index in ForeignTxns::values; 0: nil
   std::uint32_t first = 0;  // for a list read: index in `elements`

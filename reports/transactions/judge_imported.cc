@@ -333,9 +333,9 @@ class ForeignTxnChecker {
   // Returns false if the search for a kind of cycle ended early.
   bool AddCycles(const std::optional<Cycle>& lost_update,
                  DependencyGraph* graph) {
-    constexpr std::uint64_t kMostSteps = 5'000'000;
+    constexpr std::uint64_t kMaxSteps = 5'000'000;
     bool all_tried = true;
-    std::vector<Cycle> cycles = graph->FindCycles(kMostSteps, &all_tried);
+    std::vector<Cycle> cycles = graph->FindCycles(kMaxSteps, &all_tried);
     if (!cycles.empty()) graph->Count(options_.wanted, true, &cycles);
     if (lost_update) {
       std::erase_if(cycles, [](const Cycle& cycle) {

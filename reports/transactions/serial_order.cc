@@ -14,7 +14,7 @@
 namespace wringer::reports {
 namespace {
 
-constexpr std::size_t kMostDeadEnds = 1'000'000;  // limits the memory
+constexpr std::size_t kMaxDeadEnds = 1'000'000;  // limits the memory
 
 using Txns = absl::Span<const std::uint32_t>;
 
@@ -44,7 +44,7 @@ class OrderSearch {
   // transactions, places these first.
   SerialOrder Run(std::uint64_t budget) {
     while (order_.size() < nodes_.size()) {
-      if (steps_ > budget || dead_ends_.size() > kMostDeadEnds) {
+      if (steps_ > budget || dead_ends_.size() > kMaxDeadEnds) {
         return {.result = SerialOrder::Result::kOutOfBudget};
       }
       while (Placed(by_return_[first_])) ++first_;

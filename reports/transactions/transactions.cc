@@ -21,7 +21,7 @@
 namespace wringer::reports {
 namespace {
 
-constexpr std::uint64_t kMostSteps = 50'000'000;
+constexpr std::uint64_t kMaxSteps = 50'000'000;
 
 std::string SpanText(const Transaction& txn) {
   return absl::StrCat(
@@ -144,7 +144,7 @@ class TransactionChecker {
     DependencyGraph graph(std::move(times_));
     AddEdges(&graph);
     bool all_tried = true;
-    std::vector<Cycle> cycles = graph.FindCycles(kMostSteps, &all_tried);
+    std::vector<Cycle> cycles = graph.FindCycles(kMaxSteps, &all_tried);
     // After a fork, every use of one branch is out of order with the other.
     if (absl::c_linear_search(found_, Anomaly::kForkedVersions)) {
       std::erase_if(cycles, [](const Cycle& cycle) {
@@ -317,7 +317,7 @@ class TransactionChecker {
   void LinkChains(DependencyGraph* graph, KeyId key,
                   const std::vector<std::uint32_t>& writers) {
     // Keeps the number of edges linear. One is enough to show a stale read.
-    constexpr std::size_t kMostSuccessors = 16;
+    constexpr std::size_t kMaxSuccessors = 16;
     std::vector<Chain> chains;
     for (const std::uint32_t by : writers) chains.push_back(ChainFrom(key, by));
     std::ranges::stable_sort(chains, {}, &Chain::earliest_return);
@@ -326,7 +326,7 @@ class TransactionChecker {
       const bool by_time = a != chains.begin();
       const TxnOrder needs = by_time ? TxnOrder::kRealTime : TxnOrder::kNone;
       const std::uint32_t writer = WriterOf(key, a->last);
-      std::size_t left = kMostSuccessors;
+      std::size_t left = kMaxSuccessors;
       for (auto b = a + 1; b != chains.end() && left > 0; ++b) {
         if (by_time && a->earliest_return >= b->latest_call) continue;
         --left;
@@ -450,7 +450,7 @@ class TransactionChecker {
       }
     }
     const Visibility seen =
-        CheckVisibility(txns, {}, level_, 50 * kMostSteps, graph);
+        CheckVisibility(txns, {}, level_, 50 * kMaxSteps, graph);
     if (seen.cycle) Add(*seen.cycle, graph);
     return seen.status != CheckStatus::kInconclusive;
   }

@@ -423,7 +423,7 @@ def simulated_and_real(wringer, folder):
                                 ("write_p50", "write, median, ms", 1),
                                 ("write_p99", "write, p99, ms", 1),
                                 ("read_p50", "read, median, ms", 1),
-                                ("syncs", "syncs for each write", 2)):
+                                ("syncs", "syncs per write", 2)):
         print(f"| {title} | {simulated[name]:,.{digits}f} | "
               f"{real[name]:,.{digits}f} |")
     print(f"""

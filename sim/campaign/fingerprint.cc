@@ -22,7 +22,7 @@ std::string CauseOfDeath(const JobResult& result) {
   }
   return result.signal != 0
              ? absl::StrCat("died of signal ", result.signal)
-             : absl::StrCat("exited by itself with ", result.exit_code);
+             : absl::StrCat("exited unexpectedly with ", result.exit_code);
 }
 
 }  // namespace
@@ -60,8 +60,8 @@ WorkerFailure DeathOf(const JobResult& result) {
   WorkerFailure death;
   if (result.fate == JobFate::kHung) {
     death.signature.violation = "engine/hang";
-    death.summary = absl::StrCat("no answer after ", result.real_ns / 1'000'000,
-                                 " ms real");
+    death.summary = absl::StrCat("no response after ",
+                                 result.real_ns / 1'000'000, " ms real");
     // The explanation depends on the host, so it is not part of the signature.
     if (const std::string why = HangExplanation(result); !why.empty()) {
       absl::StrAppend(&death.summary, "; ", why);

@@ -61,8 +61,8 @@ absl::Status PointLatest(const fs::path& root, const std::string& name) {
   if (!error) fs::rename(fresh, root / "latest", error);
   if (!error) return absl::OkStatus();
   return absl::UnavailableError(
-      absl::StrCat("cannot make \"", (root / "latest").string(), "\" point to ",
-                   name, ": ", error.message()));
+      absl::StrCat("cannot create \"", (root / "latest").string(),
+                   "\" point to ", name, ": ", error.message()));
 }
 
 // Whether no campaign holds the lock of the directory.
@@ -93,9 +93,9 @@ bool HasUnreportedFailure(const fs::path& folder) {
   return false;
 }
 
-// Removes the records of the runs. If the folder has no findings, also removes
-// the summaries. Removes the folder itself if it is then empty. Returns true if
-// anything was removed.
+// Removes the records of the runs. If the directory has no findings, also
+// removes the summaries. Removes the directory itself if it is then empty.
+// Returns true if anything was removed.
 bool RemoveRecords(const fs::path& folder) {
   std::error_code error;
   const fs::path findings = folder / "findings";
@@ -137,7 +137,7 @@ absl::StatusOr<std::string> MakeDatedFolder(const std::string& root,
     if (error) break;
   }
   return absl::UnavailableError(absl::StrCat(
-      "cannot make a directory below \"", root, "\": ",
+      "cannot create a directory below \"", root, "\": ",
       error ? error.message() : "too many directories of the same second"));
 }
 
@@ -148,7 +148,7 @@ absl::StatusOr<ResultsDir> ResultsDir::Create(const std::string& root,
   fs::create_directory(fs::path(path) / "parts", error);
   if (error) {
     return absl::UnavailableError(
-        absl::StrCat("cannot make \"", path, "/parts\": ", error.message()));
+        absl::StrCat("cannot create \"", path, "/parts\": ", error.message()));
   }
   ResultsDir dir(std::move(path));
   WR_RETURN_IF_ERROR(dir.Lock());
@@ -197,8 +197,8 @@ absl::StatusOr<std::string> FindResults(const std::string& path) {
   if (fs::is_directory(fs::path(real) / "parts", error)) return real;
   std::string message =
       absl::StrCat("\"", path, "\" holds no results of a campaign");
-  // "latest" may point to the folder of a single failed run, so tell the user
-  // where the newest campaign is.
+  // "latest" may point to the directory of a single failed run, so tell the
+  // user where the newest campaign is.
   for (const std::string& other : ListResults(fs::path(real).parent_path())) {
     if (!fs::is_directory(fs::path(other) / "parts", error)) continue;
     absl::StrAppend(&message, "; the newest campaign is in \"", other, "\"");

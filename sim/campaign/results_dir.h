@@ -11,7 +11,7 @@
 //       parts/3-of-8.end exists when that part is complete
 //       logs/             output of the parts
 //       index.sqlite      built from the .jsonl files
-//       findings/         one folder per failure bucket
+//       findings/         one directory per failure bucket
 //       findings.json     the kinds; the next campaign is compared with them
 //
 // A campaign holds a lock on its directory. Its workers inherit the lock, so it
@@ -60,7 +60,7 @@ absl::StatusOr<Part> ParsePart(Slice text);
 
 class ResultsDir {
  public:
-  // Creates and locks a dated folder with an empty parts folder. Returns
+  // Creates and locks a dated directory with an empty parts directory. Returns
   // kUnavailable on an I/O error.
   static absl::StatusOr<ResultsDir> Create(const std::string& root,
                                            Slice label);
@@ -90,7 +90,7 @@ class ResultsDir {
   std::string EndPath(const Part& part) const;
   // Makes a network file system show the files that other machines have just
   // created. It creates and removes a file, which invalidates the cached
-  // listing of the folder.
+  // listing of the directory.
   void Refresh() const;
 
  private:
@@ -103,16 +103,17 @@ class ResultsDir {
   std::string prefix_;        // prefix of the names of record files
 };
 
-// Removes the run records from the dated folders below `root` whose label
-// begins with `command`, except from the newest `keep` folders. Findings stay,
-// because users may have noted their paths. If a folder has no findings,
-// removes all files that the campaign wrote, and then the folder if it is
-// empty. Never touches the target of `latest`, a folder in use, a sweep with
-// unreported failures, or `baseline` (a folder or its findings.json). Returns
-// the number of folders from which something was removed.
+// Removes the run records from the dated directories below `root` whose label
+// begins with `command`, except from the newest `keep` directories. Findings
+// stay, because users may have noted their paths. If a directory has no
+// findings, removes all files that the campaign wrote, and then the directory
+// if it is empty. Never touches the target of `latest`, a directory in use, a
+// sweep with unreported failures, or `baseline` (a directory or its
+// findings.json). Returns the number of directories from which something was
+// removed.
 std::size_t PruneResults(const std::string& root, Slice command,
                          std::size_t keep, const std::string& baseline = "");
-// Dated folders below `root`, newest first.
+// Dated directories below `root`, newest first.
 std::vector<std::string> ListResults(const std::string& root);
 
 }  // namespace wringer::sim

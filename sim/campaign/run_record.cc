@@ -242,7 +242,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   if (!json.ok()) return json.status();
   Reader in(&*json);
   if (in.Text("format") != kRecordFormat) {
-    return absl::InvalidArgumentError("a record of another format");
+    return absl::InvalidArgumentError("a record has an unsupported format");
   }
   RunRecord r;
   r.scenario = in.Text("scenario");

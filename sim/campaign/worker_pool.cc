@@ -88,7 +88,7 @@ bool ReadAll(int fd, void* data, std::size_t size) {
 
 void Pipe(int ends[2]) {
   if (::pipe2(ends, O_CLOEXEC) != 0) {
-    std::perror("wringer: cannot make a pipe");
+    std::perror("wringer: cannot create a pipe");
     std::exit(5);
   }
 }

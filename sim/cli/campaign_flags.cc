@@ -81,7 +81,7 @@ void AddOff(CLI::App* app, const char* flag, bool* on, const char* about) {
 void AddSweep(CommandLine* line) {
   const auto sweep = std::make_shared<SweepOptions>();
   CLI::App* app =
-      line->Add("sweep", "Run many seeds, and sort the failures into buckets",
+      line->Add("sweep", "Run many seeds and group the failures into buckets",
                 CheckAndSweep, sweep);
   app->add_option("scenarios", sweep->scenarios, "Files or directories");
   AddParsed(app, "--seeds", "A..B, both included; N: the first N",
@@ -93,10 +93,11 @@ void AddSweep(CommandLine* line) {
          [sweep](const std::string&) { sweep->seeds_from_commit = true; },
          "commit: derive the first seed from the current commit")
       ->check(CLI::IsMember({"commit"}));
-  AddDuration(app, "--for", &sweep->real_ns, "Real time to spend");
+  AddDuration(app, "--for", &sweep->real_ns, "Wall-clock time budget");
   AddCount(app, "--runs", &sweep->runs,
-           "Runs to make; 0: only make the results directory, for --part");
-  AddCount(app, "-j,--jobs", &sweep->workers, "Workers (one per core)");
+           "Number of runs; 0: only create the results directory, for --part");
+  AddCount(app, "-j,--jobs", &sweep->workers,
+           "Number of workers (one per core)");
   AddQuantity(
       app, "--worker-memory", settings::Dimension::kSize, &sweep->worker_bytes,
       "Memory limit of a worker, such as 2GiB; exceeding it is a finding");
@@ -107,20 +108,23 @@ void AddSweep(CommandLine* line) {
   AddSwarm(app, &sweep->swarm);
   app->add_option("--resume", sweep->resume,
                   "Continue the interrupted sweep of this results directory");
-  app->add_flag("--force", sweep->force, "Resume although the build differs");
+  app->add_flag("--force", sweep->force, "Resume even if the build differs");
   AddParts(app, &sweep->parts);
   app->add_option("--baseline", sweep->baseline,
                   "Earlier results or a findings.json: failures listed there "
                   "do not fail this sweep");
-  app->add_option("--junit", sweep->junit, "Write JUnit XML here");
-  app->add_option("--html", sweep->html, "Write an HTML page here");
-  app->add_flag("--github", sweep->github, "Annotations for GitHub Actions");
+  app->add_option("--junit", sweep->junit, "Write JUnit XML to this file");
+  app->add_option("--html", sweep->html, "Write an HTML report to this file");
+  app->add_flag("--github", sweep->github,
+                "Print annotations for GitHub Actions");
   app->add_flag("--jsonl", sweep->jsonl,
                 "Print each run on stdout when it ends");
-  app->add_option("--corpus", sweep->corpus,
-                  "A file of seeds: run first, and failing ones are added");
+  app->add_option(
+      "--corpus", sweep->corpus,
+      "A file of seeds to run first; failing seeds are added to it");
   AddCount(app, "--keep-runs", &sweep->keep_runs,
-           "Sweeps whose runs are kept; findings are never removed (20)");
+           "Number of sweeps whose run records are kept; findings are never "
+           "removed (20)");
   line->AddCommon(app);
 }
 
@@ -151,40 +155,40 @@ void AddMutants(CLI::App* app, std::vector<std::string>* settings) {
         absl::StrCat("mutants=[\"", absl::StrJoin(names, "\",\""), "\"]"));
   };
   app->add_option_function<std::vector<std::string>>(
-         "--mutant", add, "Switch on a planted bug; `mutants` lists them")
+         "--mutant", add, "Enable a planted bug; `mutants` lists them")
       ->take_all()
       ->expected(1)
       ->allow_extra_args(false);
 }
 
 void AddParts(CLI::App* app, sim::PartFlags* flags) {
-  app->add_option("--runner", flags->runner,
-                  "Who starts the parts: local (one after another), slurm, or "
-                  "parallel (GNU parallel)")
+  app->add_option(
+         "--runner", flags->runner,
+         "How to start the parts: local (one after another), slurm, or "
+         "parallel (GNU parallel)")
       ->check(CLI::IsMember({"local", "slurm", "parallel"}));
   AddCount(app, "--parts", &flags->parts,
            "Divide the runs into N parts, which may run on other machines");
   app->add_option("--sshlogin", flags->hosts,
-                  "A file of hosts for --runner parallel, one a line")
+                  "A file of hosts for --runner parallel, one per line")
       ->check(CLI::ExistingFile);
-  app->add_option("--part", flags->part,
-                  "K/N: make only the runs of part K, with --resume");
+  app->add_option("--part", flags->part, "K/N: run only part K, with --resume");
   for (const char* flag : {"--runner", "--parts", "--sshlogin", "--part"}) {
     app->get_option(flag)->group("On many machines");
   }
 }
 
 void AddSwarm(CLI::App* app, sim::SwarmFlags* flags) {
-  CLI::Option* swarm =
-      app->add_flag("--swarm", flags->on,
-                    "Draw the design, the load and the faults from the seed");
+  CLI::Option* swarm = app->add_flag(
+      "--swarm", flags->on,
+      "Generate the design, the load and the faults from the seed");
   app->add_flag("--beyond", flags->beyond,
-                "Also draw faults that the design need not survive")
+                "Also generate faults that the design need not survive")
       ->needs(swarm);
   const sim::SwarmNames names = sim::DefaultSystem().swarm_names();
   if (names.models.empty()) return;
   app->add_option("--replication", flags->model,
-                  "Draw only this replication model")
+                  "Use only this replication model")
       ->transform([](std::string name) {
         return absl::StrReplaceAll(name, {{"-", "_"}});
       })
@@ -198,7 +202,7 @@ CLI::Option* AddFeature(CLI::App* app, std::string* feature) {
       sim::DefaultSystem().swarm_names().features;
   return app
       ->add_option("--feature", *feature,
-                   absl::StrCat("Give all runs of the swarm to one feature: ",
+                   absl::StrCat("Focus all runs of the swarm on one feature: ",
                                 absl::StrJoin(names, ", ")))
       ->check(CLI::IsMember(names).description(""));
 }
@@ -244,13 +248,13 @@ void CommandLine::AddCommon(CLI::App* app) {
                                         "auto, always or never")
       ->check(CLI::IsMember({"auto", "always", "never"}));
   app->add_flag("--ascii", common_.ascii, "Print only ASCII characters");
-  app->add_flag("--json", common_.json, "One JSON document on stdout");
+  app->add_flag("--json", common_.json, "Print one JSON document on stdout");
   app->add_flag("-q,--quiet", common_.quiet, "Print only problems");
   // Not bound to the number: CLI11 2.4 lets each other subcommand reset it.
   app->add_flag_function(
       "-v",
       [this](std::int64_t count) { common_.verbose = static_cast<int>(count); },
-      "Print internal detail, too");
+      "Also print internal details");
   app->add_option_function<std::string>(
       "--out", set_out, "Directory for findings ($WRINGER_OUT, or results)");
   for (const char* flag :

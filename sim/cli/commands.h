@@ -115,7 +115,7 @@ struct CorpusOptions {
   std::string folder = "scenarios/regressions";
   std::string seeds_file = ".wringer/corpus/seeds";
   std::optional<std::uint64_t> seed;  // add: keep this seed of the file
-  std::string name;                   // add: the file's name in the folder
+  std::string name;                   // add: the file's name in the directory
   std::string fixed_in;               // add: the commit
   bool force = false;                 // add it although it still fails
 };
@@ -127,9 +127,9 @@ struct BisectOptions {
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
   std::string violation;  // to look for; empty: as in the bad revision
-  std::string build;      // command that builds a revision, in its top folder
-  std::string tool;       // path of the built tool, from the top folder
-  bool step = false;      // judge the revision that is checked out here
+  std::string build;  // command that builds a revision, in its top directory
+  std::string tool;   // path of the built tool, from the top directory
+  bool step = false;  // judge the revision that is checked out here
 };
 
 struct ShrinkOptionsCli {
@@ -169,7 +169,7 @@ struct ScenarioOptions {
 
 struct InitOptions {
   std::string what = "kv";  // kv | programs | gallery
-  std::string output;       // -o; empty: first.toml, or the current folder
+  std::string output;       // -o; empty: first.toml, or the current directory
 };
 
 struct MutantsOptions {
@@ -193,7 +193,7 @@ struct QueryOptionsCli {
 struct DeployOptions {
   std::string verb;                   // plan, up, status, down, ...
   std::string scenario;               // with a [deployment] table
-  std::vector<std::string> nodes;     // chosen nodes, or backup folders
+  std::vector<std::string> nodes;     // chosen nodes, or backup directories
   std::vector<std::string> settings;  // --set KEY=VALUE
   std::string binary;  // path of wringerd; empty: from this build
 };

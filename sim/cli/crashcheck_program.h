@@ -19,7 +19,7 @@ struct ProgramOptionsCli {
   std::string html;               // --html: file for the HTML report
   std::string junit;              // --junit: for CI servers
   std::string real;               // --real: real file systems to test on
-  std::string open;               // --open: the folder of a finding
+  std::string open;               // --open: the directory of a finding
   int seconds = 60;               // --for: time for the whole command
   int run_seconds = 0;            // --run-limit
   std::size_t states_max = 0;     // --max-states
@@ -38,14 +38,14 @@ int CrashcheckProgram(const CommonOptions& common,
                       const ProgramOptionsCli& options,
                       const CrashcheckOptions& crashcheck);
 
-// CrashcheckProgram saves each finding as a folder. ReplayProgram repeats the
-// check of such a finding.
+// CrashcheckProgram saves each finding as a directory. ReplayProgram repeats
+// the check of such a finding.
 bool IsProgramFinding(const std::string& folder);
 int ReplayProgram(const CommonOptions& common, const std::string& folder);
 
 // Makes the paths of the user's scripts in `command` absolute, because the
-// command runs in another folder. "python3 save.py" becomes "python3
-// /home/me/save.py" if the folder `from` has such a file.
+// command runs in another directory. "python3 save.py" becomes "python3
+// /home/me/save.py" if the directory `from` has such a file.
 std::string WithScriptsFrom(const std::string& from,
                             const std::string& command);
 

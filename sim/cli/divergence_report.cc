@@ -41,7 +41,7 @@ std::string CallDivergenceReport(const sim::Scenario& scenario,
   const auto second = sim::Run(scenario, options);
   if (!first.ok() || !second.ok()) return "";
   const std::string difference = host->CompareCalls(*first, *second).difference;
-  return difference.empty() ? "  Two further runs made equal system calls.\n"
+  return difference.empty() ? "  Two more runs made identical syscalls.\n"
                             : difference;
 }
 
@@ -75,7 +75,7 @@ std::string CapsuleDivergenceReport(const sim::Scenario& capsule,
                     sim::EventText(event), "\n");
   }
   if (recorder.events().empty()) {
-    absl::StrAppend(&out, "  this build had ended by then\n");
+    absl::StrAppend(&out, "  this build's run had ended by then\n");
   }
   return out;
 }

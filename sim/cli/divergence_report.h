@@ -28,7 +28,7 @@ std::string CapsuleDivergenceReport(const sim::Scenario& capsule,
                                     sim::EventWindow window);
 
 // For a system that runs on this machine (sim/harness/system/runs_on_host.h):
-// makes two more runs, and shows the first system call in which they differ.
+// makes two more runs, and shows the first syscall in which they differ.
 // Returns "" for other systems.
 std::string CallDivergenceReport(const sim::Scenario& scenario,
                                  std::uint64_t seed);

@@ -48,7 +48,7 @@ class TraceText {
     absl::StrAppend(&text_, sim::TraceText(line), "\n");
   }
   std::string Take() {
-    if (cut_ > 0) absl::StrAppend(&text_, "(", cut_, " further lines cut)\n");
+    if (cut_ > 0) absl::StrAppend(&text_, "(", cut_, " more lines omitted)\n");
     return std::move(text_);
   }
 
@@ -85,7 +85,7 @@ std::string ReadmeText(const sim::Scenario& capsule,
   return out;
 }
 
-// The folders below `results`/findings that have a capsule.
+// The directories below `results`/findings that have a capsule.
 std::set<fs::path> FindingsIn(const fs::path& results) {
   std::set<fs::path> folders;
   std::error_code error;

@@ -1,4 +1,4 @@
-// Saves a failing run in a folder:
+// Saves a failing run in a directory:
 //
 //   OUT/2026-11-22-071502-run-1a2b3c4/findings/lost-ack-k17-7f3a9c/
 //     README.txt     what went wrong, and the commands that repeat it
@@ -7,7 +7,7 @@
 //     capsule.toml   scenario, seed, verdict, digests
 //     history.jsonl  what the clients saw
 //     trace.txt      the trace of all nodes around the time of the violation
-//   OUT/latest -> the folder of the last run
+//   OUT/latest -> the directory of the last run
 #ifndef WR_SIM_CLI_FINDING_FOLDER_H_
 #define WR_SIM_CLI_FINDING_FOLDER_H_
 
@@ -31,26 +31,26 @@ struct SavedFinding {
   std::string why;
 };
 
-// Saves a failing run in an existing folder. Runs its capsule once to record
+// Saves a failing run in an existing directory. Runs its capsule once to record
 // the trace and to verify that the capsule repeats the run.
 // REQUIRES: the verdict has a failure.
 absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,
                                            const sim::JudgedRun& run,
                                            const sim::Causes& causes);
 
-// Saves a failing run in a dated subfolder of the results folder (OUT).
+// Saves a failing run in a dated subfolder of the results directory (OUT).
 // Sets `*replay` to the command that replays the saved run, and `*said` to
-// lines that name the causes and the folder. REQUIRES: the verdict has a
+// lines that name the causes and the directory. REQUIRES: the verdict has a
 // failure.
 absl::Status KeepRun(const CommonOptions& common, const sim::JudgedRun& run,
                      const sim::Causes& causes, const reports::Style& style,
                      std::string* replay, std::string* said);
 
-// Returns the capsule that `name` stands for: the folder of a finding, a
-// results folder with one finding (such as results/latest), or the name or
+// Returns the capsule that `name` stands for: the directory of a finding, a
+// results directory with one finding (such as results/latest), or the name or
 // fingerprint of a finding below OUT, the newest first. Returns any other name
-// unchanged. If a results folder has several findings, lists them and returns
-// nullopt.
+// unchanged. If a results directory has several findings, lists them and
+// returns nullopt.
 std::optional<std::string> CapsuleNamed(const CommonOptions& common,
                                         const std::string& name);
 

@@ -49,8 +49,8 @@ constexpr std::pair<Slice, Slice> kGroups[] = {
     {"Find failures", "sweep corpus"},
     {"Understand a failure", "explain shrink replay verify bisect bundle"},
     {"Test other programs and databases", "maelstrom crashcheck check"},
-    {"Choose a design, and learn", "compare playground query"},
-    {"Run the database for real", "deploy"},
+    {"Compare designs and learn", "compare playground query"},
+    {"Deploy the database", "deploy"},
     {"Help", "help"},
     {"For the maintainers of Wringer", "doctor score"},
 };
@@ -243,8 +243,8 @@ void AddHelp(CLI::App* top, CommandLine* line) {
     return PrintHelp(*top, given);
   };
   const auto options = std::make_shared<HelpOptions>();
-  CLI::App* app =
-      line->Add("help", "Explain the program or one command", run, options);
+  CLI::App* app = line->Add(
+      "help", "Show the help of the program or of a command", run, options);
   app->add_option("command", options->command, "Such as run or sweep");
   app->add_flag("--man", options->man, "Print a man page of all commands");
   app->add_option("--completion", options->completion,

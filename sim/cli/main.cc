@@ -58,35 +58,36 @@ auto OfFinding(const Extras& extras, Function run) {
 
 void AddCauseRuns(CLI::App* app, RunOptionsCli* options) {
   AddCount(app, "--cause-runs", &options->cause_runs,
-           "Runs that may be spent to find the causes of a failure (30)");
+           "Max reruns to find the causes of a failure (30)");
 }
 
 // The options of `run` and `replay` about the trace and the output.
 void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
   AddRepeated(app, "--log", &options->log,
-              "Print the trace of nodes and parts, such as n2,replication")
+              "Print the trace of nodes and components, such as n2,replication")
       ->delimiter(',');
   AddDuration(app, "--until", &options->until, "Stop at this simulated time");
   AddParsed(
       app, "--trace-window", "FROM..TO of simulated time to trace",
       [options](const std::string& text) { return ReadWindow(text, options); });
-  app->add_option("--history", options->history,
-                  "Write the history here; FILE.edn is in Jepsen's format");
+  app->add_option(
+      "--history", options->history,
+      "Write the history to this file; FILE.edn is in Jepsen's format");
   app->add_option("--html", options->files.html,
-                  "Write an HTML page about the run here");
+                  "Write an HTML report to this file");
   app->add_option("--perfetto", options->files.perfetto,
-                  "Write a trace for ui.perfetto.dev here");
+                  "Write a trace for ui.perfetto.dev to this file");
   app->add_option("--syscalls", options->syscalls,
-                  "Programs: write a trace of their syscalls here");
+                  "Programs: write a syscall trace to this file");
   app->add_option("--pcap", options->pcap,
-                  "Programs: write their packets here, for Wireshark");
+                  "Programs: write a packet capture to this file");
   app->add_option("--node", options->node,
                   "Programs: trace or debug only this server");
   AddCauseRuns(app, options);
   app->add_flag("--ledger", options->ledger, "List every fault");
   AddOff(app, "--no-expect", &options->expect,
          "Ignore [expect]: judge by what the design guarantees");
-  AddOff(app, "--no-keep", &options->keep, "Save no findings");
+  AddOff(app, "--no-keep", &options->keep, "Do not save findings");
 }
 
 // The options of a command whose scenario is a file, or is drawn by --swarm.
@@ -102,7 +103,7 @@ void AddChosenRun(CLI::App* app, Options* options,
 
 void AddRun(CommandLine* line) {
   const auto options = std::make_shared<RunOptionsCli>();
-  CLI::App* app = line->Add("run", "One run of a scenario, and its verdict",
+  CLI::App* app = line->Add("run", "Run a scenario once and print its verdict",
                             RunScenario, options);
   AddChosenRun(app, options.get());
   line->AddCommon(app);
@@ -117,7 +118,7 @@ void AddReplay(CommandLine* line, const Extras& extras) {
     return code ? *code : ReplayScenario(common, given);
   };
   const auto options = std::make_shared<RunOptionsCli>();
-  CLI::App* app = line->Add("replay", "Repeat a run from a capsule or a seed",
+  CLI::App* app = line->Add("replay", "Replay a run from a capsule or a seed",
                             OfFinding<RunOptionsCli>(extras, run), options);
   app->add_option("scenario", options->scenario,
                   "A finding, a capsule, a bundle or a scenario")
@@ -128,7 +129,7 @@ void AddReplay(CommandLine* line, const Extras& extras) {
   line->AddCommon(app);
   AddRunOutput(app, options.get());
   app->add_flag("--force", options->force,
-                "Continue although the run differs from the capsule");
+                "Continue even if the run differs from the capsule");
   app->add_flag("--gdb", options->gdb,
                 "Run in the debugger and stop shortly before the violation");
   app->add_flag("--shell", options->shell,
@@ -159,12 +160,13 @@ void AddVerify(CommandLine* line, const Extras& extras) {
 void AddShrink(CommandLine* line, const Extras& extras) {
   const auto options = std::make_shared<ShrinkOptionsCli>();
   CLI::App* app = line->Add(
-      "shrink", "The smallest scenario that still fails in the same way",
+      "shrink", "Shrink a failure to the smallest scenario that still shows it",
       OfFinding<ShrinkOptionsCli>(extras, ShrinkScenario), options);
   AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
   AddDuration(app, "--for", &options->real_ns,
               "Real time for shrinking (5min); probing takes up to 30s more");
-  AddCount(app, "-j,--jobs", &options->workers, "Workers (one per core)");
+  AddCount(app, "-j,--jobs", &options->workers,
+           "Number of workers (one per core)");
   app->add_option("-o", options->output, "Where to write the result");
   AddOff(app, "--no-probe", &options->probe,
          "Do not test which times and values matter");
@@ -182,7 +184,7 @@ void AddScenario(CommandLine* line) {
   AddRepeated(app, "--tag", &options->tags,
               "list: only scenarios with this tag");
   app->add_option("--html", options->html,
-                  "list: write an index by topic as a page");
+                  "list: write an HTML index by topic");
   AddSwarm(app, &options->swarm);
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);
@@ -216,7 +218,8 @@ int Finish(int code, bool json) {
 
 int Main(int argc, char** argv, const Extras& extras) {
   sim::SetProgramName(argc > 0 ? argv[0] : "wringer");
-  CLI::App top("Breaks distributed systems in a simulated world, repeatably.");
+  CLI::App top(
+      "Tests distributed systems with faults in a deterministic simulation.");
   top.name(sim::ProgramName());
   top.require_subcommand(1);
   top.set_version_flag("--version", sim::BuildLine());
@@ -249,9 +252,10 @@ int Main(int argc, char** argv, const Extras& extras) {
 int MainOfOneSystem(int argc, char** argv) {
   Extras extras;
   extras.describe = [](CLI::App* top) {
-    top->description("Tests this system in a simulated world with faults.");
+    top->description(
+        "Tests this system with faults in a deterministic simulation.");
     top->footer(absl::StrCat(
-        "To begin:\n  ", sim::ProgramName(),
+        "To get started:\n  ", sim::ProgramName(),
         " sweep --swarm --seeds 1..300\n\n", "To run a server for real:\n  ",
         sim::ProgramName(),
         " serve n1 FOLDER ADDRESS-OF-n1 ADDRESS-OF-n2 ... [--client]"));

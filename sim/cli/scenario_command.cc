@@ -89,7 +89,7 @@ int Dump(const CommonOptions& common, const ScenarioOptions& options) {
 // written out.
 int DumpSwarm(const CommonOptions& common, const ScenarioOptions& options) {
   if (!options.seed) {
-    return Complain("--swarm draws from a seed", "add --seed S");
+    return Complain("--swarm needs a seed", "add --seed S");
   }
   if (options.paths.size() > 1) {
     return Complain("--swarm takes one base scenario at a time",

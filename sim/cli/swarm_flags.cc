@@ -42,9 +42,10 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
   if (!swarm.on) return run;
   for (const std::string& setting :
        sim::ChangedBySwarm(settings, run.scenario)) {
-    Err(absl::StrCat("warning: `--set ", setting,
-                     "` does not hold in this run: the swarm changed it to fit "
-                     "the drawn design\n"));
+    Err(absl::StrCat(
+        "warning: `--set ", setting,
+        "` does not apply to this run: the swarm changed it to fit "
+        "the drawn design\n"));
   }
   return run;
 }

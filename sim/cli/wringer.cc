@@ -23,8 +23,8 @@ void AddInit(CommandLine* line) {
     return InitFromCompose(*compose,
                            given.output.empty() ? "first.toml" : given.output);
   };
-  CLI::App* app = line->Add("init", "Write a commented scenario to begin with",
-                            run, options);
+  CLI::App* app =
+      line->Add("init", "Write a commented example scenario", run, options);
   app->add_option("verb", options->what,
                   "kv (the default): our database; programs: unmodified Linux "
                   "programs; a supported system, such as consul or mongodb; "
@@ -32,7 +32,7 @@ void AddInit(CommandLine* line) {
       ->option_text("kv|programs|SYSTEM|gallery");
   app->add_option(
       "-o", options->output,
-      "The file to write (first.toml); for gallery, the folder (.)");
+      "The file to write (first.toml); for gallery, the directory (.)");
   CLI::Option* from =
       app->add_option(
              "--from", compose->from,
@@ -59,9 +59,10 @@ void AddBundle(CommandLine* line) {
 void AddMutantList(CommandLine* line) {
   const auto options = std::make_shared<MutantsOptions>();
   CLI::App* app =
-      line->Add("mutants", "List the planted bugs that --mutant switches on",
+      line->Add("mutants", "List the planted bugs that --mutant enables",
                 ListMutants, options);
-  app->add_option("word", options->word, "Only those that mention this word");
+  app->add_option("word", options->word,
+                  "List only the bugs that mention this word");
   line->AddCommon(app);
 }
 
@@ -73,11 +74,11 @@ void AddScore(CommandLine* line) {
   AddRepeated(app, "--mutant", &score->mutants, "A planted bug to score (all)");
   AddRepeated(app, "--may-miss", &score->may_miss,
               "A planted bug that may stay undetected");
-  AddCount(app, "--runs", &score->runs,
-           "Runs of each planted bug, at most (100)");
+  AddCount(app, "--runs", &score->runs, "Max runs per planted bug (100)");
   app->add_option("--first-seed", score->first_seed, "First seed (1)");
-  AddDuration(app, "--for", &score->real_ns, "Real time to spend");
-  AddCount(app, "-j,--jobs", &score->workers, "Workers (one per core)");
+  AddDuration(app, "--for", &score->real_ns, "Wall-clock time budget");
+  AddCount(app, "-j,--jobs", &score->workers,
+           "Number of workers (one per core)");
   AddFeature(app, &score->feature);
   AddSettings(app, &score->settings);
   line->AddCommon(app);
@@ -96,7 +97,7 @@ void AddDoctor(CommandLine* line) {
 void AddCorpus(CommandLine* line) {
   const auto corpus = std::make_shared<CorpusOptions>();
   CLI::App* app =
-      line->Add("corpus", "Keep regressions and seeds, and run them again",
+      line->Add("corpus", "Store and rerun regression scenarios and seeds",
                 CorpusTool, corpus);
   app->add_option("verb", corpus->verb)
       ->required()
@@ -128,15 +129,16 @@ void AddBisect(CommandLine* line) {
       "Violation to look for (that of the capsule or of the bad revision)");
   app->add_option("--build", bisect->build, "Command that builds a revision");
   app->add_option("--tool", bisect->tool,
-                  "Path of the tool that --build makes");
-  app->add_flag("--step", bisect->step, "Judge the revision checked out here");
+                  "Path of the binary that --build produces");
+  app->add_flag("--step", bisect->step,
+                "Test the revision that is checked out");
   line->AddCommon(app);
 }
 
 void AddQuery(CommandLine* line) {
   const auto options = std::make_shared<QueryOptionsCli>();
   CLI::App* app =
-      line->Add("query", "Run a scenario, then ask the cluster what it holds",
+      line->Add("query", "Run a scenario, then query the cluster's data",
                 QueryScenario, options);
   app->add_option("scenario", options->scenario, "A TOML scenario")->required();
   app->add_option("query", options->query,
@@ -149,10 +151,10 @@ void AddQuery(CommandLine* line) {
 
 void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
   app->add_option("--setup", options->setup,
-                  "Command that prepares the folder; counts as synced");
+                  "Command that prepares the directory; counts as synced");
   app->add_option("--run", options->run, "Command to test");
   app->add_option("--verify", options->verify,
-                  "Command that fails if something is damaged or lost");
+                  "Command that fails if data is corrupted or lost");
   app->add_option("--ack", options->ack,
                   "Printed lines that match this regular expression are "
                   "acknowledgements, too");
@@ -161,13 +163,13 @@ void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
                   "run after it), full (a full disk, and syncs that fail)")
       ->delimiter(',')
       ->check(CLI::IsMember({"recovery", "again", "full"}));
-  app->add_option("--html", options->html, "Write an HTML page here");
-  app->add_option("--junit", options->junit, "Write JUnit XML here");
+  app->add_option("--html", options->html, "Write an HTML report to this file");
+  app->add_option("--junit", options->junit, "Write JUnit XML to this file");
   app->add_option(
       "--real", options->real,
       "Also cut the power on real file systems, as root: ext4,xfs,btrfs");
   app->add_option("--open", options->open,
-                  "Start a shell in the folder that a finding is about");
+                  "Start a shell in the crash state of a finding");
   app->add_option("--for", options->seconds,
                   "Seconds for the whole test of a program; 0: no limit (60)")
       ->check(CLI::Range(0, 1'000'000).description(""));
@@ -176,14 +178,14 @@ void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
                   "at most 600)")
       ->check(CLI::Range(1, 1'000'000).description(""));
   AddCount(app, "--max-states", &options->states_max,
-           "Crash states of a program after which the search is cut short");
+           "Max crash states to test for a program");
   app->add_flag("--score", options->score,
                 "After a pass, drop or delay each sync in turn, and count the "
                 "harmful changes that are found");
   app->add_option("--verify-limit", options->verify_seconds,
                   "Seconds for one check of a program (30)");
   app->add_option("--tear", options->tear_bytes,
-                  "Bytes that are written as a whole, 512 or 4096 (4096)")
+                  "Size of an atomic write, 512 or 4096 (4096)")
       ->check(CLI::IsMember({512, 4096}));
   app->add_flag("--network", options->host_network,
                 "Let the commands use the network of this machine");
@@ -197,15 +199,16 @@ void AddCrashcheck(CommandLine* line) {
                           : Crashcheck(common, given);
   };
   const auto options = std::make_shared<CrashcheckOptions>();
-  CLI::App* app = line->Add("crashcheck",
-                            "Test any program, a storage engine or a scenario "
-                            "with every crash its disks allow",
-                            run, options);
+  CLI::App* app = line->Add(
+      "crashcheck",
+      "Test a program, a storage engine or a scenario for crash consistency",
+      run, options);
   app->footer(
       "With --run and --verify: tests any Linux program. It runs once, and the "
       "check runs on\nthe crash states that a power loss may leave. Both run "
       "in a "
-      "folder of their own,\n$WRINGER_DIR. Each line that the program appends "
+      "directory of their own,\n$WRINGER_DIR. Each line that the program "
+      "appends "
       "to $WRINGER_ACKS is an acknowledgement,\nand the check gets these lines "
       "back: "
       "docs/how-to/crashcheck.md.\n\nWithout: runs a few operations and cuts "
@@ -218,8 +221,7 @@ void AddCrashcheck(CommandLine* line) {
   app->add_option("scenario", options->scenario, "A TOML scenario");
   AddProgram(app, program.get());
   AddSettings(app, &options->settings);
-  AddCount(app, "--runs", &options->runs,
-           "Greatest number of runs of the scenario (500)");
+  AddCount(app, "--runs", &options->runs, "Max runs of the scenario (500)");
   app->add_option("--engine", options->engine, "lsm, btree, sqlite or memory");
   AddCount(app, "--ops", &options->operations, "Operations (24)");
   app->add_option("--journal", options->journal, "on, or off as in a replica");
@@ -231,7 +233,7 @@ void AddCrashcheck(CommandLine* line) {
   AddCount(app, "--states", &options->states,
            "States to try per crash point, a sample if there are more (64)");
   AddSeed(app, &options->seed);
-  AddRepeated(app, "--mutant", &options->mutants, "Switch on a planted bug");
+  AddRepeated(app, "--mutant", &options->mutants, "Enable a planted bug");
   app->add_option("--case", options->only, "Run a single case, such as 17.5");
   app->parse_complete_callback([app, options] {
     for (const CLI::Option* option : app->get_options()) {
@@ -253,22 +255,23 @@ void AddCompare(CommandLine* line) {
   AddRepeated(app, "--relative-to", &options->baseline,
               "KEY=VALUE: the design that others are compared with");
   AddSettings(app, &options->settings);
-  app->add_option("--seeds", options->seeds, "Runs of each design")
+  app->add_option("--seeds", options->seeds, "Number of runs per design")
       ->check(CheckCount)
       ->check(CLI::Range(0, 1'000'000).description(""));
   app->add_option("--first-seed", options->first_seed, "First seed (1)");
   AddRepeated(app, "--where", &options->needs,
-              "What a design must keep in every run: lost_acks==0, "
+              "Conditions that a design must meet in every run: lost_acks==0, "
               "write_p99<5ms, linearizable");
   AddRepeated(app, "--best", &options->best,
-              "Measures to choose by, such as write_p99,disk_written");
+              "Metrics to rank by, such as write_p99,disk_written");
   app->add_option("--a-year", options->rates,
-                  "Add up a year, from how often a node fails: "
+                  "Estimate yearly downtime and data loss from failure rates: "
                   "failures=4,repair=1h,disks=1.57%,rebuild=6h");
-  AddCount(app, "-j,--jobs", &options->workers, "Workers (one per core)");
+  AddCount(app, "-j,--jobs", &options->workers,
+           "Number of workers (one per core)");
   app->add_option("--format", options->format, "text, json, csv or md")
       ->check(CLI::IsMember({"text", "json", "csv", "md"}));
-  app->add_option("--html", options->html, "Write an HTML page here");
+  app->add_option("--html", options->html, "Write an HTML report to this file");
   AddParts(app, &options->parts);
   app->add_option("--resume", options->resume,
                   "Use the runs of this results directory, which the parts of "
@@ -279,17 +282,17 @@ void AddCompare(CommandLine* line) {
 void AddDeploy(CommandLine* line) {
   const auto options = std::make_shared<DeployOptions>();
   CLI::App* app = line->Add(
-      "deploy", "Run the nodes of a scenario for real: plan, up, status ...",
+      "deploy", "Deploy a scenario as a real cluster: plan, up, status ...",
       Deploy, options);
   app->footer(
       "  plan     what `up` would do, and what the result survives; with add, "
       "replace n3\n"
       "           or remove n3: what that would do\n"
       "  up       creates and starts what does not run yet\n"
-      "  status   how each node is doing; exit code 1 if one is not well\n"
+      "  status   the state of each node; exit code 1 if one is unhealthy\n"
       "  restart  one node at a time, the leader last\n"
       "  add      a new node joins\n"
-      "  replace  a new node takes the place of another, as n3\n"
+      "  replace  a new node replaces another, such as n3\n"
       "  remove   a node leaves\n"
       "  rotate   replaces keys while the nodes serve, as `rotate FILE "
       "secret`;\n"
@@ -297,7 +300,8 @@ void AddDeploy(CommandLine* line) {
       "  down     stops the nodes; their data stays\n"
       "  rescue   most disks are lost: a new cluster with the data that is "
       "left\n"
-      "  backup   writes all data of the running cluster into a new folder, as "
+      "  backup   writes all data of the running cluster into a new directory, "
+      "as "
       "`backup FILE saved`;\n"
       "           with an earlier one, only what has changed since: `backup "
       "FILE new saved`\n"
@@ -312,7 +316,7 @@ void AddDeploy(CommandLine* line) {
                   "A TOML scenario with a [deployment] table")
       ->required();
   app->add_option("nodes", options->nodes,
-                  "Only these nodes, as n2 n3; or the folder of a backup");
+                  "Only these nodes, as n2 n3; or the directory of a backup");
   app->add_option("--binary", options->binary,
                   "wringerd (the one of this build)");
   AddSettings(app, &options->settings);
@@ -324,10 +328,10 @@ void AddPlayground(CommandLine* line) {
     return ServePlayground(given);
   };
   const auto options = std::make_shared<PlaygroundOptions>();
-  CLI::App* app = line->Add(
-      "playground", "Watch a cluster in the browser, and break it there", run,
-      options);
-  app->add_option("--dir", options->folder, "The folder to serve");
+  CLI::App* app = line->Add("playground",
+                            "Watch a cluster and inject faults in the browser",
+                            run, options);
+  app->add_option("--dir", options->folder, "The directory to serve");
   app->add_option("--port", options->port, "Port on this machine (8931)")
       ->check(CLI::Range(1, 65535));
   AddOff(app, "--no-open", &options->open, "Do not open a browser");
@@ -335,7 +339,7 @@ void AddPlayground(CommandLine* line) {
 
 void AddCheck(CommandLine* line) {
   const auto options = std::make_shared<CheckOptionsCli>();
-  CLI::App* app = line->Add("check", "Judge a history from a file",
+  CLI::App* app = line->Add("check", "Check a history file for consistency",
                             CheckHistoryFile, options);
   app->add_option("history", options->history, "A history file, or -")
       ->required();
@@ -349,7 +353,7 @@ void AddCheck(CommandLine* line) {
   app->add_option(
       "--format", options->format,
       "wringer, jepsen-edn, jepsen-json, jepsen-log, porcupine-kv; detected by "
-      "default. The file may be packed by gzip or zstd");
+      "default. The file may be compressed with gzip or zstd");
   app->add_option("--initial", options->initial,
                   "Initial value of a register (nil by default) or a counter "
                   "(0), or the sum of a bank");
@@ -369,14 +373,14 @@ void AddCheck(CommandLine* line) {
                   "What orders the events of a Jepsen history: lines or time. "
                   "By default the lines, unless :time contradicts them");
   app->add_option("--html", options->html,
-                  "Write a page with a picture of each finding");
-  app->add_option("--budget", options->budget, "Steps of search");
+                  "Write an HTML report with a diagram of each finding");
+  app->add_option("--budget", options->budget, "Max search steps");
   line->AddCommon(app);
 }
 
 void AddExamples(CLI::App* top) {
-  top->footer(absl::StrCat("To begin:\n  ", sim::ProgramName(), " init\n  ",
-                           sim::ProgramName(), " first.toml"));
+  top->footer(absl::StrCat("To get started:\n  ", sim::ProgramName(),
+                           " init\n  ", sim::ProgramName(), " first.toml"));
   for (CLI::App* app : top->get_subcommands({})) {
     const std::string more = app->get_footer();
     app->footer(absl::StrCat(more, more.empty() ? "" : "\n\n",

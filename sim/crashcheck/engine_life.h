@@ -25,7 +25,7 @@ namespace wringer::sim {
 struct EngineLifeOptions {
   storage::EngineOptions engine;
   DiskOptions disk;
-  std::vector<Mutant> mutants;  // planted bugs to switch on
+  std::vector<Mutant> mutants;  // planted bugs to enable
   std::uint64_t seed = 0;       // differs between the boots of a case
   fiber::StackReserve* stacks = nullptr;
 };

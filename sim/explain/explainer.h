@@ -13,7 +13,7 @@
 namespace wringer::sim {
 
 // The text of a Reason if neither a cause nor another symptom is known.
-inline constexpr char kNoReason[] = "no answer came in time";
+inline constexpr char kNoReason[] = "no response came in time";
 
 // Why clients were not served.
 struct Reason {

@@ -1,6 +1,6 @@
 // Describes the failure of a run, or a crash of the engine, as one value. A
-// shrunk run must have the same failure. Capsules store it, and the folders of
-// findings are named after it.
+// shrunk run must have the same failure. Capsules store it, and the directories
+// of findings are named after it.
 #ifndef WR_SIM_EXPLAIN_FAILURE_H_
 #define WR_SIM_EXPLAIN_FAILURE_H_
 
@@ -63,7 +63,7 @@ ProbeResult ProbeResultOf(const RunResult& result, const Verdict& verdict,
 
 CapsuleVerdict CapsuleVerdictOf(const JudgedRun& run);
 
-// Returns a folder name such as "lost-ack-k17-7f3a9c".
+// Returns a directory name such as "lost-ack-k17-7f3a9c".
 std::string FindingName(const Verdict& verdict, const Failure& failure);
 
 }  // namespace wringer::sim

@@ -43,10 +43,11 @@ std::string NameOf(const Stream& stream, bool exact) {
       stream.group == 0 ? "" : absl::StrCat(" of group ", stream.group));
 }
 
-// " without n2, n5, failed for good"; empty if every node was healed.
+// " without n2, n5, failed permanently"; empty if every node was healed.
 std::string WithoutText(const RunResult& result) {
   if (result.lost.empty()) return "";
-  return absl::StrCat(" without ", NodeNames(result.lost), ", failed for good");
+  return absl::StrCat(" without ", NodeNames(result.lost),
+                      ", failed permanently");
 }
 
 std::string WaivedText(const Scenario& scenario, const Waived& waived) {
@@ -180,8 +181,7 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
     return text + "; the load is too high even without faults";
   }
   if (control == true && outage.open) {
-    text +=
-        "; one patient client is served, and so is this load without faults";
+    text += "; a single client is served, and so is this load without faults";
   }
   return text;
 }
@@ -287,7 +287,7 @@ std::string DeadText(const JudgedRun& run) {
   if (locked.empty()) return text;
   return absl::StrCat(text, ", but undecided transactions keep ",
                       Counted(locked.size(), "key"),
-                      " of them locked for good: ", ListText(locked));
+                      " of them locked permanently: ", ListText(locked));
 }
 
 // ---- settling and background work ----
@@ -323,7 +323,7 @@ std::string WorkText(const JudgedRun& run, const RuleResult& result) {
       : work.rule == Rule::kMoveEnds    ? "a shard still moves"
       : work.rule == Rule::kUpgradeEnds ? node + " still has the old format"
       : work.rule == Rule::kIndexEnds   ? node + " has an incomplete index"
-                                        : node + " has not got its data back";
+                                        : node + " has not recovered its data";
   if (result.waiver) {
     return absl::StrCat(text, "; not required: ", Info(*result.waiver).reason);
   }
@@ -406,7 +406,7 @@ Slice LabelOf(Rule rule) {
     case Rule::kDetector:
       return "detectors agree";
     case Rule::kNoHalt:
-      return "no needless halt";
+      return "no unexpected halt";
     default:
       return WorkName(rule);
   }
@@ -612,7 +612,7 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
                             ": ", halt.why);
       }
       return absl::StrCat(NodeName(halt.node), " halted", when,
-                          ", although its disk is sound: ", halt.why);
+                          ", although its disk is healthy: ", halt.why);
     }
     default:
       return WorkText(run, result);

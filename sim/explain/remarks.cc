@@ -33,7 +33,7 @@ void TellIdlePlan(const JudgedRun& run, Lines* lines) {
   if (faults.random && !faults.timeline.empty() &&
       run.result.ledger.entries().size() == faults.timeline.size()) {
     Tell(LineSign::kWarning, "faults",
-         "[faults.random] drew no fault for this seed", lines);
+         "[faults.random] generated no fault for this seed", lines);
   }
   if (run.verdict.Find(Rule::kBugsAreReached) != nullptr) return;
   for (const auto& [mutant, reached] : run.result.mutants) {

@@ -265,8 +265,8 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
                                         : expect.latency.outside_faults;
   switch (level.unmeasured.at(rule)) {
     case Unmeasured::kNothingAsked:
-      return outside_faults ? "nothing was asked outside faults"
-                            : "nothing was asked";
+      return outside_faults ? "no request was made outside faults"
+                            : "no request was made";
     case Unmeasured::kNoWindow:
       return absl::StrCat("no window of ",
                           ShortDuration(of_share ? expect.availability.window

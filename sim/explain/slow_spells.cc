@@ -131,10 +131,10 @@ void AddSlowParts(const RunResult& result, const Streams& streams,
       add(lost[i], std::max(lost[i].time.length(), bucket.p99_ns),
           absl::StrCat(reports::CountText(failed), " of ",
                        reports::CountText(all),
-                       " calls failed or got no answer"));
+                       " calls failed or got no response"));
     } else if (bucket.p99_ns >= limit) {
       add(answered[i], bucket.p99_ns,
-          absl::StrCat("the slowest hundredth took ",
+          absl::StrCat("the slowest 1 % took ",
                        reports::ShortDuration(bucket.p99_ns), " or more"));
     } else if (longest >= std::max(limit, kLongCall)) {
       add(slowest, longest,

@@ -47,13 +47,12 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
       return Undecided(
           "limits",
           run.result.end == RunEnd::kEventLimit
-              ? "the run passed its limit of events"
+              ? "the run exceeded its event limit"
               : absl::StrCat("stopped after ",
                              ShortDuration(run.scenario.run.limits.wall),
                              " of real time (run.limits.wall)"));
     case Rule::kHasLoad:
-      return Undecided("workload",
-                       "no client asked for anything during the load");
+      return Undecided("workload", "no client made a request during the load");
     case Rule::kFaultsAct:
       return Undecided("faults", IdleFaultsText(run.result.ledger));
     case Rule::kReadsEverything:

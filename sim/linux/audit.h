@@ -1,5 +1,5 @@
 // Evidence that a run of guests is deterministic, and for finding out why one
-// is not: two digests, the system calls, and the files of the host.
+// is not: two digests, the syscalls, and the files of the host.
 #ifndef WR_SIM_LINUX_AUDIT_H_
 #define WR_SIM_LINUX_AUDIT_H_
 
@@ -15,7 +15,7 @@
 
 namespace wringer::sim::guest {
 
-// A system call that has returned.
+// A syscall that has returned.
 struct CallRecord {
   Nanos at = 0;
   NodeId node{};

@@ -188,17 +188,17 @@ struct FunctionEntry {
 };
 
 struct GuestOptions {
-  // Guests see /usr, /etc, /opt and the like, and these folders of the host at
-  // their guest paths. They cannot change any of them. A folder of the project
-  // also appears at its real path, which programs may have compiled in.
+  // Guests see /usr, /etc, /opt and the like, and these directories of the host
+  // at their guest paths. They cannot change any of them. A directory of the
+  // project also appears at its real path, which programs may have compiled in.
   std::vector<std::string> host_folders{};
   HostView view{};
   // The texts of files that all guests find in kFilesFolder, read-only, by
   // name.
   StringMap<std::string> files{};
-  // Traps every system call, and keeps a record of it. The run stays the same.
+  // Traps every syscall, and keeps a record of it. The run stays the same.
   bool audit = false;
-  // A thread that uses this much real CPU time without a system call is killed,
+  // A thread that uses this much real CPU time without a syscall is killed,
   // and reported as unsupported.
   Nanos compute_limit = 30 * kSecond;
   // Each call is an event of the world that belongs to no node, so these may
@@ -270,7 +270,7 @@ inline constexpr char kInstallHint[] =
 struct GuestStats {
   std::uint64_t calls = 0;
   // How often a thread was put to sleep in a loop that waits for another
-  // thread without a system call.
+  // thread without a syscall.
   std::uint64_t spin_loops = 0;
 };
 
@@ -285,7 +285,7 @@ class Guests {
  public:
   // The nodes are down at first. REQUIRES: they are parties of `network`; it,
   // the runtimes and the disks outlive the result. kInvalidArgument for a bad
-  // host folder or host name.
+  // host directory or host name.
   static absl::StatusOr<std::unique_ptr<Guests>> Create(
       SimNetwork* network, std::vector<GuestNode> nodes, GuestOptions options);
   // Ends all guests. No process, mount or file is left.

@@ -13,10 +13,10 @@ namespace wringer::settings {
 
 using namespace sim;  // NOLINT(google-build-using-namespace)
 
-WR_ENUM_NAMES(
-    CoreRule, kSmallest, "core", {"all", "every node"},
-    {"smallest",
-     "as few nodes as the model needs, drawn; the others fail for good"})
+WR_ENUM_NAMES(CoreRule, kSmallest, "core", {"all", "every node"},
+              {"smallest",
+               "as few nodes as the model needs, chosen at random; the others "
+               "fail permanently"})
 WR_ENUM_NAMES(ConfigServiceKind, kRaft, "config service",
               {"none", "no epochs are granted"},
               {"scripted", "a service outside the cluster that never fails"},
@@ -29,8 +29,8 @@ WR_ENUM_NAMES(MessageOrder, kAny, "message order",
               {"fifo", "one connection per directed pair"},
               {"any", "datagrams"})
 WR_ENUM_NAMES(DiskDevice, kPerfect, "disk device",
-              {"hdd-7200", "one arm, seeks"}, {"sata-ssd", "8 channels"},
-              {"nvme-consumer", "fast, slow flush"},
+              {"hdd-7200", "a spinning disk with seek times"},
+              {"sata-ssd", "8 channels"}, {"nvme-consumer", "fast, slow flush"},
               {"nvme-datacenter", "power-loss protected, fast flush"},
               {"cloud-volume", "about 1 ms, capped"},
               {"perfect", "no time passes"})
@@ -48,11 +48,11 @@ WR_ENUM_NAMES(AfterFsyncError, kReverts, "rule after a failed sync",
               {"sticky", "every later sync fails as well"},
               {"reverts", "pages go back to their last durable bytes"})
 WR_ENUM_NAMES(Role, kSame, "role", {"leader", "leader or primary"},
-              {"old-leader", "the leader before the present one"},
+              {"old-leader", "the previous leader"},
               {"followers", "every replica except the leader"},
               {"others", "every replica that the fault does not name"},
-              {"minority", "the largest set below a majority, drawn"},
-              {"any", "one replica, drawn"}, {"all", "every replica"},
+              {"minority", "a random largest minority"},
+              {"any", "a random replica"}, {"all", "every replica"},
               {"clients", "every client"},
               {"config", "every member of the config service"},
               {"config-leader", "the member that leads the config group"},
@@ -111,7 +111,7 @@ WR_ENUM_NAMES(txn::Isolation, kReadCommitted, "isolation level",
 WR_ENUM_NAMES(ClientRoute, kRandom, "client route",
               {"leader", "the leader that the client last learned of"},
               {"sticky", "one node per client"},
-              {"random", "a node drawn per operation"})
+              {"random", "a random node for each operation"})
 WR_ENUM_NAMES(ClientPath, kResp, "client path",
               {"library", "the client library of the engine"},
               {"resp", "Redis commands, several at once, through a gateway"})
@@ -285,9 +285,9 @@ std::string NodeNames(const std::vector<NodeId>& nodes) {
 const char* TextOf(FaultClass fault_class) {
   // In the order of FaultClass.
   static constexpr const char* kAfter[] = {
-      "no fault at all",         "a crash",       "a power loss",
-      "a network partition",     "a wrong clock", "the loss of a disk",
-      "an order of an operator",
+      "no fault at all",     "a crash",       "a power loss",
+      "a network partition", "a wrong clock", "the loss of a disk",
+      "an operator command",
   };
   static_assert(std::size(kAfter) == std::size_t(FaultClass::kConfig) + 1);
   return kAfter[std::size_t(fault_class)];

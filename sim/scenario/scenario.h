@@ -68,7 +68,7 @@ struct Scenario {
   std::string about;
   std::vector<std::string> tags;
   std::optional<std::uint64_t> seed;  // unset: a new seed for each run
-  std::vector<Mutant> mutants;        // planted bugs to switch on
+  std::vector<Mutant> mutants;        // planted bugs to enable
 
   RunSpec run;
   ClusterSpec cluster;

@@ -18,7 +18,7 @@ enum class Role : std::uint8_t {
   kFollowers,     // every replica except the leader
   kOthers,        // every replica that the fault does not name elsewhere
   kMinority,      // (n - 1) / 2 of the n replicas, drawn
-  kAny,           // one replica, drawn
+  kAny,           // a random replica
   kAll,           // every replica
   kClients,       // every client
   kConfig,        // every member of the config service

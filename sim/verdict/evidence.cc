@@ -206,7 +206,7 @@ void JudgeRefusing(const ExpectSpec& expect, const RunResult& result,
     reports::ShownAtTheEnd(result.history, &finding);
     finding.faults = DamageOf(result, result.refusing.front());
     finding.explanation = {
-        absl::StrCat("At the end ", names, ": a fault damaged the disk."),
+        absl::StrCat("At the end ", names, ": a fault corrupted the disk."),
         absl::StrCat("Rule broken: all replicas agree within ",
                      reports::DurationText(*expect.converges), ".")};
     check.Add(std::move(finding));
@@ -236,7 +236,7 @@ void MarkUntested(const ExpectSpec& expect, const RunResult& result,
     }
     // Replicas may hold equal data for a moment while their logs differ.
     if (check.id == "convergence" && result.end == RunEnd::kStuck) {
-      SetUntested("the cluster did not come to rest", &check);
+      SetUntested("the cluster did not become idle", &check);
       // A difference is then no violation, but [expect] is not met either.
       if (!check.guaranteed && IsStated(expect, check.id)) {
         check.status = CheckStatus::kNotApplicable;

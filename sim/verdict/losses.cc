@@ -126,7 +126,7 @@ reports::Finding LostFinding(const History& history, const Transaction& txn,
                    ", and was acknowledged at ",
                    reports::MomentText(txn.return_ns), "."),
       "Later the key had an older version again.",
-      "Rule broken: what was acknowledged stays, until it is overwritten."};
+      "Rule broken: an acknowledged write stays until it is overwritten."};
   return finding;
 }
 

@@ -1,6 +1,6 @@
 """Confirms the figures of scenarios/questions by second methods.
 
-Usage: confirm_questions.py PATH_OF_WRINGER [QUESTION ...]     (from the top folder)
+Usage: confirm_questions.py PATH_OF_WRINGER [QUESTION ...]     (from the top directory)
 
 For seed 1 of each design, it takes the figures that decide the answer (`best`), and
 the throughput, the median latencies and the lost writes. Then it tries three methods:

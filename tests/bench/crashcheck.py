@@ -4,7 +4,7 @@
 Usage: crashcheck.py PATH_OF_WRINGER
 
 CPU time, so that other work on the machine does not count. A machine at rest
-answers a little sooner, because it checks several folders at a time.
+answers a little sooner, because it checks several directories at a time.
 """
 import json
 import os
@@ -19,7 +19,7 @@ LOAD = f"/usr/bin/python3 {ROOT}/tests/testdata/programs/load.py"
 GIT = f"sh {ROOT}/scenarios/crashcheck/git-gc.sh"
 PROGRAMS = (
     ("small Python program, a finding", SAVE + " setup", SAVE + " sync", LOAD),
-    ("small Python program, no finding", SAVE + " setup", SAVE + " folder",
+    ("small Python program, no finding", SAVE + " setup", SAVE + " directory",
      LOAD),
     ("git gc", GIT + " setup", GIT + " run", GIT + " verify"),
     ("100 MB in writes of 4 KiB", "echo old > f",

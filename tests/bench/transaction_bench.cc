@@ -91,7 +91,7 @@ void OwnTransfers(benchmark::State& state) {
 // half of them reads, and a new key after 100 appends.
 std::string ListAppends() {
   constexpr std::size_t kKeys = 10;
-  constexpr std::size_t kMostAppends = 100;
+  constexpr std::size_t kMaxAppends = 100;
   struct Key {
     std::size_t name = 0;
     std::vector<std::size_t> list;
@@ -116,7 +116,7 @@ std::string ListAppends() {
       asked.push_back(
           absl::StrCat("[:append ", key.name, " ", key.list.size(), "]"));
       done.push_back(asked.back());
-      if (key.list.size() == kMostAppends) key = {.name = names++, .list = {}};
+      if (key.list.size() == kMaxAppends) key = {.name = names++, .list = {}};
     }
     const auto event = [&](std::uint64_t at, const char* type,
                            const std::vector<std::string>& steps) {

@@ -38,7 +38,7 @@ std::string CompareDataFile(const std::string& path, const Command& command);
 // Like CompareDataFile, but with WR_REWRITE=1 the file is rewritten.
 std::string RunDataFile(const std::string& path, const Command& command);
 
-// The .txt files of a folder, sorted.
+// The .txt files of a directory, sorted.
 std::vector<std::string> DataFiles(const std::string& folder);
 
 }  // namespace wringer::datadriven

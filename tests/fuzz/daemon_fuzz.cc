@@ -1,5 +1,5 @@
 // The first message of a connection between nodes, their reports, the list of
-// users, and the identity of a node's folder, on hostile bytes.
+// users, and the identity of a node's directory, on hostile bytes.
 #include <cstddef>
 #include <cstdint>
 #include <string>

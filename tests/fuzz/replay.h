@@ -15,7 +15,7 @@ struct Target {
   int (*run)(const std::uint8_t* data, std::size_t size);
 };
 
-// Generated from the CMakeLists.txt of this folder.
+// Generated from the CMakeLists.txt of this directory.
 std::span<const Target> Targets();
 
 }  // namespace wringer::fuzz

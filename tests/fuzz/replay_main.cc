@@ -1,4 +1,4 @@
-// Runs a fuzz target without libFuzzer: once on every file of the folders
+// Runs a fuzz target without libFuzzer: once on every file of the directories
 // named, in the order of their paths. A failed WR_CHECK or a report of a
 // sanitizer ends the process; the last line then names the file.
 //

@@ -1,7 +1,7 @@
-"""Files, functions and folders stay small (budget.toml).
+"""Files, functions and directories stay small (budget.toml).
 
 Also: every header begins with a comment and has the include guard of its path,
-folders that care for durability have enough assertions, and there are enough
+directories that care for durability have enough assertions, and there are enough
 lines of tests. `--report` prints the figures instead.
 """
 import collections
@@ -80,11 +80,11 @@ def check_folders(limit, ratchet, findings, files):
     for folder, count in sorted(counts.items()):
         name = folder.relative_to(findings.root).as_posix()
         ratchet.check(findings, (folder, 0), name, count,
-                      limit["folder_files"], "files in one folder")
+                      limit["folder_files"], "files in one directory")
 
 
 def density(root, folder):
-    """(assertions, functions) of a folder, subfolders included.
+    """(assertions, functions) of a directory, subfolders included.
 
     Functions of up to three lines do not count, because a getter needs no
     assertion.
@@ -126,7 +126,7 @@ def percentile(values, percent):
 
 
 def report(root):
-    """Prints the figures of each folder."""
+    """Prints the figures of each directory."""
     print(f"{'folder':34} files  lines median  p90   max  functions >40  >70")
     folders = collections.defaultdict(list)
     for file in house.code_files(root):

@@ -1,8 +1,8 @@
 """Every file belongs to the build: a test that no target names never runs.
 
-* every .cc of the tree stands in a CMakeLists.txt of its folder or above; *
+* every .cc of the tree stands in a CMakeLists.txt of its directory or above; *
 every CMakeLists.txt is reached by add_subdirectory from the top; * every
-folder of test data is named by a test; * every mark and mutant of the .def
+directory of test data is named by a test; * every mark and mutant of the .def
 files is used by the code; * every scenario opens with a comment that says what
 it shows; * a .cc includes the header of its own name first, which shows that
 this header compiles alone.
@@ -37,7 +37,7 @@ def cmake_text(path):
 
 
 def reached_folders(root):
-    """The folders whose CMakeLists.txt the top one leads to."""
+    """The directories whose CMakeLists.txt the top one leads to."""
     reached, waiting = set(), [root]
     while waiting:
         folder = waiting.pop()
@@ -83,7 +83,7 @@ def check_lists(findings, reached):
 
 
 def check_data(findings):
-    """Every folder of test data is named in a test, by its last two names."""
+    """Every directory of test data is named in a test, by its last two names."""
     root = findings.root
     sources = "".join(house.read(f) for f in house.walk(
         root, ["tests"], (".cc", ".h", "CMakeLists.txt")))
@@ -143,7 +143,7 @@ def main():
     check_definitions(findings)
     check_scenarios(findings)
     check_own_header_first(findings)
-    return findings.finish(f"build lists, {len(reached)} folders")
+    return findings.finish(f"build lists, {len(reached)} directories")
 
 
 if __name__ == "__main__":

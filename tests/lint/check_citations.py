@@ -4,7 +4,7 @@ Looks at the comments of all sources and at all .md files, except CHANGELOG.md,
 which tells of earlier versions:
 
 * a cited file exists: `engine/wal/log_format.h` at the top of the tree, a .md
-  file without a folder beside the text or at the top, other names anywhere;
+  file without a directory beside the text or at the top, other names anywhere;
 * a section number behind the name of a document is in one of its headings;
 * a code (three letters and a number) is explained: it is in a .md or .def file, too;
 * a link of a document leads to a file of the tree, and to a heading of that file.
@@ -22,7 +22,7 @@ FOLDERS = (*house.TOP_FOLDERS, "docs", "scripts", ".ci", ".github")
 SLASH_SUFFIXES = (".h", ".cc", ".def", ".ts", ".tsx", ".js")
 HASH_SUFFIXES = (".toml", ".cmake", ".sh", ".yml")
 
-# Written by a run into its folder of results.
+# Written by a run into its directory of results.
 GENERATED = {"summary.md", "bug-report.md"}
 
 PATH = re.compile(r"(?<![\w/.{}$-])(?:docs|engine|sim|reports|scenarios|scripts|tests)"

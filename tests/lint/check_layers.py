@@ -1,7 +1,7 @@
 """The include graph obeys layers.toml: engine looks at env, sim at engine.
 
 Every quoted include is written from the top of the tree and names a file that
-exists; every first-party folder has a row; headers from outside are std, Abseil
+exists; every first-party directory has a row; headers from outside are std, Abseil
 or named in the table.
 """
 import re
@@ -23,7 +23,7 @@ def allows(entry, path):
 
 
 def holder(row, path):
-    """The folder (or file) of `path` to which `row` applies, or None.
+    """The directory (or file) of `path` to which `row` applies, or None.
 
     "engine/storage/*" applies to engine/storage/lsm/table.h by
     engine/storage/lsm.
@@ -31,15 +31,15 @@ def holder(row, path):
     wanted, words = row["folder"].split("/"), path.split("/")
     fits = (len(words) >= len(wanted) and
             all(w in ("*", p) for w, p in zip(wanted, words)))
-    # A '*' stands for a folder, not for a file in the parent folder.
+    # A '*' stands for a directory, not for a file in the parent directory.
     if fits and "*" in wanted and len(words) == len(wanted):
         return None
     return "/".join(words[:len(wanted)]) if fits else None
 
 
 def row_of(layers, path):
-    """(row, its folder that holds `path`) with the longest folder, or (None,
-    the folder of `path`). A row that names the folder goes before a '*'."""
+    """(row, its directory that holds `path`) with the longest directory, or (None,
+    the directory of `path`). A row that names the directory goes before a '*'."""
     rows = [(r, holder(r, path)) for r in layers if holder(r, path)]
     return max(rows, key=lambda r: (len(r[1]), "*" not in r[0]["folder"]),
                default=(None, path.rpartition("/")[0]))
@@ -105,18 +105,18 @@ def check_file(table, findings, file):
 
 
 def check_rows(layers, findings, files):
-    """Every folder with code has a row that names it or a parent part."""
+    """Every directory with code has a row that names it or a parent part."""
     for folder in sorted({f.parent for f in files}):
         name = folder.relative_to(findings.root).as_posix()
         row, held_by = row_of(layers, name + "/a_file")
-        # The row of a folder does not apply to its subfolders.
+        # The row of a directory does not apply to its subfolders.
         if held_by != name and not name.startswith(TEST_FOLDER):
             hint = f" (the nearest is {held_by})" if row else ""
             findings.add(folder, 0, f"no row in tests/lint/layers.toml{hint}")
 
 
 def find_circle(edges):
-    """A circle of folders as a list, or None; `edges` is {folder: {folder}}."""
+    """A circle of directories as a list, or None; `edges` is {folder: {folder}}."""
     done, path = set(), []
 
     def visit(folder):
@@ -135,7 +135,7 @@ def find_circle(edges):
 
 
 def check_circles(layers, findings, files):
-    """Folders include each other in one direction only."""
+    """Directories include each other in one direction only."""
     edges = {}
     for file in files:
         includer = file.relative_to(findings.root).as_posix()

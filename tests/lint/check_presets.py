@@ -1,4 +1,4 @@
-"""Every visible preset can be configured. Uses a temporary folder.
+"""Every visible preset can be configured. Uses a temporary directory.
 
 CI does not build the preset `wasm`. So this also compiles the sources that no
 other preset has, and checks that no source of the program is left out.

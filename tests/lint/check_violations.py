@@ -22,7 +22,7 @@ GUIDE = "ARCHITECTURE.md"
 ROW = re.compile(r'WR_RULE\((\w+), (\w+), "([^"]+)"')
 WAIVER = re.compile(r'WR_WAIVER\(\w+, "([^"]+)"')
 LISTED = re.compile(r'"((?:safety|engine|liveness|expectation|crash)/[a-z-]+)"')
-# These folders write whole ids, such as "safety/lost-ack".
+# These directories write whole ids, such as "safety/lost-ack".
 WHOLE_FOLDERS = ("sim/cli", "sim/campaign", "sim/verdict")
 # These name a rule by its enumerator.
 JUDGE_FOLDERS = ("sim/systems/kv", "sim/systems/library", "sim/harness", "sim/verdict")

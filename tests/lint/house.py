@@ -2,7 +2,7 @@
 
 A check is a program `check_*.py [--root DIR]` that prints one line for each
 finding, "file:line: what; what to do", and exits 1 iff there was one. It walks
-folders and does not ask git, so that the result is the same in a tarball, a
+directories and does not ask git, so that the result is the same in a tarball, a
 fresh clone and a tree with changes. `lint_test.py` plants a violation for every
 check and tests that it is found.
 """
@@ -71,7 +71,7 @@ SKIPPED_FOLDERS = {"__pycache__", "build", "node_modules"}
 
 
 def walk(root, folders, suffixes):
-    """Every file below the folders whose name ends so, sorted."""
+    """Every file below the directories whose name ends so, sorted."""
     found = []
     for folder in folders:
         for directory, subfolders, names in os.walk(root / folder):

@@ -44,7 +44,7 @@ test_lines = 50
 
 
 class Tree:
-    """A small project in a folder of its own."""
+    """A small project in a directory of its own."""
 
     def __init__(self, folder):
         self.root = pathlib.Path(folder)
@@ -302,7 +302,7 @@ class Budget(LintTest):
     def test_a_crowded_folder_is_found(self):
         for i in range(4):
             self.tree.write(f"tests/x/{i}.cc", "")
-        self.expect_finding("budget", "tests/x: 4 files in one folder")
+        self.expect_finding("budget", "tests/x: 4 files in one directory")
 
     def test_a_header_without_a_comment_is_found(self):
         self.tree.write("engine/base/a.h", HEADER.split("\n", 1)[1])

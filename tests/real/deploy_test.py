@@ -2,7 +2,7 @@
 
     deploy_test.py WRINGER WRINGERD
 
-Everything is on 127.0.0.1 and in a temporary folder.
+Everything is on 127.0.0.1 and in a temporary directory.
 """
 import os
 import pathlib
@@ -91,7 +91,7 @@ class RealTest(unittest.TestCase):
         self.fail(f"{node} does not answer {words}")
 
     def write_backup(self, name, commands):
-        """Returns the folder of a new backup with these commands."""
+        """Returns the directory of a new backup with these commands."""
         data = "".join(
             f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
             for words in commands).encode()
@@ -110,13 +110,13 @@ class RealTest(unittest.TestCase):
         return folder
 
     def back_up(self, *names):
-        """Copies the folders of stopped nodes."""
+        """Copies the directories of stopped nodes."""
         for name in names:
             shutil.copytree(f"{self.cluster.folder}/{name}",
                             f"{self.cluster.folder}.copy/{name}")
 
     def restore(self, *names):
-        """Kills nodes, and gives them the copies of their folders back."""
+        """Kills nodes, and gives them the copies of their directories back."""
         for name in names:
             self.cluster.kill(name)
         for name in names:
@@ -172,7 +172,7 @@ class DeployTest(RealTest):
         self.assertEqual(code, 1)
         self.assertIn("survives no further failure", status)
 
-        # A node whose folder is lost gets its data from the others.
+        # A node whose directory is lost gets its data from the others.
         shutil.rmtree(f"{cluster.folder}/{leader}")
         self.assertIn("has lost its data", cluster.deploy("plan")[1])
         cluster.deploy("up")
@@ -342,7 +342,7 @@ class DeployTest(RealTest):
         self.assertEqual(self.ask("n1", "SET", "k", "v"), "OK")
         text = cluster.deploy("status", check=False)[1]
         self.assertIn("2 of 3 nodes serve\n  ! group 2 survives no further failure", text)
-        self.assertRegex(text, "to go on with it: .* deploy replace .* n2")
+        self.assertRegex(text, "to continue: .* deploy replace .* n2")
         self.assertIn("n1 n3 n4 vote", cluster.deploy("replace", "n2")[1])
 
     def test_a_node_that_hangs_is_named(self):

@@ -166,7 +166,7 @@ class ClusterTest(RealTest):
 
 
 class FolderTest(RealTest):
-    """Mistakes of an operator with the folders of nodes."""
+    """Mistakes of an operator with the directories of nodes."""
 
     def refusal(self, *words):
         code, text = self.cluster.deploy(*words, check=False)

@@ -19,7 +19,7 @@ from deploy_test import WRINGER, RealTest
 
 class HostsTest(RealTest):
     """Nodes on "other" machines. Tests put the programs that `wringer deploy`
-    needs into the folder `tools`."""
+    needs into the directory `tools`."""
 
     def setUp(self):
         super().setUp()
@@ -233,7 +233,7 @@ class SshTest(HostsTest):
             f'deployment.hosts="{" ".join([host] * 4)}"')
 
     def start_sshd(self):
-        # A server of root wants this folder, which the service makes.
+        # A server of root wants this directory, which the service makes.
         empty = pathlib.Path("/run/sshd")
         if os.getuid() == 0 and not empty.exists():
             empty.mkdir(mode=0o755)

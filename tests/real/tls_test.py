@@ -3,7 +3,7 @@ certificate.
 
     tls_test.py WRINGERD
 
-Everything is on 127.0.0.1 and in a temporary folder.
+Everything is on 127.0.0.1 and in a temporary directory.
 """
 import contextlib
 import pathlib

@@ -3,7 +3,7 @@
     upgrade_test.py WRINGERD
 
 `format = 1` makes a node behave like the former version. Everything is on
-127.0.0.1 and in a temporary folder.
+127.0.0.1 and in a temporary directory.
 """
 import pathlib
 import signal

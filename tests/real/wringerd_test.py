@@ -2,7 +2,7 @@
 
     wringerd_test.py WRINGERD
 
-Ports are chosen by the system, data lies in a temporary folder.
+Ports are chosen by the system, data lies in a temporary directory.
 """
 import pathlib
 import re
@@ -336,7 +336,7 @@ class WringerdTest(unittest.TestCase):
         self.assertFalse(pathlib.Path(new).exists())
         code, text = self.refuse("format", "--data", self.folder)
         self.assertEqual(code, 3)
-        self.assertIn("already the folder of n1", text)
+        self.assertIn("already the directory of n1", text)
 
         self.node.end(signal.SIGTERM)
         file = pathlib.Path(self.folder, "node.toml")

@@ -131,7 +131,7 @@ TEST(Choice, ALaterMeasureOnlyBreaksTies) {
   }
   EXPECT_EQ(
       Headline(c),
-      "Take lsm. The price: disk space 200 MiB instead of 100 MiB with btree.");
+      "Take lsm. The cost: disk space 200 MiB instead of 100 MiB with btree.");
 }
 
 // Designs "a", "b", ... with these median latencies of writes, reads and scans.
@@ -214,7 +214,7 @@ TEST(Advice, ADesignThatMayLoseWritesElsewhereIsNeverTheFirstAnswer) {
   c.cells[0].risk = "may lose acknowledged writes after a lost disk";
   EXPECT_EQ(Headline(c),
             "Take btree: the others are riskier. It may lose acknowledged "
-            "writes after a lost disk. The price: write, p99 13 ms instead of "
+            "writes after a lost disk. The cost: write, p99 13 ms instead of "
             "8.0 ms with lsm.");
   ASSERT_EQ(RiskierCells(c).size(), 1u);
   EXPECT_EQ(RiskierCells(c)[0],

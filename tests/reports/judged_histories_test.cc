@@ -1,6 +1,6 @@
 // Histories of other projects, with the verdicts of those projects. They are
-// read from the folder WRINGER_HISTORIES, because their licences do not allow
-// copies in this repository. If they are missing, the test prints that.
+// read from the directory WRINGER_HISTORIES, because their licences do not
+// allow copies in this repository. If they are missing, the test prints that.
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>

@@ -73,8 +73,8 @@ Why that is wrong
   3. Yet after that client 6 called get k17 -> v871 at 7.404 s; it was answered by n4 (leader, term
      5) at 7.412 s.
   4. v871 was written once and cannot come back; so v902, in between, should have been seen.
-  5. Nobody ever saw v902 again: an acknowledged write was lost.
-  6. Rule broken: every operation takes effect at one moment between its call and its answer
+  5. No client ever saw v902 again: an acknowledged write was lost.
+  6. Rule broken: every operation takes effect at one moment between its call and its response
      (linearizability).
 )");
 }
@@ -122,7 +122,7 @@ TEST(Render, Json) {
   WriteResults(history, {Results(history)[1]}, &json);
   EXPECT_EQ(
       text,
-      R"([{"name":"lost-acks","title":"no acknowledged write lost","passed":false,"status":"violated","guaranteed":true,"violations":1,"coverage":2,"left_out":0,"method":"final state + later operations","steps":3,"summary":"1 of 2 acknowledged writes","notes":[],"findings":[{"kind":"lost-ack","key":"k17","at_ns":7412000000,"count":1,"counted_all":true,"ops":[{"op":871,"client":2,"text":"put k17 = v871","outcome":"ok","node":"n2","call_ns":7040000000,"return_ns":7051000000,"term":4,"index":40},{"op":902,"client":3,"text":"put k17 = v902","outcome":"ok","node":"n2","call_ns":7095000000,"return_ns":7108000000,"term":4,"index":41},{"op":911,"client":6,"text":"get k17 -> v871","outcome":"ok","node":"n4","call_ns":7404000000,"return_ns":7412000000,"term":5,"index":40}],"faults":["lose"],"explanation":["client 3's put k17 = v902 was acknowledged by n2 (leader, term 4) at 7.108 s.","Later client 6's get k17 -> v871, called at 7.404 s and answered by n4 (leader, term 5), saw an older version; v902 was never seen again.","Rule broken: what was acknowledged stays, until it is overwritten."]}]}])");
+      R"([{"name":"lost-acks","title":"no acknowledged write lost","passed":false,"status":"violated","guaranteed":true,"violations":1,"coverage":2,"left_out":0,"method":"final state + later operations","steps":3,"summary":"1 of 2 acknowledged writes","notes":[],"findings":[{"kind":"lost-ack","key":"k17","at_ns":7412000000,"count":1,"counted_all":true,"ops":[{"op":871,"client":2,"text":"put k17 = v871","outcome":"ok","node":"n2","call_ns":7040000000,"return_ns":7051000000,"term":4,"index":40},{"op":902,"client":3,"text":"put k17 = v902","outcome":"ok","node":"n2","call_ns":7095000000,"return_ns":7108000000,"term":4,"index":41},{"op":911,"client":6,"text":"get k17 -> v871","outcome":"ok","node":"n4","call_ns":7404000000,"return_ns":7412000000,"term":5,"index":40}],"faults":["lose"],"explanation":["client 3's put k17 = v902 was acknowledged by n2 (leader, term 4) at 7.108 s.","Later client 6's get k17 -> v871, called at 7.404 s and answered by n4 (leader, term 5), saw an older version; v902 was never seen again.","Rule broken: an acknowledged write stays until it is overwritten."]}]}])");
 }
 
 TEST(Render, ForeignStory) {
@@ -141,7 +141,7 @@ TEST(Render, ForeignStory) {
 Why that is wrong
   1. process 1: read -> 2 (line 3, answered line 4) needs 2, which was never written; the register
      started as nil.
-  2. Rule broken: every operation takes effect at one moment between its call and its answer
+  2. Rule broken: every operation takes effect at one moment between its call and its response
      (linearizability).
 )");
 }

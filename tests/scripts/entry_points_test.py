@@ -1,6 +1,6 @@
 """scripts/wringer and scripts/test on machines where things are missing.
 
-The machine is a folder that replaces PATH. dpkg-query, apt-get, sudo, id,
+The machine is a directory that replaces PATH. dpkg-query, apt-get, sudo, id,
 cmake, ninja and ctest are fakes that log how they were called; all other tools
 are links to the real ones. The scripts are the real ones, copied into a
 checkout of their own.

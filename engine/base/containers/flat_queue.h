@@ -45,7 +45,7 @@ class FlatQueue {
   // REQUIRES: !empty().
   void pop_front() {
     if (++first_ == items_.size()) return clear();
-    if (first_ < kLeastRemoved || first_ < size()) return;
+    if (first_ < kMinRemoved || first_ < size()) return;
     items_.erase(items_.begin(), begin());
     first_ = 0;
   }
@@ -57,7 +57,7 @@ class FlatQueue {
   }
 
  private:
-  static constexpr std::size_t kLeastRemoved = 8;
+  static constexpr std::size_t kMinRemoved = 8;
 
   std::vector<T> items_;
   std::size_t first_ = 0;  // the elements before it were popped

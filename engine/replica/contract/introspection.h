@@ -206,10 +206,10 @@ class ReplicaObserver {
   virtual bool watches_store() const { return false; }
   virtual void OnStoreChanged(const StoreChanged&) {}
   virtual void OnStoreRead(const StoreRead&) {}
-  // The replica found `damage` and is about to move its data to another folder.
-  // After the next start it has no data, and gets it from the other replicas.
-  // The status kAborted means that the replica has executed entries that the
-  // other replicas have lost; then the log is moved too.
+  // The replica found `damage` and is about to move its data to another
+  // directory. After the next start it has no data, and gets it from the other
+  // replicas. The status kAborted means that the replica has executed entries
+  // that the other replicas have lost; then the log is moved too.
   virtual void OnStateLost(NodeId, const absl::Status& /*damage*/) {}
   // The replica refused a replica snapshot, because the received data is
   // damaged.

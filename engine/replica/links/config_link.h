@@ -42,7 +42,7 @@ class ConfigLink : private env::TimerTarget {
   bool OnReply(NodeId from, Slice body);
 
  private:
-  // Heartbeats without an answer before the next member is tried.
+  // Heartbeats without a response before the next member is tried.
   static constexpr std::uint32_t kSilentBeats = 3;
 
   void OnTimer(std::uint64_t cookie) override;

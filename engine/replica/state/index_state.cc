@@ -78,7 +78,7 @@ absl::Status IndexState::Execute(const wire::CommandView& command,
     if (known) {
       const bool same = index->spec == order.spec;
       if (!same) answer.status = IndexAnswer::Status::kOther;
-    } else if (next_->size() == query::kMostIndexes) {
+    } else if (next_->size() == query::kMaxIndexes) {
       answer.status = IndexAnswer::Status::kTooMany;
     } else {
       Store(*next_->insert(index, Index{.spec = order.spec}), effects);
@@ -192,7 +192,7 @@ absl::StatusOr<std::optional<std::vector<std::string>>> FindByIndex(
     MakePlaceKey(use->name, places.end, &end);
     for (it->Seek(begin); it->Valid() && it->key() < Slice(end); it->Next()) {
       // Count entries outside the page's keys too: this loop may never yield.
-      if (++examined > query::kMostExamined) return std::nullopt;
+      if (++examined > query::kMaxExamined) return std::nullopt;
       const Slice key = query::KeyOfPlace(it->key().substr(prefix));
       const bool wanted = std::any_of(
           page.keys.begin(), page.keys.end(),

@@ -18,11 +18,11 @@ using txn::MultiReadResult;
 using txn::ReadItem;
 
 // How many stored keys one answer may read, deleted ones included.
-constexpr std::size_t kMostExamined = 10'000;
+constexpr std::size_t kMaxExamined = 10'000;
 // Time limit for reading one part of a range that moves to another group.
 // Without it, the request for a large part could time out again and again on a
 // slow disk.
-constexpr Nanos kMostPartTime = 100 * kMillisecond;
+constexpr Nanos kMaxPartTime = 100 * kMillisecond;
 
 absl::StatusOr<ReadItem> ItemOf(std::optional<Slice> stored,
                                 Viewpoint* viewpoint) {
@@ -47,7 +47,7 @@ absl::StatusOr<MultiReadResult> ReadKeys(storage::StorageEngine* engine,
   std::string data_key;
   std::size_t bytes = 0;
   for (const std::string& key : read.keys) {
-    if (bytes >= txn::kMostAnswerBytes) {
+    if (bytes >= txn::kMaxAnswerBytes) {
       result.more = true;
       break;
     }
@@ -75,8 +75,8 @@ absl::StatusOr<MultiReadResult> ReadRange(storage::StorageEngine* engine,
   for (it->Seek(first); it->Valid() && IsDataKey(it->key()); it->Next()) {
     const Slice key = it->key().substr(1);
     if (!read.end.empty() && key >= Slice(read.end)) break;
-    if (result.items.size() >= read.limit || bytes >= txn::kMostAnswerBytes ||
-        examined == kMostExamined) {
+    if (result.items.size() >= read.limit || bytes >= txn::kMaxAnswerBytes ||
+        examined == kMaxExamined) {
       result.more = true;
       result.next.assign(key.data(), key.size());
       break;
@@ -105,7 +105,7 @@ absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
   std::string first;
   MakeDataKey(read.begin, &first);
   std::size_t bytes = 0;
-  const Nanos end = clock.Monotonic() + kMostPartTime;
+  const Nanos end = clock.Monotonic() + kMaxPartTime;
   const auto it = engine->NewIterator(&view);
   for (it->Seek(first); it->Valid() && IsDataKey(it->key()); it->Next()) {
     const Slice key = it->key().substr(1);
@@ -113,7 +113,7 @@ absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
     const bool late = contents.count > 0 && clock.Monotonic() >= end;
     const bool full =
         bytes >= shard::kPartBytes || result.items.size() >= read.limit;
-    if (full || contents.count == kMostExamined || late) {
+    if (full || contents.count == kMaxExamined || late) {
       result.more = true;
       result.next.assign(key.data(), key.size());
       break;

@@ -16,7 +16,7 @@ namespace wringer::replication::primary_backup {
 
 namespace {
 
-// A question without an answer is dropped after this many heartbeats.
+// A question without a response is dropped after this many heartbeats.
 constexpr Nanos kHeartbeatsToAnswer = 8;
 
 }  // namespace

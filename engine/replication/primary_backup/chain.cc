@@ -139,11 +139,11 @@ LogIndex PrimaryBackup::AcknowledgedMost() const {
 bool PrimaryBackup::IsDirty(const wire::Command& command) const {
   // With more uncommitted entries than this, treat the key as dirty: a message
   // is cheaper than checking them all.
-  constexpr std::uint64_t kMost = 256;
+  constexpr std::uint64_t kMax = 256;
   const LogIndex most = AcknowledgedMost();
   if (most <= safe_) return false;
   const bool one_key = command.kind == wire::OpKind::kGet;
-  if (!one_key || most - safe_ > kMost || !log_.Cached(safe_.next())) {
+  if (!one_key || most - safe_ > kMax || !log_.Cached(safe_.next())) {
     return true;
   }
   for (LogIndex i = safe_.next(); i <= most; i = i.next()) {

@@ -10,8 +10,8 @@
 // without relaying (ShipRule::kStar).
 //
 // If a backup stops, the backups after it in the chain get nothing. After some
-// heartbeats without an answer the primary asks each of these backups directly,
-// and sends it the entries that it lacks.
+// heartbeats without a response the primary asks each of these backups
+// directly, and sends it the entries that it lacks.
 #include <algorithm>
 #include <utility>
 

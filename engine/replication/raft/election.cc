@@ -15,7 +15,7 @@ namespace {
 // by default) assumes that its disk hangs, and steps down. The limit is high
 // because a healthy disk may need seconds for a sync or a compaction. If the
 // disk was only slow, the needless election costs about one more timeout.
-constexpr int kMostIdleChecks = 10;
+constexpr int kMaxIdleChecks = 10;
 
 }  // namespace
 
@@ -247,8 +247,8 @@ void Raft::CheckQuorum(Ready& ready) {
 }
 
 bool Raft::DiskHangs() const {
-  return (commit_ > applied_ && idle_checks_ >= kMostIdleChecks) ||
-         (log_.last().index > durable_ && idle_syncs_ >= kMostIdleChecks);
+  return (commit_ > applied_ && idle_checks_ >= kMaxIdleChecks) ||
+         (log_.last().index > durable_ && idle_syncs_ >= kMaxIdleChecks);
 }
 
 // If disk operations never return, a leader cannot execute entries, so it

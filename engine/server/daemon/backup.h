@@ -4,8 +4,8 @@
 //   backup/keys          the names of all keys, also in an incremental backup
 //   backup/backup.toml   key count, sizes and CRC-32Cs of these files, and the
 //                        BackupPlace: the cluster id and the last executed log
-//                        entry of each group. Written last, so a folder without
-//                        this file is incomplete
+//                        entry of each group. Written last, so a directory
+//                        without this file is incomplete
 //   backup/failed        the error message; written instead of backup.toml
 //
 // An incremental backup lacks the deletions, because the node may have purged

@@ -11,11 +11,11 @@
 
 namespace wringer::daemon {
 
-std::size_t MostConnections() {
-  constexpr rlim_t kMost = 10'000;
+std::size_t MaxConnections() {
+  constexpr rlim_t kMax = 10'000;
   rlimit limit{};
-  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return kMost;
-  return std::min(kMost, limit.rlim_cur / 2);
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return kMax;
+  return std::min(kMax, limit.rlim_cur / 2);
 }
 
 class ClientServer::Link final : private posix::SocketUser,

@@ -19,14 +19,14 @@ namespace wringer::daemon {
 
 // 10,000, but at most half of the limit of open files. The node needs the other
 // half for data files and peers; it halts if it cannot open its log.
-std::size_t MostConnections();
+std::size_t MaxConnections();
 
 struct ClientServerOptions {
   posix::Address address;
   std::shared_ptr<const posix::TlsContext> tls{};  // null: plain connections
-  // Operators connect to admin.sock in this folder.
+  // Operators connect to admin.sock in this directory.
   std::string folder;
-  std::size_t connections = MostConnections();
+  std::size_t connections = MaxConnections();
   // The server stops reading from a client while more than this many bytes of
   // its commands wait.
   std::size_t waiting_bytes = 1 << 20;

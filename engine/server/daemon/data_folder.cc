@@ -39,7 +39,7 @@ constexpr std::uint8_t kLeaderless = 2;
 constexpr std::size_t kIdentityBytes = 4 + 4 + 8 + 8 + 4 + 4 + 1 + 4;
 // Keeps the two copies in different sectors.
 constexpr off_t kCopyDistance = 4096;
-constexpr std::size_t kLeastSecret = 32;
+constexpr std::size_t kMinSecret = 32;
 // Size of the file "committed": term u64, index u64, CRC-32C u32 of both.
 constexpr std::size_t kNoteBytes = 8 + 8 + 4;
 
@@ -79,7 +79,7 @@ absl::Status WriteCopy(const std::string& path, int flags,
   return absl::OkStatus();
 }
 
-// True if the folder is empty, or has only files from an interrupted Format.
+// True if the directory is empty, or has only files from an interrupted Format.
 bool IsFree(const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code error;
@@ -225,12 +225,12 @@ absl::StatusOr<std::string> ReadSecret(const std::string& folder) {
   const Slice secret = absl::StripAsciiWhitespace(text);
   const std::vector<Slice> lines = absl::StrSplit(secret, '\n');
   const auto is_long = [](Slice line) {
-    return absl::StripAsciiWhitespace(line).size() >= kLeastSecret;
+    return absl::StripAsciiWhitespace(line).size() >= kMinSecret;
   };
   if (std::all_of(lines.begin(), lines.end(), is_long))
     return std::string(secret);
   return absl::FailedPreconditionError(absl::StrCat(
-      path, " has fewer than ", kLeastSecret,
+      path, " has fewer than ", kMinSecret,
       " characters in a line: copy it from another node of the cluster"));
 }
 
@@ -243,7 +243,7 @@ absl::Status DataFolder::Format(const std::string& path, const NewNode& node) {
   if (IsFormatted(path)) {
     const absl::StatusOr<Identity> identity = ReadIdentity(path);
     return absl::FailedPreconditionError(
-        absl::StrCat(path, " is already the folder of ",
+        absl::StrCat(path, " is already the directory of ",
                      identity.ok() ? NodeName(identity->node) : "a node",
                      ". To run it: wringerd run --data ", path));
   }
@@ -251,7 +251,7 @@ absl::Status DataFolder::Format(const std::string& path, const NewNode& node) {
     return absl::FailedPreconditionError(absl::StrCat(
         path,
         " is not empty, and has no node.id: a new node needs an empty "
-        "folder"));
+        "directory"));
   }
   const std::string group = path + "/g2";
   if (::mkdir(group.c_str(), 0700) != 0 && errno != EEXIST) {
@@ -263,7 +263,7 @@ absl::Status DataFolder::Format(const std::string& path, const NewNode& node) {
   ::unlink(lost.c_str());  // an interrupted Format may have left it
   if (node.identity.born) WR_RETURN_IF_ERROR(WriteNew(lost, ""));
   WR_RETURN_IF_ERROR(SyncPath(path));
-  // Write node.id last, and atomically: a folder with a node.id is complete.
+  // Write node.id last, and atomically: a directory with a node.id is complete.
   const std::string draft = path + "/node.id.new";
   WR_RETURN_IF_ERROR(WriteCopy(draft, O_CREAT | O_TRUNC, node.identity));
   if (::rename(draft.c_str(), IdPath(path).c_str()) != 0) {
@@ -277,7 +277,7 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(
   if (!IsFormatted(path)) {
     return absl::FailedPreconditionError(absl::StrCat(
         path,
-        " is not the folder of a node: it has no node.id. To create a new "
+        " is not the directory of a node: it has no node.id. To create a new "
         "node there: wringerd run --data ",
         path, " --create"));
   }
@@ -288,8 +288,9 @@ absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(
   if (!folder.ok()) return posix::ErrorOf(errno, path);
   const bool locked = ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0;
   if (!locked && errno != EWOULDBLOCK) return posix::ErrorOf(errno, lock_path);
-  // Someone may have removed the file, so lock the folder too. Only EWOULDBLOCK
-  // counts here, because some network file systems cannot lock folders.
+  // Someone may have removed the file, so lock the directory too. Only
+  // EWOULDBLOCK counts here, because some network file systems cannot lock
+  // directories.
   if (!locked ||
       (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)) {
     // The owner of the lock has written its process id into the file.

@@ -1,10 +1,10 @@
-// The folder of one node. Stores which node it belongs to, and makes sure that
-// only one process uses it.
+// The directory of one node. Stores which node it belongs to, and makes sure
+// that only one process uses it.
 //
 //   node.id     the identity: two copies, written alternately, so that a crash
 //               during a write leaves one intact
-//   lock        contains the id of the process that uses the folder. That
-//               process locks this file and the folder
+//   lock        contains the id of the process that uses the directory. That
+//               process locks this file and the directory
 //   node.toml   options, edited by people
 //   secret      proves to other nodes that this one belongs to the cluster; it
 //               has several lines while it is replaced (posix/network.h)
@@ -30,7 +30,7 @@
 //   u32 · flags u8 · CRC-32C u32 of the preceding bytes
 // Flags: 1 = born; 2 = the replication model is "quorum", not "raft". The
 // format is normally 1. It is 2 if flag 2 is set, so that an older wringerd
-// refuses the folder.
+// refuses the directory.
 //
 // `lives` counts the starts of the node. It can repeat after a restore from a
 // backup, so no code may rely on it being unique. `born` is true once the node
@@ -69,19 +69,19 @@ std::string EncodeIdentity(const Identity& identity);
 // newer wringerd wrote them.
 absl::StatusOr<Identity> DecodeIdentity(Slice bytes);
 
-// A mark here is an empty file in the folder of a node (not a WR_MARK). It is
-// durable when CreateMark returns.
+// A mark here is an empty file in the directory of a node (not a WR_MARK). It
+// is durable when CreateMark returns.
 absl::Status CreateMark(const std::string& folder, Slice name);
 bool HasMark(const std::string& folder, Slice name);
 
-// The initial contents of a new node's folder.
+// The initial contents of a new node's directory.
 struct NewNode {
   Identity identity;
   std::string options;  // node.toml
   std::string secret;   // equal on all nodes of the cluster
 };
 
-// Reads the identity. Works while a process uses the folder.
+// Reads the identity. Works while a process uses the directory.
 absl::StatusOr<Identity> ReadIdentity(const std::string& folder);
 absl::StatusOr<std::string> ReadSecret(const std::string& folder);
 
@@ -105,7 +105,7 @@ CommitNote ReadCommitted(const std::string& folder, GroupId group);
 
 // Replaces the file `stamp` by a new file whose text is its own inode number
 // and creation time. This lets NoticeCopy detect a restore into the existing
-// folder, for example by rsync, which may keep the inode of node.id. Such a
+// directory, for example by rsync, which may keep the inode of node.id. Such a
 // restore brings back the text of an old stamp, so the text no longer matches
 // the file. chown and mv do not cause a mismatch. Call it only after
 // NoticeCopy. Any thread may call this function.
@@ -113,12 +113,12 @@ void RenewStamp(const std::string& folder);
 
 class DataFolder {
  public:
-  // Creates the folder if it does not exist, and writes the files into it.
-  // Returns kFailedPrecondition if the folder has other files than those that
-  // an interrupted Format leaves.
+  // Creates the directory if it does not exist, and writes the files into it.
+  // Returns kFailedPrecondition if the directory has other files than those
+  // that an interrupted Format leaves.
   static absl::Status Format(const std::string& path, const NewNode& node);
-  // Returns kFailedPrecondition, with the reason, if the folder has no readable
-  // node.id or another process uses it.
+  // Returns kFailedPrecondition, with the reason, if the directory has no
+  // readable node.id or another process uses it.
   static absl::StatusOr<std::unique_ptr<DataFolder>> Open(
       const std::string& path);
   static bool IsFormatted(const std::string& path);
@@ -130,18 +130,18 @@ class DataFolder {
   // Both changes are durable when these functions return.
   absl::Status CountStart();
   absl::Status SetHasServed();
-  // Detects whether the folder was copied since the last start, for example
+  // Detects whether the directory was copied since the last start, for example
   // restored from a backup. The data of a copy may be out of date. A copied
-  // file is recognized by its different inode and creation time. If the folder
-  // is a copy and the node is `born`, this function puts a marker file into
-  // each log folder (log_store/meta_cell.h). The replica then catches up from
-  // the other nodes before it votes. A disk snapshot keeps the inodes, so after
-  // restoring a snapshot the operator must create the marker in g2/log. Call it
-  // before the replica starts.
+  // file is recognized by its different inode and creation time. If the
+  // directory is a copy and the node is `born`, this function puts a marker
+  // file into each log directory (log_store/meta_cell.h). The replica then
+  // catches up from the other nodes before it votes. A disk snapshot keeps the
+  // inodes, so after restoring a snapshot the operator must create the marker
+  // in g2/log. Call it before the replica starts.
   absl::Status NoticeCopy();
   bool copied() const { return copied_; }
-  // When the node first started with this copy of the folder, in milliseconds
-  // of Unix time; 0 if that is not known.
+  // When the node first started with this copy of the directory, in
+  // milliseconds of Unix time; 0 if that is not known.
   std::int64_t FirstStartMs() const;
   // Stores the option `split_at`. Returns kInvalidArgument if the node has
   // already served with another value.

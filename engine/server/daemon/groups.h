@@ -33,7 +33,7 @@ class Groups {
  public:
   using HaltHandler = std::function<void(const replica::ReplicaHalted&)>;
 
-  // `folder` is the node's data folder. `on_halted` is called when a replica
+  // `folder` is the node's data directory. `on_halted` is called when a replica
   // halts, except for the replica of the first data group.
   Groups(shard::Table born, std::string folder, HaltHandler on_halted);
   ~Groups();

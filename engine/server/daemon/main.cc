@@ -90,7 +90,8 @@ absl::StatusOr<std::string> ReadText(const std::string& path) {
 }
 
 constexpr char kReplaceFolder[] =
-    "move the folder to OLD and run `wringer deploy up`, or `wringerd format "
+    "move the directory to OLD and run `wringer deploy up`, or `wringerd "
+    "format "
     "--data FOLDER --node NUMBER --like OLD --config OLD/node.toml --lost`. "
     "The node then copies the data from the others";
 
@@ -221,8 +222,8 @@ void Greet(const Identity& identity, const NodeFile& options,
                std::string(settings::NameOf(options.wal.sync)).c_str());
 }
 
-// The result of Open(): a node's folder and its options. Open() must not change
-// the folder if the node cannot start with these options.
+// The result of Open(): a node's directory and its options. Open() must not
+// change the directory if the node cannot start with these options.
 struct Opened {
   std::unique_ptr<DataFolder> folder;
   NodeFile options;
@@ -230,7 +231,7 @@ struct Opened {
 
 // A witness has the log of a full replica, but no data. If it ever served as a
 // full replica, all keys would be missing. So a marker file records that the
-// folder belongs to a witness.
+// directory belongs to a witness.
 absl::Status CheckWitness(const CommandLine& line, const NodeFile& file,
                           const Identity& identity) {
   WR_ASSIGN_OR_RETURN(const Members members, MembersOf(file, identity.node));
@@ -273,9 +274,9 @@ int Open(const CommandLine& line, Opened* opened) {
 }
 
 // After data damage a node restarts and fetches its data from the other nodes.
-// It gives up after kMostRestarts restarts, because the machine may be broken.
+// It gives up after kMaxRestarts restarts, because the machine may be broken.
 // An hour without a restart resets the count.
-constexpr int kMostRestarts = 3;
+constexpr int kMaxRestarts = 3;
 constexpr Nanos kForgiveAfter = 3600 * kSecond;
 constexpr char kRestarts[] = "WRINGERD_RESTARTS";
 
@@ -289,7 +290,7 @@ void StartAgain(char** words, const Process& process) {
   if (before != nullptr && !absl::SimpleAtoi(before, &restarts)) return;
   if (process.uptime() > kForgiveAfter) restarts = 0;
   if (process.again() == Process::Again::kDamage) ++restarts;
-  if (restarts > kMostRestarts) {
+  if (restarts > kMaxRestarts) {
     std::fprintf(
         stderr,
         "wringerd: restarts did not repair the data. Check the disk, then %s\n",
@@ -312,14 +313,14 @@ bool Pause() {
 
 // Returns why the disk has no space for a node, or "" if it has.
 std::string WhyNoSpace(const std::string& folder) {
-  constexpr std::uint64_t kLeast = 32 << 20;
+  constexpr std::uint64_t kMin = 32 << 20;
   constexpr std::size_t kFiles = 16;
   struct statvfs disk{};
   if (::statvfs(folder.c_str(), &disk) != 0) return "";
   const std::uint64_t free = disk.f_bavail * disk.f_frsize;
-  if (free < kLeast) {
+  if (free < kMin) {
     return absl::StrCat("has only ", free >> 20,
-                        " MiB left: waiting until there are ", kLeast >> 20,
+                        " MiB left: waiting until there are ", kMin >> 20,
                         " MiB");
   }
   if (!HasRestarted()) return "";
@@ -329,7 +330,7 @@ std::string WhyNoSpace(const std::string& folder) {
   while (files.size() < kFiles) {
     files.push_back(posix::OpenFile(folder, O_TMPFILE | O_WRONLY));
     const posix::Fd& file = files.back();
-    if (file.ok() && ::fallocate(file.get(), 0, 0, kLeast / kFiles) == 0)
+    if (file.ok() && ::fallocate(file.get(), 0, 0, kMin / kFiles) == 0)
       continue;
     if (errno != ENOSPC && errno != EDQUOT) break;
     return "has too few inodes left, or a quota is used up: waiting for space";
@@ -411,7 +412,7 @@ int RunNode(const CommandLine& line) {
     return Complain(kExitNotOurs,
                     absl::StrCat(line.data,
                                  " belongs to a node that was removed from its "
-                                 "cluster: delete the folder"));
+                                 "cluster: delete the directory"));
   }
   Opened opened;
   const int code = Open(line, &opened);
@@ -472,8 +473,9 @@ int PrintHash(const CommandLine& line) {
 // ---- the command line ----
 
 void AddRun(CLI::App* app, CommandLine* line) {
-  app->add_flag("--create", line->create,
-                "Create a new node if the folder is empty or does not exist");
+  app->add_flag(
+      "--create", line->create,
+      "Create a new node if the directory is empty or does not exist");
   app->add_option("--clients", line->clients,
                   "Address for Redis clients, such as 127.0.0.1:6379");
   app->add_option(
@@ -489,7 +491,7 @@ void AddFormat(CLI::App* app, CommandLine* line) {
   app->add_option("--config", line->config,
                   "File with the options of the node, copied to node.toml");
   app->add_option("--like", line->like,
-                  "Folder of another node of the cluster; without it, a new "
+                  "Directory of another node of the cluster; without it, a new "
                   "cluster begins");
   app->add_flag("--lost", line->lost,
                 "The cluster has data already, and this node has none of it: "
@@ -517,16 +519,16 @@ int Main(int argc, char** argv) {
   line.words = argv;
   CLI::App* const run = app.add_subcommand("run", "Runs a node");
   CLI::App* const format =
-      app.add_subcommand("format", "Creates the folder of a new node");
+      app.add_subcommand("format", "Creates the directory of a new node");
   CLI::App* const show =
-      app.add_subcommand("show", "Says to which node a folder belongs");
+      app.add_subcommand("show", "Says to which node a directory belongs");
   CLI::App* const exports = app.add_subcommand(
       "export",
       "Writes the data of a stopped node as commands for redis-cli --pipe.\nA "
       "node of a larger cluster cannot run again afterwards: export it only "
       "if\nmost of the other nodes have lost their disks");
   for (CLI::App* command : {run, format, show, exports}) {
-    command->add_option("--data", line.data, "The folder of the node")
+    command->add_option("--data", line.data, "The directory of the node")
         ->required();
   }
   CLI::App* const hash = app.add_subcommand(

@@ -12,7 +12,7 @@
 namespace wringer::daemon {
 namespace {
 
-constexpr int kMostTries = 50;
+constexpr int kMaxTries = 50;
 constexpr Nanos kPause = 20 * kMillisecond;
 constexpr Nanos kLook = kMillisecond / 2;
 // How long to wait for the replicas. Must be below one second, because the
@@ -162,7 +162,7 @@ absl::StatusOr<std::vector<GroupView>> ViewsOfOneMoment(
     groups.push_back(replica->group());
   }
   std::sort(groups.begin(), groups.end());
-  for (int tries = 0; tries < kMostTries; ++tries) {
+  for (int tries = 0; tries < kMaxTries; ++tries) {
     Stop stop(world, cluster, groups,
               replicas.front()->capabilities().default_write);
     const auto end_of = [&stop](GroupId group) { return stop.EndOf(group); };

@@ -84,12 +84,12 @@ const Table& NodeTable() {
            "more users, each as name:RIGHT:password, with read, write or "
            "admin; "
            "write(orders:,stock:) allows only keys with these prefixes"),
-       Value<Count32, &S::format>("format",
-                                  "the newest format of the log that this "
-                                  "node may use; 0: all that "
-                                  "it knows. Write the present one before "
-                                  "an upgrade, to be able to "
-                                  "return to the former version"),
+       Value<Count32, &S::format>(
+           "format",
+           "the newest format of the log that this "
+           "node may use; 0: all that "
+           "it knows. Set the current one before an upgrade to allow a "
+           "rollback to the former version"),
        SubTable<&S::listen>("listen", ListenTable),
        SubTable<&S::tls>("tls", TlsTable),
        SubTable<&S::storage>("storage", settings::StorageTable),

@@ -34,13 +34,14 @@ constexpr Nanos kProbeEvery = 5 * kSecond;
 // A disk hangs if the sync of ProbeDisk takes longer than this.
 constexpr Nanos kDiskHangsAfter = 10 * kSecond;
 // How often RenewStamp (data_folder.h) is called. A restore into the existing
-// folder is detected only if the stamp was renewed after the backup was made.
+// directory is detected only if the stamp was renewed after the backup was
+// made.
 constexpr std::uint64_t kStampEverySeconds = 10;
 constexpr std::int64_t kDaySeconds = 24 * 3600;
 constexpr std::int64_t kCertificateWarningDays = 30;
 constexpr char kRecovers[] = "copies lost data from the others";
 
-// The first operation id. It is random because a counter in the folder could
+// The first operation id. It is random because a counter in the directory could
 // repeat after a restore from a backup. If two starts use 2^36 ids each, their
 // ids overlap with a probability of about 2^-25. The id is below 2^62, so that
 // the ids of all lanes stay below 2^63 (see wire::ExpiredTag).
@@ -227,7 +228,7 @@ void Process::StartGateway() {
   gateway.read_levels = capabilities.read_levels;
   gateway.config = {{"appendonly", "yes"},
                     {"databases", "1"},
-                    {"maxclients", absl::StrCat(MostConnections())},
+                    {"maxclients", absl::StrCat(MaxConnections())},
                     {"maxmemory", "0"},
                     {"save", ""},
                     {"slowlog-log-slower-than", "10000"},
@@ -451,10 +452,10 @@ std::string Process::BackUp(Slice after) {
     if (!place || place->cluster != begin.cluster) {
       return "belongs to another cluster than that backup";
     }
-    // Refuse if this folder was restored after the earlier backup: its log may
-    // have different entries at the same indexes.
+    // Refuse if this directory was restored after the earlier backup: its log
+    // may have different entries at the same indexes.
     if (place->unix_ms != 0 && folder_->FirstStartMs() > place->unix_ms) {
-      return "got its folder after that backup was written";
+      return "got its directory after that backup was written";
     }
     // After a power loss, other entries may have the indexes of lost ones.
     if (!wal::SyncsBeforeAck(options_.wal)) {
@@ -534,7 +535,7 @@ void Process::Watch() {
     world_->loop().Sleep(kSecond);
     // Writes to deleted files succeed, so the node would go on acknowledging.
     if (::access(folder_->path().c_str(), F_OK) != 0 && errno == ENOENT) {
-      world_->log().Say("node.halted", "its folder was removed or renamed");
+      world_->log().Say("node.halted", "its directory was removed or renamed");
       return End(kExitDiskFailed);
     }
     WatchSpace();
@@ -646,7 +647,7 @@ void Process::OnNoMember(NodeId by, bool certain) {
   world_->log().Say(
       "node.removed",
       absl::StrCat("this node was removed from its cluster, says ",
-                   NodeName(by), ". It ends; delete its folder"));
+                   NodeName(by), ". It ends; delete its directory"));
   End(kExitNotOurs);
 }
 
@@ -725,7 +726,7 @@ std::string Process::WhyNoLeader(const replication::Status& status) const {
   if (!status.forgot) return "no leader";
   if (members_.size() == 1) {
     return "no leader; the log of this node is damaged or lost. Use another "
-           "copy of its folder, or save what is left with `wringerd export`";
+           "copy of its directory, or save what is left with `wringerd export`";
   }
   return folder_->copied()
              ? "no leader; this node was restored from a copy, which may be "

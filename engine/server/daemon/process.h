@@ -47,7 +47,7 @@ namespace wringer::daemon {
 inline constexpr int kExitStopped = 0;
 // An invalid command line, option or address.
 inline constexpr int kExitUsage = 2;
-// The data folder cannot be used, or its node was removed from the cluster.
+// The data directory cannot be used, or its node was removed from the cluster.
 inline constexpr int kExitNotOurs = 3;
 // A system error that may be temporary: the port is in use, this machine
 // does not have the address yet, DNS does not answer, or the disk is full.

@@ -42,7 +42,7 @@ void AddRequests(const gateway::GatewayStats& stats, MetricsText& text) {
   text.Counter("requests_failed_total", "Commands that were not executed")
       .Add(stats.failed);
   text.Counter("requests_unknown_total",
-               "Commands that may have taken effect, without an answer")
+               "Commands that may have taken effect, without a response")
       .Add(stats.unknown);
   text.Counter("commands_total", "Commands of clients, by name");
   for (const resp::CommandInfo& command : resp::AllCommands()) {
@@ -176,7 +176,7 @@ std::vector<gateway::GatewayHost::Section> Process::Info() {
   }
   return {
       ServerInfo(),
-      {"Clients", {absl::StrCat("maxclients:", MostConnections())}},
+      {"Clients", {absl::StrCat("maxclients:", MaxConnections())}},
       {"Memory", MemoryInfo(used, data)},
       {"Persistence",
        {"loading:0", "aof_enabled:1", "aof_rewrite_in_progress:0",
@@ -315,7 +315,7 @@ std::string Process::Metrics() const {
   text.Counter("checkpoints_total", "Checkpoints of the storage engine")
       .Add(checkpoints);
   text.Gauge("folder_first_start_milliseconds",
-             "Unix time of the first start with this copy of the folder")
+             "Unix time of the first start with this copy of the directory")
       .Add(std::uint64_t(folder_->FirstStartMs()));
   text.Gauge("uptime_seconds", "Since the start of the process")
       .Add(std::uint64_t(uptime() / kSecond));

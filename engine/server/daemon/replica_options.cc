@@ -27,8 +27,8 @@ absl::Status CheckModel(const NodeFile& file, const Identity& identity) {
   if (file.model() == identity.model) return absl::OkStatus();
   return Invalid(
       "replication.model", file.model(),
-      absl::StrCat("this folder was created for the model \"", identity.model,
-                   "\": write that, or create a new node"));
+      absl::StrCat("this directory was created for the model \"",
+                   identity.model, "\": write that, or create a new node"));
 }
 
 absl::Status SetQuorum(const NodeFile& file, replica::ReplicaOptions* options) {
@@ -88,9 +88,9 @@ absl::StatusOr<Members> MembersOf(const NodeFile& file, NodeId self) {
   if (file.members.empty()) return Members{{self, ""}};
   WR_ASSIGN_OR_RETURN(Members members, ReadMembers("members", file.members));
   if (!members.contains(self)) {
-    return Invalid(
-        "members", file.members,
-        absl::StrCat("add ", NodeName(self), ", to which this folder belongs"));
+    return Invalid("members", file.members,
+                   absl::StrCat("add ", NodeName(self),
+                                ", to which this directory belongs"));
   }
   return members;
 }
@@ -156,7 +156,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   replica::TuneForServer(&options);
   // A request stores a whole batch as one value, so this limit must be high.
   // The gateway has a smaller limit for single values.
-  options.limits.value_bytes = gateway::kMostBatchBytes;
+  options.limits.value_bytes = gateway::kMaxBatchBytes;
   if (file.model() == "quorum") WR_RETURN_IF_ERROR(SetQuorum(file, &options));
   return options;
 }

@@ -28,7 +28,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr char kWriteWhole[] = "write a whole backup: name only the new folder";
+constexpr char kWriteWhole[] =
+    "write a whole backup: name only the new directory";
 
 // The format of an incremental backup as a node writes it.
 constexpr std::uint64_t kLacksDeletions = 2;
@@ -187,15 +188,15 @@ absl::StatusOr<Manifest> Complete(const std::vector<std::string>& folders) {
   return manifest;
 }
 
-// Fetches the backup from the node's folder, which may be on another machine or
-// file system.
+// Fetches the backup from the node's directory, which may be on another machine
+// or file system.
 absl::Status TakeData(const DeployedNode& node, const std::string& to) {
   const std::string from = node.folder + "/backup";
   std::error_code error;
   if (!node.host.empty()) {
     // A node of an older version writes no such file. Complete checks it.
     Fetch(node.host, from + "/keys", to + "/keys").IgnoreError();
-    // Fetch backup.toml last, because it marks the folder as complete.
+    // Fetch backup.toml last, because it marks the directory as complete.
     for (const Slice file : {"/data.resp", "/backup.toml"}) {
       WR_RETURN_IF_ERROR(
           Fetch(node.host, absl::StrCat(from, file), absl::StrCat(to, file)));
@@ -216,8 +217,8 @@ absl::Status Take(const Deployment& deployment, const DeployedNode& node,
   return SaveUsers(deployment, {node}, to);
 }
 
-// Reports an error and returns true if a backup is inside the folder of the
-// deployment. `restore` renames this folder, which would move the backup.
+// Reports an error and returns true if a backup is inside the directory of the
+// deployment. `restore` renames this directory, which would move the backup.
 bool ComplainAboutInside(const Request& request) {
   const auto whole = [](const std::string& folder) {
     std::error_code error;
@@ -227,16 +228,16 @@ bool ComplainAboutInside(const Request& request) {
   };
   for (const std::string& backup : request.backups) {
     if (!whole(backup).starts_with(whole(request.spec.folder))) continue;
-    request.Complain(backup + " is inside the folder of the cluster",
+    request.Complain(backup + " is inside the directory of the cluster",
                      "keep backups outside " + request.spec.folder);
     return true;
   }
   return false;
 }
 
-// True if the folders of most nodes may have been created or restored after the
-// backup at `place`. If so, the cluster may have replaced committed log entries
-// that the backup contains.
+// True if the directories of most nodes may have been created or restored after
+// the backup at `place`. If so, the cluster may have replaced committed log
+// entries that the backup contains.
 bool MayBeRolledBack(const std::vector<NodeState>& states, Slice place) {
   const std::pair<Slice, Slice> parts = absl::StrSplit(place, '@');
   std::uint64_t unix_ms = 0;
@@ -266,7 +267,7 @@ Outcome BackUp(const Request& request) {
   const std::string& folder = request.backups.front();
   std::error_code error;
   if (fs::exists(folder, error)) {
-    return request.Refuse(folder + " exists already", "name a new folder");
+    return request.Refuse(folder + " exists already", "name a new directory");
   }
   std::vector<std::string> after;
   if (request.backups.size() > 1) {
@@ -296,7 +297,7 @@ Outcome BackUp(const Request& request) {
   }
   if (!after.empty() && MayBeRolledBack(states, after.front())) {
     return request.Refuse(
-        "most nodes are down, or got their folder after that backup",
+        "most nodes are down, or got their directory after that backup",
         kWriteWhole);
   }
   const DeployedNode& node = request.deployment.nodes[leader];
@@ -309,14 +310,14 @@ Outcome BackUp(const Request& request) {
     return request.Fail(absl::UnavailableError(
         absl::StrCat(node.name, " wrote no backup: ", done.message())));
   }
-  // Writing may have taken hours. If another program has created the folder in
-  // that time, its files must not be overwritten or removed below.
+  // Writing may have taken hours. If another program has created the directory
+  // in that time, its files must not be overwritten or removed below.
   if (!fs::create_directories(folder, error)) {
     request.deployment.Do(node, "fetched").IgnoreError();
     return request.Refuse(
         absl::StrCat("cannot create ", folder, ": ",
                      error ? error.message() : "it exists now"),
-        "name another folder");
+        "name another directory");
   }
   done = Take(request.deployment, node, folder);
   request.deployment.Do(node, "fetched").IgnoreError();  // only frees space
@@ -343,7 +344,7 @@ std::optional<std::vector<Commands>> ReadBackups(const Request& request) {
     const absl::StatusOr<Manifest> manifest = ReadManifest(folder);
     if (!manifest.ok()) {
       request.Complain(manifest.status().message(),
-                       absl::StrCat("name a folder that `", request.program,
+                       absl::StrCat("name a directory that `", request.program,
                                     " deploy backup` has written"));
       return {};
     }

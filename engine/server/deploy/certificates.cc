@@ -57,7 +57,7 @@ std::string NameOf(const DeployedNode& node) {
 }  // namespace
 
 absl::Status AddAuthority(const std::string& authority) {
-  std::error_code error;  // ignored: openssl reports a missing folder
+  std::error_code error;  // ignored: openssl reports a missing directory
   fs::create_directories(authority, error);
   // Two authorities in one file need different names.
   WR_ASSIGN_OR_RETURN(const std::string random,
@@ -74,7 +74,7 @@ absl::Status AddAuthority(const std::string& authority) {
   const absl::StatusOr<std::string> old =
       posix::ReadFile(authority + "/ca.pem");
   if (!old.ok() && !absl::IsNotFound(old.status())) return old.status();
-  // If the command ends between these two, repeating it repairs the folder.
+  // If the command ends between these two, repeating it repairs the directory.
   WR_RETURN_IF_ERROR(posix::ReplaceFile(authority + "/ca.key", key));
   WR_RETURN_IF_ERROR(
       posix::ReplaceFile(authority + "/ca.pem", next + old.value_or("")));

@@ -11,9 +11,10 @@ namespace wringer::deploy {
 
 // Creates a key and a certificate, valid for ten years, with the program
 // openssl. The signing certificate authority is created on first use and stays
-// in the folder `authority`. Anyone who can read that folder can create
+// in the directory `authority`. Anyone who can read that directory can create
 // certificates for new members. Returns the input of the task `certify`
-// (tasks.h), which stores node.pem, node.key and ca.pem in the node's folder.
+// (tasks.h), which stores node.pem, node.key and ca.pem in the node's
+// directory.
 absl::StatusOr<std::string> NewCertificate(const std::string& authority,
                                            const DeployedNode& node);
 

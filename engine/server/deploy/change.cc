@@ -6,7 +6,7 @@
 //   3. When it has caught up, one membership change makes it a voter and
 //      removes the leaving node. If that node is the leader, it first transfers
 //      its leadership.
-//   4. The node that left is stopped. Its folder stays.
+//   4. The node that left is stopped. Its directory stays.
 //
 // Every step checks the current state and does only the missing work, so the
 // command can be interrupted anywhere and repeated.
@@ -211,8 +211,9 @@ class Changer {
       return absl::OkStatus();
     }
     WR_RETURN_IF_ERROR(Stop(deployment_, *leaving_));
-    request_.say(absl::StrCat("  ", leaving_->name, " is removed; its folder ",
-                              leaving_->folder, " is not used any more\n"));
+    request_.say(absl::StrCat("  ", leaving_->name,
+                              " is removed; its directory ", leaving_->folder,
+                              " is not used any more\n"));
     return absl::OkStatus();
   }
 
@@ -312,7 +313,7 @@ void ShowChange(const Request& request, const Deployment& after) {
     } else if (node.stay == Stay::kLeaves) {
       absl::StrAppend(&text, "  ", node.name, "   ",
                       node.options.listen.clients,
-                      "   would lose its vote and be stopped; its folder "
+                      "   would lose its vote and be stopped; its directory "
                       "stays\n");
     }
   }
@@ -347,16 +348,18 @@ Outcome ChangeNodes(const Request& request) {
         absl::StrCat("model \"",
                      request.deployment.nodes.front().options.model(),
                      "\" cannot add, replace or remove nodes while it runs"),
-        absl::StrCat("for a node that has lost its data, delete its folder: `",
-                     request.CommandFor("up"),
-                     "` creates it again. For other nodes, use model = "
-                     "\"raft\""));
+        absl::StrCat(
+            "for a node that has lost its data, delete its directory: `",
+            request.CommandFor("up"),
+            "` creates it again. For other nodes, use model = "
+            "\"raft\""));
   }
   if (request.settings.replication.raft.witness) {
     return request.Refuse(
         "the members of a cluster with a witness are fixed",
-        absl::StrCat("for a node that has lost its data, delete its folder: `",
-                     request.CommandFor("up"), "` creates it again"));
+        absl::StrCat(
+            "for a node that has lost its data, delete its directory: `",
+            request.CommandFor("up"), "` creates it again"));
   }
   const std::string& folder = request.spec.folder;
   Roster roster = request.roster;
@@ -380,7 +383,7 @@ Outcome ChangeNodes(const Request& request) {
   absl::Status done = SaveRoster(folder, roster);
   if (done.ok()) done = Changer(request, after).Run();
   if (!done.ok()) {
-    request.Complain(done.message(), "repeat the command to go on with it");
+    request.Complain(done.message(), "repeat the command to continue");
     return Outcome::kUnhealthy;
   }
   roster.nodes = roster.Voters();

@@ -33,7 +33,7 @@ void CheckFolder(const DeployedNode& node, const NodeState& state,
                  std::vector<Refusal>* refusals) {
   if (state.name.empty()) return;  // CheckIdentities reports it
   if (state.name != node.name) {
-    refusals->push_back({absl::StrCat(node.folder, " is the folder of ",
+    refusals->push_back({absl::StrCat(node.folder, " is the directory of ",
                                       state.name, ", not of ", node.name),
                          "move it, or set deployment.folder to another place"});
     return;
@@ -79,7 +79,7 @@ void CheckLost(const std::vector<const DeployedNode*>& lost, std::size_t spare,
   if (lost.size() <= spare) return;
   const DeployedNode& first = *lost.front();
   std::string remedy =
-      "bring their folders back, or restore them from a backup";
+      "bring their directories back, or restore them from a backup";
   if (first.options.model() == "raft") {
     remedy +=
         ". If that is impossible, `wringer deploy rescue FILE` begins a new "
@@ -87,7 +87,7 @@ void CheckLost(const std::vector<const DeployedNode*>& lost, std::size_t spare,
   } else if (lost.size() == 1) {  // it copies the data from all other nodes
     absl::StrAppend(
         &remedy,
-        ". To go on with the data that is left, copy the folder of another "
+        ". To go on with the data that is left, copy the directory of another "
         "node to OTHER, and run `wringerd format --data ",
         first.folder, " --node ", first.number,
         " --like OTHER --config OTHER/node.toml --lost`, then `up`");
@@ -197,21 +197,22 @@ std::optional<Refusal> CheckIdentities(const std::vector<DeployedNode>& nodes,
     if (states[i].formatted && states[i].name.empty() &&
         node.stay == DeployedNode::Stay::kStays) {
       return Refusal{
-          absl::StrCat("wringerd cannot read ", node.folder, ", the folder of ",
-                       node.name),
-          absl::StrCat("wringerd show --data ", node.folder,
-                       " says why. The folder may have the newest data: bring "
-                       "its node.id back from a copy. To go on without that "
-                       "data, rename the folder")};
+          absl::StrCat("wringerd cannot read ", node.folder,
+                       ", the directory of ", node.name),
+          absl::StrCat(
+              "wringerd show --data ", node.folder,
+              " says why. The directory may have the newest data: bring "
+              "its node.id back from a copy. To go on without that "
+              "data, rename the directory")};
     }
     if (states[i].cluster.empty()) continue;
     absl::StrAppend(&clusters[states[i].cluster], " ", node.name);
   }
   if (clusters.size() <= 1) return std::nullopt;
   return Refusal{
-      absl::StrCat("the folders belong to different clusters: ",
+      absl::StrCat("the directories belong to different clusters: ",
                    absl::StrJoin(clusters, ", ", absl::PairFormatter(" has"))),
-      "stop the nodes of the wrong cluster, and move their folders away"};
+      "stop the nodes of the wrong cluster, and move their directories away"};
 }
 
 std::optional<Refusal> CheckSplit(const DeployedNode& node,
@@ -224,7 +225,7 @@ std::optional<Refusal> CheckSplit(const DeployedNode& node,
                    state.options.split_at, "\", and the file says \"",
                    node.options.split_at, "\""),
       "set cluster.groups and deployment.split_at as they were. To change "
-      "them, write a backup and restore it in another folder"};
+      "them, write a backup and restore it in another directory"};
 }
 
 // A leader refuses the write level of a node that differs from it in whether it

@@ -22,7 +22,7 @@ struct DeployedNode {
   enum class Stay : std::uint8_t { kStays, kJoins, kLeaves };
   std::uint32_t number = 1;
   std::string name;          // "n1"
-  std::string folder;        // its data folder
+  std::string folder;        // its data directory
   std::string host{};        // its machine, for ssh; empty: the local machine
   bool systemd = false;      // true if it runs as a systemd service
   daemon::NodeFile options;  // node.toml
@@ -35,7 +35,7 @@ std::vector<DeployedNode> NodesOf(const DeploymentSpec& spec,
                                   const Roster& roster);
 // The address at which the other nodes reach `node`.
 std::string PeerAddressOf(const DeployedNode& node);
-// True if the node's folder already has the address PeerAddressOf(node).
+// True if the node's directory already has the address PeerAddressOf(node).
 bool HasPeerAddress(const DeployedNode& node, const NodeState& state);
 // Returns why a node would refuse to start with its node.toml, or nullopt.
 std::optional<Refusal> CheckSettings(const DeployedNode& node);
@@ -50,7 +50,7 @@ std::string ChangedOptions(const DeployedNode& node, const NodeState& state);
 enum class Step : std::uint8_t {
   kNothing,
   kStart,
-  kCreate,   // create the folder, then start
+  kCreate,   // create the directory, then start
   kRestore,  // as kCreate, but the node has lost its data
   kRestart,  // the node runs with outdated options
   kHangs,    // the node runs but does not answer: the user must kill it
@@ -85,7 +85,7 @@ Service ServiceOf(const std::vector<DeployedNode>& nodes,
                   const std::function<std::size_t(std::size_t)>& spare);
 
 // Returns a refusal if a node that stays has no readable node.id, or if the
-// folders belong to different clusters.
+// directories belong to different clusters.
 std::optional<Refusal> CheckIdentities(const std::vector<DeployedNode>& nodes,
                                        const std::vector<NodeState>& states);
 

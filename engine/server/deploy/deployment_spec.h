@@ -12,7 +12,7 @@
 namespace wringer::deploy {
 
 struct DeploymentSpec {
-  std::string folder;  // contains the node folders n1 .. nN
+  std::string folder;  // contains the node directories n1 .. nN
   // Addresses of n1. The port of each further node is one higher.
   std::string clients = "127.0.0.1:6379";
   std::string peers = "127.0.0.1:7379";
@@ -25,7 +25,7 @@ struct DeploymentSpec {
   // n1 runs on the first, n2 on the second, and so on. These hosts replace the
   // hosts in `clients` and `peers`. If empty, all nodes run on this machine.
   std::string hosts;
-  // A folder on each of these machines with node.pem, node.key and ca.pem.
+  // A directory on each of these machines with node.pem, node.key and ca.pem.
   // Empty: `wringer deploy` creates the certificates.
   std::string certificates;
   // Run the nodes as systemd services, so that systemd restarts them.

@@ -25,7 +25,7 @@ namespace {
 // How long commands are repeated while the new cluster has no leader.
 constexpr int kRetrySeconds = 30;
 // How often the cluster is restarted for one piece of a file.
-constexpr int kMostRestarts = 3;
+constexpr int kMaxRestarts = 3;
 // A file is imported in pieces of about this size.
 constexpr std::size_t kPieceBytes = 1 << 20;
 
@@ -96,7 +96,7 @@ absl::StatusOr<std::string> ImportPiece(const Request& request,
   for (int restarts = 0;; ++restarts) {
     if (!send()) WaitUntil(WithElections(request, kRetrySeconds), send);
     const bool refused = says("-ERR") || says("-MISCONF") || says("-WRONGTYPE");
-    if (done.ok() || refused || !resumes || restarts == kMostRestarts)
+    if (done.ok() || refused || !resumes || restarts == kMaxRestarts)
       return done;
     request.warn(absl::StrCat("  the import goes on after a restart: ",
                               done.status().message(), "\n"));
@@ -168,15 +168,15 @@ Roster NewRoster(const Request& request) {
   return roster;
 }
 
-// Renames the folder of the deployment, and begins a new one with `roster`.
+// Renames the directory of the deployment, and begins a new one with `roster`.
 absl::Status ReplaceFolder(const Request& request, const Roster& roster,
                            const std::vector<Commands>& files, Slice why) {
   std::vector<std::string> backups;
   for (const Commands& commands : files) {
     backups.push_back(std::filesystem::absolute(commands.file).parent_path());
   }
-  // An interrupted command may have renamed the original folder already. In
-  // this case, the current folder holds only an incomplete import.
+  // An interrupted command may have renamed the original directory already. In
+  // this case, the current directory holds only an incomplete import.
   const std::optional<std::string> earlier = NotedFormer(request);
   WR_RETURN_IF_ERROR(NoteUnfinished(request, backups, earlier));
   WR_ASSIGN_OR_RETURN(const std::string moved,

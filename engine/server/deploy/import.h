@@ -31,7 +31,7 @@ absl::Status SaveUsers(const Deployment& deployment,
 // Makes `folder` a backup by writing the backup.toml for its data.resp.
 absl::Status WriteManifest(const std::string& folder, const Commands& commands);
 
-// Renames the folder of the deployment to FOLDER.`why`-N on all machines.
+// Renames the directory of the deployment to FOLDER.`why`-N on all machines.
 // Creates a cluster with the initial number of nodes, and imports `files` in
 // order; each is the data of a backup. The cluster gets the indexes and users
 // of the last file. Changes nothing if the replication model cannot store the

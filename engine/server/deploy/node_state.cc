@@ -46,7 +46,7 @@ Fd Connect(const sockaddr* address, socklen_t size) {
 
 Fd ConnectToSocketFile(const std::string& folder) {
   // A Unix socket address holds only 107 bytes, and the path may be longer. So
-  // refer to the folder by its file descriptor.
+  // refer to the directory by its file descriptor.
   const Fd place = posix::OpenFile(folder, O_RDONLY | O_DIRECTORY);
   if (!place.ok()) return Fd(-1);
   const std::string path =
@@ -141,7 +141,7 @@ bool IsExiting(int pid) {
   return killed || posix::ReadFile(proc + "/cmdline").value_or("").empty();
 }
 
-// True if `pid` is a wringerd that runs in the folder.
+// True if `pid` is a wringerd that runs in the directory.
 bool RunsIn(int pid, const std::string& folder) {
   const absl::StatusOr<std::string> command =
       posix::ReadFile(absl::StrCat("/proc/", pid, "/cmdline"));
@@ -159,7 +159,7 @@ bool RunsIn(int pid, const std::string& folder) {
   return true;
 }
 
-// True if the wringerd `pid` uses the folder. Waits for one that is exiting.
+// True if the wringerd `pid` uses the directory. Waits for one that is exiting.
 bool Uses(int pid, const std::string& folder) {
   // Call RunsIn before IsExiting. If the process begins to exit between the two
   // calls, IsExiting still notices it.
@@ -324,7 +324,7 @@ int PidOf(const std::string& folder) {
   const std::string lock = posix::ReadFile(folder + "/lock").value_or("");
   int pid = 0;
   if (absl::SimpleAtoi(lock, &pid) && Uses(pid, folder)) return pid;
-  // Someone may have removed or replaced that file. A node locks its folder
+  // Someone may have removed or replaced that file. A node locks its directory
   // too, and the kernel lists all locks: "1: FLOCK ADVISORY WRITE PID
   // 08:01:INODE".
   struct stat info{};
@@ -345,7 +345,7 @@ int PidOf(const std::string& folder) {
 NodeState LookAt(const std::string& binary, const std::string& folder,
                  const std::string& metrics) {
   NodeState state;
-  // A folder with a log counts as formatted, even if its node.id is missing.
+  // A directory with a log counts as formatted, even if its node.id is missing.
   if (::access((folder + "/node.id").c_str(), F_OK) != 0 &&
       ::access((folder + "/g2/log").c_str(), F_OK) != 0) {
     return state;

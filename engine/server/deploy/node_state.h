@@ -1,4 +1,4 @@
-// The state of a real node: its folder, its process, and its metrics.
+// The state of a real node: its directory, its process, and its metrics.
 #ifndef WR_ENGINE_SERVER_DEPLOY_NODE_STATE_H_
 #define WR_ENGINE_SERVER_DEPLOY_NODE_STATE_H_
 
@@ -22,20 +22,20 @@ struct NodeState {
   // Why its machine is unreachable, or empty. If set, the other fields are
   // unknown.
   std::string unreachable{};
-  bool formatted = false;    // true if the folder has a node.id or a log
-  std::string name;          // the node that the folder belongs to, if known
+  bool formatted = false;    // true if the directory has a node.id or a log
+  std::string name;          // the node that the directory belongs to, if known
   std::string cluster{};     // the id of its cluster, if known
-  bool served = false;       // true if the folder may hold data
+  bool served = false;       // true if the directory may hold data
   bool uncertified = false;  // true if ca.pem, written last, is missing
   bool importing = false;    // true if it refuses clients because of an import
   bool empty =
-      false;  // true if it replaces a lost folder and has copied nothing
+      false;  // true if it replaces a lost directory and has copied nothing
   daemon::NodeFile options;  // node.toml
   // The groups, such as "g2 g3", in which the node had executed writes that the
   // cluster has lost. The node keeps these writes in log.damaged.
   std::string diverged{};
-  // When the node last recorded in its folder how far its log is committed, in
-  // Unix seconds; 0 if unknown.
+  // When the node last recorded in its directory how far its log is committed,
+  // in Unix seconds; 0 if unknown.
   std::int64_t noted_at = 0;
   // The id of the node's process; 0 if it does not run.
   int pid = 0;
@@ -85,7 +85,7 @@ struct NodeState {
   // The members on which `group` cannot count, as its leader sees it, and why:
   // {"n2": "disk_hangs"}. The reasons are those of daemon::Problem.
   StringMap<std::string> ProblemsIn(Slice group) const;
-  // True if the node started from a copy of its folder.
+  // True if the node started from a copy of its directory.
   bool restored() const { return Metric("restored_copy{group=\"2\"}") == 1; }
   // True if the node is connected to all nodes except `except`. Also true if
   // `metrics` is empty.
@@ -96,8 +96,9 @@ struct NodeState {
   std::uint64_t Sum(Slice begin) const;
 };
 
-// `binary` is the path of wringerd, which is used to read the folder. `metrics`
-// is the address of /metrics to use if the node's node.toml cannot be read.
+// `binary` is the path of wringerd, which is used to read the directory.
+// `metrics` is the address of /metrics to use if the node's node.toml cannot be
+// read.
 NodeState LookAt(const std::string& binary, const std::string& folder,
                  const std::string& metrics);
 
@@ -119,11 +120,12 @@ std::string GiveOrder(const std::string& folder, Slice request);
 absl::Status SendCommands(const std::string& folder, std::istream& in,
                           const std::function<void(Slice reply)>& on_reply);
 
-// Parses the folder's node.toml. Returns nullopt if it is missing or damaged.
+// Parses the directory's node.toml. Returns nullopt if it is missing or
+// damaged.
 std::optional<daemon::NodeFile> ReadOptions(const std::string& folder);
 
-// The process that uses the folder; 0 if there is none. Waits up to 3 s for a
-// process that is exiting, so that after a 0 its lock and its ports are free.
+// The process that uses the directory; 0 if there is none. Waits up to 3 s for
+// a process that is exiting, so that after a 0 its lock and its ports are free.
 int PidOf(const std::string& folder);
 
 }  // namespace wringer::deploy

@@ -20,8 +20,8 @@ std::string ServedPath(const Request& request) {
   return request.spec.folder + "/served";
 }
 
-// This file is beside the folder, because `rescue` and `restore` rename the
-// folder.
+// This file is beside the directory, because `rescue` and `restore` rename the
+// directory.
 std::string UnfinishedPath(const Request& request) {
   return request.spec.folder + ".unfinished";
 }
@@ -29,7 +29,7 @@ std::string UnfinishedPath(const Request& request) {
 }  // namespace
 
 // The lock is a socket with an abstract name. A lock file would not work,
-// because the deployment's folder may not exist yet or may be renamed.
+// because the deployment's directory may not exist yet or may be renamed.
 bool LockDeployment(const std::string& folder) {
   std::error_code error;
   const std::string path =
@@ -54,13 +54,14 @@ std::optional<Refusal> CheckNeverServed(const Request& request) {
   if (!posix::ReadFile(ServedPath(request)).ok()) return {};
   return Refusal{
       "this cluster has served before, but no node has data now",
-      absl::StrCat(request.spec.hosts.empty()
-                       ? ""
-                       : "check deployment.hosts and their order, or ",
-                   "bring the folders of the nodes back, or restore a backup. "
-                   "To begin an empty "
-                   "cluster, remove ",
-                   ServedPath(request))};
+      absl::StrCat(
+          request.spec.hosts.empty()
+              ? ""
+              : "check deployment.hosts and their order, or ",
+          "bring the directories of the nodes back, or restore a backup. "
+          "To begin an empty "
+          "cluster, remove ",
+          ServedPath(request))};
 }
 
 absl::Status NoteUnfinished(const Request& request,

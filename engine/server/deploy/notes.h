@@ -24,7 +24,8 @@ std::optional<Refusal> CheckNeverServed(const Request& request);
 // `rescue` and `restore` leave no usable cluster if they are interrupted. So
 // they first write a note that lists the backups to restore. The list is empty
 // while `rescue` still collects the data. Both commands rename the old data
-// folder. After that, `former` is its new name, or "" if there was no folder.
+// directory. After that, `former` is its new name, or "" if there was no
+// directory.
 absl::Status NoteUnfinished(const Request& request,
                             const std::vector<std::string>& backups,
                             const std::optional<std::string>& former = {});

@@ -88,7 +88,7 @@ absl::Status PrepareFolder(const Deployment& deployment,
       return absl::FailedPreconditionError(absl::StrCat(
           deployment.authority, " is missing, and ", other.name,
           " would refuse a new authority. Bring it back; or run `down`, "
-          "remove ca.pem from the folder of each node, and run `up`"));
+          "remove ca.pem from the directory of each node, and run `up`"));
     }
   }
   WR_ASSIGN_OR_RETURN(const std::string certificate,
@@ -155,8 +155,8 @@ std::string WhyItEnded(const Deployment& deployment, const DeployedNode& node) {
 
 absl::StatusOr<std::string> MoveAway(const Deployment& deployment,
                                      const std::string& folder, Slice why) {
-  // Rename the local folder last. It holds the list of nodes, which a repeated
-  // command needs after an interruption.
+  // Rename the local directory last. It holds the list of nodes, which a
+  // repeated command needs after an interruption.
   std::set<std::string, std::greater<>> hosts = {""};
   for (const DeployedNode& node : deployment.nodes) hosts.insert(node.host);
   std::string last;
@@ -166,7 +166,7 @@ absl::StatusOr<std::string> MoveAway(const Deployment& deployment,
                                  deployment.binary));
     if (!moved.empty()) last = moved;
   }
-  // Copy the certificate authority back from the renamed folder. Errors are
+  // Copy the certificate authority back from the renamed directory. Errors are
   // ignored: at worst a new authority is created.
   std::error_code error;
   const std::string authority = last + "/authority";

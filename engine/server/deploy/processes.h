@@ -15,11 +15,12 @@ namespace wringer::deploy {
 
 struct Deployment {
   std::string binary;  // wringerd, on this machine
-  // Folder of the authority that signs node certificates; empty if not needed.
+  // Directory of the authority that signs node certificates; empty if not
+  // needed.
   std::string authority;
   std::vector<DeployedNode> nodes;
 
-  // Runs a task (tasks.h) for the node's folder on the node's machine.
+  // Runs a task (tasks.h) for the node's directory on the node's machine.
   absl::StatusOr<std::string> Do(const DeployedNode& node, Slice task,
                                  const std::vector<std::string>& words = {},
                                  const std::string& input = "") const;
@@ -27,16 +28,16 @@ struct Deployment {
   std::vector<NodeState> LookAtAll() const;
 };
 
-// Creates the folder of `node` and its certificates, if `state` says that they
-// are missing. The node joins the cluster of node `like`; if `like` is null, it
-// starts a new cluster. Set `lost` if the cluster already has data that this
-// node lacks.
+// Creates the directory of `node` and its certificates, if `state` says that
+// they are missing. The node joins the cluster of node `like`; if `like` is
+// null, it starts a new cluster. Set `lost` if the cluster already has data
+// that this node lacks.
 absl::Status PrepareFolder(const Deployment& deployment,
                            const DeployedNode& node, const NodeState& state,
                            const DeployedNode* like, bool lost);
 
 // Tells all nodes, whether they run or not, the addresses of the others. Skips
-// nodes that have no folder or whose machine cannot be reached.
+// nodes that have no directory or whose machine cannot be reached.
 absl::Status TellNodes(const Deployment& deployment);
 
 // Returns a refusal if a port of the node is in use. The node must be stopped.
@@ -58,8 +59,8 @@ bool WaitUntil(int seconds, const std::function<bool()>& done);
 std::string WhyItEnded(const Deployment& deployment, const DeployedNode& node);
 
 // Renames `folder` on all machines, including this one. Returns its new name on
-// this machine, or on another one if this machine has no such folder. Keeps the
-// certificate authority, so that certificates stay valid.
+// this machine, or on another one if this machine has no such directory. Keeps
+// the certificate authority, so that certificates stay valid.
 absl::StatusOr<std::string> MoveAway(const Deployment& deployment,
                                      const std::string& folder, Slice why);
 

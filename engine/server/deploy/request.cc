@@ -97,8 +97,8 @@ Plan PlanOf(const Request& request, const std::vector<NodeState>& states) {
   Plan plan = MakePlan(nodes, states, SpareFolders(request));
   const std::optional<Refusal> served = CheckNeverServed(request);
   if (served && plan.Has(Step::kCreate)) {
-    // A leaderless node has no data before its first write. If few folders are
-    // lost, the empty others prove that there was none.
+    // A leaderless node has no data before its first write. If few directories
+    // are lost, the empty others prove that there was none.
     const auto lost = std::size_t(absl::c_count(plan.steps, Step::kCreate));
     if (request.settings.model() == "raft" || lost > SpareFolders(request)) {
       plan.refusals.push_back(*served);

@@ -38,8 +38,9 @@ struct Request {
   std::optional<Change> change;  // for add, replace and remove
   bool plans = false;            // dry run: only print the change
   bool imports = false;          // Up starts nodes that refuse clients
-  // For restore: the backup folders, in order. For backup: the new folder,
-  // followed by the earlier backup if only the changes since then are wanted.
+  // For restore: the backup directories, in order. For backup: the new
+  // directory, followed by the earlier backup if only the changes since then
+  // are wanted.
   std::vector<std::string> backups;
   std::string users{};    // the file `users` for the nodes that Up creates
   std::string rotates{};  // for rotate: "secret", "certificates" or "authority"
@@ -68,7 +69,7 @@ int WithElections(const Request& request, int seconds);
 
 // How many of `nodes` may fail while the others serve and have all data.
 std::size_t Spare(const Request& request, std::size_t nodes);
-// How many nodes may lose their folders while the others have all data.
+// How many nodes may lose their directories while the others have all data.
 std::size_t SpareFolders(const Request& request);
 
 // Returns the steps that `up` must take, and any reasons to refuse.

@@ -5,7 +5,7 @@
 //      node cannot run again afterwards.
 //   2. These files are merged into the backup FOLDER.rescued. The data of each
 //      group comes from the node that has the latest log of that group.
-//   3. That backup is restored. The old folders are renamed, not deleted.
+//   3. That backup is restored. The old directories are renamed, not deleted.
 //
 // Acknowledged writes are lost if only the lost disks had them. So the command
 // refuses to run while a majority of the nodes still has its data, unless a
@@ -76,7 +76,7 @@ absl::StatusOr<Latest> ExportAll(const Request& request,
       return absl::UnavailableError(absl::StrCat(
           node.name, ": ", summary.status().message(),
           ". It may have the newest data, so repeat this command. To go on "
-          "without it, rename its folder"));
+          "without it, rename its directory"));
     }
     for (const auto& [id, group] : *groups) latest.Add(node, id, group);
     latest.indexes[node.name] = daemon::ReadIndexLines(*summary);
@@ -197,7 +197,7 @@ Outcome Rescue(const Request& request) {
   const std::vector<DeployedNode>& nodes = request.deployment.nodes;
   if (request.settings.model() != "raft") {
     return request.Refuse("only clusters of the model \"raft\" can be rescued",
-                          "bring the lost folders back from copies");
+                          "bring the lost directories back from copies");
   }
   const bool repeated = IsRescuing(request);
   if (!repeated && ComplainAboutUnfinished(request)) return Outcome::kRefused;
@@ -221,7 +221,8 @@ Outcome Rescue(const Request& request) {
                !(state.pid == 0 ? state.empty : state.recovers());
       }));
   if (std::none_of(states.begin(), states.end(), served)) {
-    return request.Refuse("no node has data", "restore a folder from a backup");
+    return request.Refuse("no node has data",
+                          "restore a directory from a backup");
   }
   if (!repeated && nodes.size() - left <= Spare(request, nodes.size()) &&
       (left == nodes.size() || !WitnessBlocks(request, states))) {

@@ -131,7 +131,7 @@ absl::StatusOr<Roster> LoadRoster(const std::string& folder,
       continue;
     }
     roster.next = roster.nodes.back() + 1;
-    // The folder of a removed node has an old list.
+    // The directory of a removed node has an old list.
     if (found && *found != roster) {
       return absl::DataLossError(absl::StrCat(
           FileIn(folder),
@@ -184,7 +184,7 @@ std::optional<Refusal> Begin(const Change& change, Roster* roster) {
   if (change.adds) {
     if (!IsReplica(NodeId(roster->next))) {
       return Refusal{"all numbers of nodes have been used",
-                     "begin a new deployment in another folder"};
+                     "begin a new deployment in another directory"};
     }
     roster->joining = roster->next++;
     roster->nodes.push_back(roster->joining);

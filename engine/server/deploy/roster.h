@@ -1,7 +1,7 @@
 // The list of nodes of a deployment. It begins with the nodes of the scenario;
 // then `add`, `replace` and `remove` change it. Stored in FOLDER/nodes.toml:
 //
-//   nodes   = "n1 n2 n3 n4"    all that have a folder and a process
+//   nodes   = "n1 n2 n3 n4"    all that have a directory and a process
 //   joining = "n4"             is being added
 //   leaving = "n3"             is being removed
 //   next    = "n5"             the next new node

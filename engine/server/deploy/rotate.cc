@@ -21,7 +21,7 @@
 namespace wringer::deploy {
 namespace {
 
-// Returns when the node uses the keys in its folder, or does not run.
+// Returns when the node uses the keys in its directory, or does not run.
 absl::Status Reload(const Deployment& deployment, std::size_t i) {
   const DeployedNode& node = deployment.nodes[i];
   WR_ASSIGN_OR_RETURN(const std::string reply,
@@ -129,11 +129,12 @@ Outcome Rotate(const Request& request) {
   for (std::size_t i = 0; i < deployment.nodes.size(); ++i) {
     const absl::Status ready = Reload(deployment, i);
     if (ready.ok()) continue;
-    return request.Refuse(ready.message(),
-                          "every node must have its folder, on a machine that "
-                          "can be reached, and "
-                          "run this version or not at all: use `up`, `restart` "
-                          "or `replace` first");
+    return request.Refuse(
+        ready.message(),
+        "every node must have its directory, on a machine that "
+        "can be reached, and "
+        "run this version or not at all: use `up`, `restart` "
+        "or `replace` first");
   }
   const absl::Status done = rotate(request);
   if (done.ok()) return Outcome::kDone;

@@ -24,7 +24,7 @@ std::string Destination(const std::string& host) {
 }
 
 // The socket of a shared connection. Passwords and keys pass through it, and
-// ssh does not check its owner, so it must be in a private folder.
+// ssh does not check its owner, so it must be in a private directory.
 std::string ControlPath() {
   const std::string folder = absl::StrCat("/tmp/wringer-ssh-", ::getuid());
   ::mkdir(folder.c_str(), 0700);

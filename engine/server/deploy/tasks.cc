@@ -91,7 +91,7 @@ Result Why(const Task& task) {
   return std::string(line == Slice::npos ? text : text.substr(line + 1));
 }
 
-// ---- folders ----
+// ---- directories ----
 
 constexpr Slice kPatternFiles[] = {"node.id", "secret"};
 
@@ -129,7 +129,8 @@ Result Format(const Task& task) {
     WR_ASSIGN_OR_RETURN(options, TakePattern(task.input, like));
   }
   WR_RETURN_IF_ERROR(posix::MakeDurableFolder(task.folder));
-  // The folder remembers the replication model, so `format` needs the options.
+  // The directory remembers the replication model, so `format` needs the
+  // options.
   WR_RETURN_IF_ERROR(posix::ReplaceFile(task.folder + "/node.toml", options));
   std::vector<std::string> words = {task.binary, "format",
                                     "--data",    task.folder,
@@ -194,7 +195,7 @@ Result MoveTo(const Task& task) {
   }
   return absl::UnavailableError(
       absl::StrCat("cannot rename ", from, ": ", error.message(),
-                   link ? ". Move its contents into a subfolder, point the "
+                   link ? ". Move its contents into a subdirectory, point the "
                           "link there, and repeat"
                         : ""));
 }
@@ -271,7 +272,7 @@ Result StartNode(const Task& task) {
         const int pid,
         Spawn({task.binary, "run", "--data", task.folder}, LogOf(task.folder)));
     // Other commands see that the node runs only after it has locked its
-    // folder.
+    // directory.
     WaitUntil(kStopSeconds,
               [&] { return PidOf(task.folder) != 0 || ::kill(pid, 0) != 0; });
     return "";

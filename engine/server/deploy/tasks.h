@@ -4,7 +4,7 @@
 //
 //   look FOLDER METRICS       returns the state of the node, for DecodeState
 //   why FOLDER [systemd]      returns the last line that the node has logged
-//   format FOLDER NODE LOST   creates the folder. Input: the result of
+//   format FOLDER NODE LOST   creates the directory. Input: the result of
 //                             `pattern` (for a new cluster, an empty line),
 //                             then node.toml. LOST is "lost" if the cluster
 //                             already has data that this node lacks,
@@ -27,7 +27,7 @@
 //                             only later changes are written
 //   fetched FOLDER            removes FOLDER/backup
 //   export FOLDER             writes FOLDER/saved.resp
-//   move FOLDER WHY           renames the folder, if it exists, to
+//   move FOLDER WHY           renames the directory, if it exists, to
 //                             FOLDER.WHY-N, and returns that name
 #ifndef WR_ENGINE_SERVER_DEPLOY_TASKS_H_
 #define WR_ENGINE_SERVER_DEPLOY_TASKS_H_

@@ -33,9 +33,9 @@ bool OnlyStoppedNodesMoved(const std::vector<DeployedNode>& nodes,
   return moved;
 }
 
-// Creates all folders before any node starts. Nodes that are created together
-// start with empty logs and may vote at once. A node that is created after the
-// cluster has served counts as having lost its data.
+// Creates all directories before any node starts. Nodes that are created
+// together start with empty logs and may vote at once. A node that is created
+// after the cluster has served counts as having lost its data.
 absl::Status CreateFolders(const Request& request, const Plan& plan,
                            const std::vector<NodeState>& states) {
   const std::vector<DeployedNode>& nodes = request.deployment.nodes;
@@ -174,7 +174,7 @@ Outcome Up(const Request& request) {
     if (changes) {
       absl::StrAppend(
           &text, "  ", node.name,
-          " is being added or removed; to go on with it: ", request.program,
+          " is being added or removed; to continue: ", request.program,
           " deploy ", CommandOf(request.roster, request.file), "\n");
     }
     if (states[i].pid != 0 && !states[i].serves() && !changes &&

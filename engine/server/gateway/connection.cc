@@ -447,14 +447,14 @@ std::string Connection::Watch() {
     keys.emplace_back(parser_[i]);
   }
   const std::size_t before = watched_ == nullptr ? 0 : watched_->size();
-  if (before + keys.size() > kMostQueued) {
-    return absl::StrCat("ERR too many watched keys: at most ", kMostQueued);
+  if (before + keys.size() > kMaxQueued) {
+    return absl::StrCat("ERR too many watched keys: at most ", kMaxQueued);
   }
   // EXEC sends the watched keys in one message.
   std::size_t bytes = watched_ == nullptr ? 0 : watched_bytes_;
   for (const std::string& key : keys) bytes += key.size();
-  if (bytes > kMostBatchBytes) {
-    return absl::StrCat("ERR too many watched keys: at most ", kMostBatchBytes,
+  if (bytes > kMaxBatchBytes) {
+    return absl::StrCat("ERR too many watched keys: at most ", kMaxBatchBytes,
                         " bytes");
   }
   if (watched_ == nullptr) {
@@ -521,8 +521,8 @@ std::string Connection::Enqueue(const CommandInfo& command) {
       run.Add(protocol_, std::move(request));
     }
   }
-  if (run.bytes <= most && run.items.size() <= kMostQueued) return {};
-  return absl::StrCat("ERR transaction too large: at most ", kMostQueued,
+  if (run.bytes <= most && run.items.size() <= kMaxQueued) return {};
+  return absl::StrCat("ERR transaction too large: at most ", kMaxQueued,
                       " commands and ", most, " bytes");
 }
 

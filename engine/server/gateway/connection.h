@@ -48,7 +48,7 @@ class ReplySink {
 class Connection final : private TaskOwner {
  public:
   // Limit of commands in a transaction, and of watched keys.
-  static constexpr std::size_t kMostQueued = 16 << 10;
+  static constexpr std::size_t kMaxQueued = 16 << 10;
 
   // `address` is that of the client, for CLIENT LIST. An "operator" is a client
   // of the socket admin.sock. It needs no password, and may change the cluster.

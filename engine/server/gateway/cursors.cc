@@ -17,7 +17,7 @@ std::uint64_t Cursors::Keep(std::uint64_t owner, std::string next_key) {
   if (!owned.empty()) ranks_.erase(RankOf(owner, owned));
   owned.push_back(last_);
   ranks_.insert(RankOf(owner, owned));
-  while (bytes_ > kMostBytes) DropOne();
+  while (bytes_ > kMaxBytes) DropOne();
   return last_;
 }
 

@@ -24,7 +24,7 @@ namespace wringer::gateway {
 
 class Cursors {
  public:
-  static constexpr std::size_t kMostBytes = 32 << 20;
+  static constexpr std::size_t kMaxBytes = 32 << 20;
 
   explicit Cursors(const env::Env& env) : last_(env.entropy >> 12) {}
   // `owner` is the id of the connection. Returns the cursor, which is never 0.

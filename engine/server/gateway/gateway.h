@@ -3,8 +3,8 @@
 //
 //   bytes ──> Connection ──> Run ──> Cluster (lanes.h) ──> engine/client
 //
-// This folder uses no sockets: a Connection takes bytes and gives bytes, so it
-// works in the simulator as well as in a server.
+// This directory uses no sockets: a Connection takes bytes and gives bytes, so
+// it works in the simulator as well as in a server.
 #ifndef WR_ENGINE_SERVER_GATEWAY_GATEWAY_H_
 #define WR_ENGINE_SERVER_GATEWAY_GATEWAY_H_
 
@@ -84,7 +84,7 @@ class GatewayHost {
   virtual std::string TransferLeadership(NodeId /*to*/) {
     return "has no replica";
   }
-  // Starts writing a backup into the node's folder. If `after` is the log
+  // Starts writing a backup into the node's directory. If `after` is the log
   // position of an earlier backup, only the changes since then are written.
   virtual std::string BackUp(Slice /*after*/) { return "has no replica"; }
   // Reads the secret of the cluster and the certificates again.

@@ -110,7 +110,7 @@ const Glob::Bits& Glob::TakersOf(unsigned char c) {
 std::string PrefixOf(Slice pattern) { return TakePrefix(&pattern); }
 
 bool IsTooLong(Slice pattern) {
-  return pattern.size() - PrefixOf(pattern).size() > kMostPatternBytes;
+  return pattern.size() - PrefixOf(pattern).size() > kMaxPatternBytes;
 }
 
 }  // namespace wringer::gateway

@@ -13,7 +13,7 @@
 
 namespace wringer::gateway {
 
-inline constexpr std::size_t kMostPatternBytes = 256;  // without the prefix
+inline constexpr std::size_t kMaxPatternBytes = 256;  // without the prefix
 
 class Glob {
  public:
@@ -22,7 +22,7 @@ class Glob {
   bool Matches(Slice text);
 
  private:
-  using Bits = std::array<std::uint64_t, kMostPatternBytes / 64 + 1>;
+  using Bits = std::array<std::uint64_t, kMaxPatternBytes / 64 + 1>;
 
   // Bit i is set if element i matches `c`. Computed at the first call for `c`.
   const Bits& TakersOf(unsigned char c);
@@ -39,7 +39,7 @@ class Glob {
 // Returns the literal prefix of the pattern, with which every match begins.
 std::string PrefixOf(Slice pattern);
 
-// True if the pattern has more than kMostPatternBytes after its prefix. Reply
+// True if the pattern has more than kMaxPatternBytes after its prefix. Reply
 // with kPatternTooLong then.
 bool IsTooLong(Slice pattern);
 inline constexpr char kPatternTooLong[] =

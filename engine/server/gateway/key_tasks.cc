@@ -24,7 +24,7 @@ using txn::Expect;
 using txn::Op;
 using txn::ReadItem;
 
-constexpr int kMostTries = 100;
+constexpr int kMaxTries = 100;
 constexpr char kTooLarge[] =
     "ERR transaction too large: RENAME copies values, at most 3 MiB in all";
 constexpr char kTooMuchWork[] =
@@ -121,7 +121,7 @@ class PlannedRun final : public KeyTask {
       tags_.push_back({Expect::Kind::kTag, key, item.tag});
       state_[key] = client::VersionOf(std::move(item));
     }
-    if (read_ > 2 * kMostBatchBytes) return Refuse(kTooLarge);
+    if (read_ > 2 * kMaxBatchBytes) return Refuse(kTooLarge);
     if (tags_.size() < keys_.size()) {
       return Read({.keys = {keys_.begin() + std::ptrdiff_t(tags_.size()),
                             keys_.end()}});
@@ -143,13 +143,13 @@ class PlannedRun final : public KeyTask {
       if (bytes > RequestLimits().command_bytes) return Refuse(kTooLarge);
       for (Op& op : item.request.ops) {
         Foresee(op);
-        if (copied_ > txn::kMostWrittenBytes) return Refuse(kTooMuchWork);
+        if (copied_ > txn::kMaxWrittenBytes) return Refuse(kTooMuchWork);
         op.op = TakeNumber();
         batch.ops.push_back(op);
       }
     }
     ApplyPending();
-    if (returned_ > txn::kMostReturnedBytes) return Refuse(kReturnsTooMuch);
+    if (returned_ > txn::kMaxReturnedBytes) return Refuse(kReturnsTooMuch);
     if (!run_.transaction && batch.ops.empty()) return Done({});
     Write(batch);
   }
@@ -220,7 +220,7 @@ class PlannedRun final : public KeyTask {
       const std::size_t filled =
           op.kind == Op::Kind::kPutPart
               ? std::min<std::size_t>(std::size_t(op.number),
-                                      txn::kMostValueBytes)
+                                      txn::kMaxValueBytes)
               : 0;
       copied_ += std::max(filled, value ? value->size() : 0);
     }
@@ -240,7 +240,7 @@ class PlannedRun final : public KeyTask {
     WR_CHECK(done.ok());
     // These operations all work on one key, so `too_large` can only mean that
     // they return too many bytes.
-    if (done->too_large) returned_ += txn::kMostReturnedBytes + 1;
+    if (done->too_large) returned_ += txn::kMaxReturnedBytes + 1;
     for (const txn::OpResult& one : done->results)
       returned_ += one.value.size();
   }
@@ -250,7 +250,7 @@ class PlannedRun final : public KeyTask {
     if (*result.failed < run_.watched.size()) {
       return Finish(protocol() == 2 ? "*-1\r\n" : "_\r\n");
     }
-    if (++tries_ < kMostTries) return Look();
+    if (++tries_ < kMaxTries) return Look();
     Refuse(kContested);
   }
 
@@ -322,8 +322,8 @@ class Update final : public KeyTask {
     const auto offset = std::size_t(*ParseInteger(words_[2]));
     std::string value = item.value;
     if (!part.empty()) {
-      if (offset > txn::kMostValueBytes ||
-          offset + part.size() > txn::kMostValueBytes) {
+      if (offset > txn::kMaxValueBytes ||
+          offset + part.size() > txn::kMaxValueBytes) {
         Refuse("ERR string exceeds maximum allowed size (1 MiB)");
         return false;
       }
@@ -357,7 +357,7 @@ class Update final : public KeyTask {
   void OnWritten(const txn::BatchResult& result) override {
     if (result.failed) {
       reply_.clear();
-      return ++tries_ < kMostTries ? Look() : Refuse(kContested);
+      return ++tries_ < kMaxTries ? Look() : Refuse(kContested);
     }
     if (result.results[0].status != txn::OpResult::Status::kDone) {
       return Refuse("ERR a hash has at most 1000 fields, and 1 MiB in all");

@@ -21,11 +21,11 @@
 namespace wringer::gateway {
 namespace {
 
-constexpr std::int64_t kMostInStep = 10'000;
+constexpr std::int64_t kMaxInStep = 10'000;
 // Keys per step of KEYS. Small, so that other clients wait only for one step.
 constexpr std::uint32_t kKeysInStep = 250;
 // SCAN answers after this many steps, even if none has found a key.
-constexpr int kMostEmptySteps = 100;
+constexpr int kMaxEmptySteps = 100;
 
 std::string ReadCursor(Slice text, Cursors* cursors, Listing* listing) {
   std::uint64_t cursor = 0;
@@ -71,7 +71,7 @@ class ListingTask final : public ClusterTask {
     next_ = result->next;
     // A step that met only deleted and expired keys tells the client nothing.
     const bool empty = result->items.empty() && result->more;
-    if (empty && ++empty_steps_ < kMostEmptySteps) return Read();
+    if (empty && ++empty_steps_ < kMaxEmptySteps) return Read();
     std::string keys;
     resp::Writer out(caller_.protocol, &keys);
     Glob glob(listing_.pattern);
@@ -162,7 +162,7 @@ std::string ReadListing(const resp::Parser& arguments, Cursors* cursors,
       if (!count) return "ERR value is not an integer or out of range";
       if (*count < 1) return "ERR syntax error";
       listing->count =
-          std::uint32_t(std::min<std::int64_t>(*count, kMostInStep));
+          std::uint32_t(std::min<std::int64_t>(*count, kMaxInStep));
     } else {
       return "ERR syntax error";
     }

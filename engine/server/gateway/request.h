@@ -26,7 +26,7 @@ namespace wringer::gateway {
 
 // A replica must accept values of this size in requests, because a batch is the
 // value of one request.
-inline constexpr std::size_t kMostBatchBytes = 4 << 20;
+inline constexpr std::size_t kMaxBatchBytes = 4 << 20;
 
 inline constexpr char kReturnsTooMuch[] =
     "ERR not executed: a transaction that writes returns at most 1 MiB of "
@@ -35,8 +35,8 @@ inline constexpr char kWrongType[] =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
 
 struct RequestLimits {
-  std::size_t key_bytes = txn::kMostKeyBytes;
-  std::size_t value_bytes = txn::kMostValueBytes;
+  std::size_t key_bytes = txn::kMaxKeyBytes;
+  std::size_t value_bytes = txn::kMaxValueBytes;
   // Limit for all keys and values of one write command or transaction, because
   // a batch is one message and one log entry.
   std::size_t command_bytes = 3 << 20;

@@ -22,7 +22,7 @@ using wire::OpKind;
 
 bool Run::Takes(resp::Access access, bool alone) const {
   if (items.empty()) return true;
-  if (complete || commands >= kMostItems || bytes >= kMostBytes) {
+  if (complete || commands >= kMaxItems || bytes >= kMaxBytes) {
     return false;
   }
   if (access == resp::Access::kConnection) return true;
@@ -43,14 +43,14 @@ void Run::Add(int protocol, Request request) {
       request.writes() && (request.ops.front().returns ||
                            request.ops.front().kind == Op::Kind::kGet);
   complete |= request.needs_absence() || returns;
-  // A batch that writes more than txn::kMostWrittenBytes is refused as a whole.
+  // A batch that writes more than txn::kMaxWrittenBytes is refused as a whole.
   // A short command such as APPEND may write a value of the maximum size, so
   // end the run before such commands can reach that limit.
   for (const Op& op : request.ops) {
     rewrites += op.kind != Op::Kind::kPut && op.kind != Op::Kind::kDelete &&
                 !txn::OnlyReads(op);
   }
-  complete |= rewrites >= txn::kMostWrittenBytes / txn::kMostValueBytes - 8;
+  complete |= rewrites >= txn::kMaxWrittenBytes / txn::kMaxValueBytes - 8;
   items.push_back(
       {.protocol = protocol, .request = std::move(request), .reply = {}});
 }
@@ -118,8 +118,8 @@ namespace {
 
 // Limits for the keys of one read, because the read is one message and a
 // replica answers it without yielding.
-constexpr std::size_t kMostKeysAtOnce = 16 << 10;
-constexpr std::size_t kMostKeyBytesAtOnce = 3 << 20;
+constexpr std::size_t kMaxKeysAtOnce = 16 << 10;
+constexpr std::size_t kMaxKeyBytesAtOnce = 3 << 20;
 
 class RunTask final : public ClusterTask {
  public:
@@ -220,7 +220,7 @@ class RunTask final : public ClusterTask {
         if (place++ < done_) continue;
         bytes += op.key.size();
         const bool full =
-            read.keys.size() == kMostKeysAtOnce || bytes > kMostKeyBytesAtOnce;
+            read.keys.size() == kMaxKeysAtOnce || bytes > kMaxKeyBytesAtOnce;
         if (full) return read;
         read.keys.push_back(op.key);
       }

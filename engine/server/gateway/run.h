@@ -30,8 +30,8 @@ namespace wringer::gateway {
 struct Run {
   // Once a run has reached one of these limits, further commands wait for the
   // next run. The limits do not apply to transactions.
-  static constexpr std::size_t kMostItems = 128;
-  static constexpr std::size_t kMostBytes = 256 << 10;
+  static constexpr std::size_t kMaxItems = 128;
+  static constexpr std::size_t kMaxBytes = 256 << 10;
 
   struct Item {
     int protocol = 2;

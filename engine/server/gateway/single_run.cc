@@ -166,7 +166,7 @@ class SingleRun final : public ClusterTask {
     const std::string text = TextOf(completion);
     std::string replies;
     const std::size_t errors = replies_.Fail(
-        text, "TRYAGAIN not executed: an earlier command got no answer",
+        text, "TRYAGAIN not executed: an earlier command got no response",
         &replies);
     GatewayStats& stats = gateway_->stats;
     ++(text.starts_with("UNKNOWN") ? stats.unknown : stats.failed);

@@ -27,8 +27,8 @@ struct SlowCommand {
 
 class SlowLog {
  public:
-  static constexpr std::size_t kMostWords = 32;
-  static constexpr std::size_t kMostBytes = 128;  // per word
+  static constexpr std::size_t kMaxWords = 32;
+  static constexpr std::size_t kMaxBytes = 128;  // per word
 
   bool on() const { return least_ >= 0; }
   bool Wants(Nanos took) const { return on() && took >= least_; }

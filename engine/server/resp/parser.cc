@@ -158,7 +158,7 @@ Parser::Result Parser::ParseHeader() {
                : Result::kMore;
   }
   const std::optional<std::int64_t> count = ParseInteger(line.substr(1));
-  if (!count || *count > kMostArguments ||
+  if (!count || *count > kMaxArguments ||
       (*count > 0 && !TakeCount(std::size_t(*count)))) {
     return Fail("invalid multibulk length");
   }
@@ -183,7 +183,7 @@ Parser::Result Parser::ParseSize() {
                : Result::kMore;
   }
   const std::optional<std::int64_t> size = ParseInteger(line.substr(1));
-  if (!size || *size < 0 || *size > kMostArgumentBytes) {
+  if (!size || *size < 0 || *size > kMaxArgumentBytes) {
     return Fail("invalid bulk length");
   }
   if (*size > std::int64_t(limits_.argument_bytes) &&

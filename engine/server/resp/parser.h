@@ -34,8 +34,8 @@ struct ParserLimits {
 };
 
 // The limits of Redis. Anything larger is an error, and not skipped.
-inline constexpr std::int64_t kMostArguments = 1 << 20;
-inline constexpr std::int64_t kMostArgumentBytes = std::int64_t{512} << 20;
+inline constexpr std::int64_t kMaxArguments = 1 << 20;
+inline constexpr std::int64_t kMaxArgumentBytes = std::int64_t{512} << 20;
 
 class Parser {
  public:

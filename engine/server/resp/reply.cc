@@ -12,8 +12,8 @@ namespace {
 
 constexpr Slice kLineEnd = "\r\n";
 // Limits against invalid input.
-constexpr int kMostNested = 8;
-constexpr std::int64_t kMostBytes = 512 << 20;
+constexpr int kMaxNested = 8;
+constexpr std::int64_t kMaxBytes = 512 << 20;
 
 absl::Status Invalid(Slice what) {
   return absl::InvalidArgumentError(absl::StrCat("not a RESP reply: ", what));
@@ -21,7 +21,7 @@ absl::Status Invalid(Slice what) {
 
 absl::StatusOr<std::int64_t> SizeIn(Slice line) {
   const std::optional<std::int64_t> size = ParseInteger(line);
-  if (!size || *size < -1 || *size > kMostBytes) return Invalid("bad length");
+  if (!size || *size < -1 || *size > kMaxBytes) return Invalid("bad length");
   return *size;
 }
 
@@ -43,7 +43,7 @@ absl::StatusOr<bool> Take(Slice* bytes, int depth, Reply* reply);
 
 absl::StatusOr<bool> TakeItems(std::int64_t count, Slice* rest, int depth,
                                Reply* reply) {
-  if (depth >= kMostNested) return Invalid("nested too deep");
+  if (depth >= kMaxNested) return Invalid("nested too deep");
   reply->kind = Reply::Kind::kArray;
   for (std::int64_t i = 0; i < count; ++i) {
     Reply item;

@@ -53,7 +53,7 @@ absl::Status TreeCursor::NextLeaf() {
   }
   if (++leaves_ >= kLongScan) {
     ahead_bytes_ = std::clamp(2 * ahead_bytes_, 2 * store_->page_bytes(),
-                              std::max(kMostAhead, 2 * store_->page_bytes()));
+                              std::max(kMaxAhead, 2 * store_->page_bytes()));
   }
   WR_ASSIGN_OR_RETURN(NodeRef leaf,
                       store_->LoadAhead(*step.node, step.at, ahead_bytes_));

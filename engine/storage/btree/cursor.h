@@ -54,7 +54,7 @@ class TreeCursor {
     NodeRef node;
     std::size_t at;
   };
-  static constexpr std::size_t kMostAhead = 256 << 10;
+  static constexpr std::size_t kMaxAhead = 256 << 10;
   // Short scans read one leaf at a time. A scan reads ahead once it has moved
   // to a next leaf this many times.
   static constexpr std::size_t kLongScan = 4;

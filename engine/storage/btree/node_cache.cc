@@ -87,7 +87,7 @@ void NodeCache::Drop(Frame* frame) {
 
 void NodeCache::Recycle(Frame* frame) {
   std::unique_ptr<Frame> owned(frame);
-  if (spares_.size() < kMostSpares && owned->image.size() <= kMostSpareBytes) {
+  if (spares_.size() < kMaxSpares && owned->image.size() <= kMaxSpareBytes) {
     spares_.push_back(std::move(owned));
   }
 }
@@ -103,7 +103,7 @@ void NodeCache::Shrink() {
       ++hand_;
     } else {
       Drop(frame);
-      ++hand_;  // skips the newest frame, which took the place of this one
+      ++hand_;  // skips the newest frame, which replaced this one
     }
   }
 }

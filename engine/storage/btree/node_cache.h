@@ -95,8 +95,8 @@ class NodeCache {
  private:
   static constexpr std::size_t kFrameBytes = 200;  // memory without the image
   static constexpr std::size_t kUsualNode = 4 << 10;
-  static constexpr std::size_t kMostSpares = 8;
-  static constexpr std::size_t kMostSpareBytes = 64 << 10;
+  static constexpr std::size_t kMaxSpares = 8;
+  static constexpr std::size_t kMaxSpareBytes = 64 << 10;
   // The low bits are a good hash, because most page numbers are consecutive.
   Frame** BucketOf(std::uint32_t page) {
     return &buckets_[page & (buckets_.size() - 1)];

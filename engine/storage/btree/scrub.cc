@@ -9,7 +9,7 @@
 namespace wringer::storage::btree {
 namespace {
 
-constexpr std::size_t kMostBytesARead = 64 << 10;
+constexpr std::size_t kMaxBytesARead = 64 << 10;
 
 }  // namespace
 
@@ -66,7 +66,7 @@ absl::Status ScrubStep::ReadAhead(const Node& parent, std::size_t i) {
     return absl::OkStatus();
   }
   while (++i < parent.size() &&
-         run.pages * store_->page_bytes() < kMostBytesARead) {
+         run.pages * store_->page_bytes() < kMaxBytesARead) {
     const Extent next = parent.ChildAt(i).extent();
     if (next.page != run.page + run.pages) break;
     run.pages += next.pages;

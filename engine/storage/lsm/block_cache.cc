@@ -48,7 +48,7 @@ void BlockCache::Drop(CachedBlock* block) {
 
 void BlockCache::Recycle(CachedBlock* block) {
   std::unique_ptr<CachedBlock> spare(block);
-  if (spares_.size() < kMostSpares && spare->bytes.size() <= kMostSpareBytes) {
+  if (spares_.size() < kMaxSpares && spare->bytes.size() <= kMaxSpareBytes) {
     spares_.push_back(std::move(spare));
   }
 }

@@ -63,8 +63,8 @@ class BlockCache {
   std::uint64_t misses = 0;
 
  private:
-  static constexpr std::size_t kMostSpares = 8;
-  static constexpr std::size_t kMostSpareBytes = 16 << 10;
+  static constexpr std::size_t kMaxSpares = 8;
+  static constexpr std::size_t kMaxSpareBytes = 16 << 10;
   static constexpr std::uint64_t kUsualBlock = 4 << 10;
   void MakeRoom();
 

@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kMaxFrozen = 2;
 // A memtable with this many deletions is flushed before it is full, because
 // readers must skip each deletion, and the deleted data still takes disk space.
-constexpr std::uint64_t kMostDeletions = 32 << 10;
+constexpr std::uint64_t kMaxDeletions = 32 << 10;
 constexpr Slice kJournalName = "journal";
 
 // Combines `edits` into one that only adds tables. TableSet::After visits all
@@ -180,7 +180,7 @@ void LsmEngine::Insert(const WriteBatch& batch, SequenceNumber seq) {
   memtable_->Apply(batch.writes(), &ordinal_);
   last_ = seq;
   if (memtable_->bytes() >= options_.lsm.memtable_bytes ||
-      memtable_->deletions() >= kMostDeletions) {
+      memtable_->deletions() >= kMaxDeletions) {
     Freeze();
   }
 }

@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t kAlignment = 8;
 constexpr std::uint64_t kUsualEntryBytes = 160;
 // Limits one call of Link to a few milliseconds.
-constexpr std::size_t kMostUnlinked = 64 << 10;
+constexpr std::size_t kMaxUnlinked = 64 << 10;
 constexpr std::uint32_t kDeletedSize =
     std::numeric_limits<std::uint32_t>::max();
 
@@ -169,7 +169,7 @@ void MemTable::Apply(absl::Span<const Write> writes, Ordinal* last) {
       Insert(part[i], hashes[i], ++*last);
     }
   }
-  if (unlinked_.size() >= kMostUnlinked) Link();
+  if (unlinked_.size() >= kMaxUnlinked) Link();
 }
 
 // Each pass copies the eight key bytes after the common prefix into `head` and

@@ -308,7 +308,7 @@ bool RunSource::Covers(Slice key, KeyRange* range) {
 
 namespace {
 
-constexpr std::uint64_t kMostBytesARead = 256 << 10;
+constexpr std::uint64_t kMaxBytesARead = 256 << 10;
 
 // The table with the lowest number in [begin, end), or null.
 const Table* FirstTable(const TableSet& tables, std::uint64_t begin,
@@ -388,7 +388,7 @@ absl::Status TableScrub::Begin(const TableMeta& meta, std::uint64_t* read) {
 absl::Status TableScrub::ReadBlocks(std::uint64_t budget, std::uint64_t* read) {
   std::string bytes;
   while (block_ < index_.size() && *read < budget) {
-    const std::uint64_t most = std::min(budget - *read, kMostBytesARead);
+    const std::uint64_t most = std::min(budget - *read, kMaxBytesARead);
     const std::uint64_t begin = index_.place(block_).offset;
     std::size_t end = block_;
     std::uint64_t size = 0;

@@ -244,15 +244,16 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {
   }
   if (WeakRead(late)) {
     return {"stale-read",
-            absl::StrCat("The answer claims level ",
+            absl::StrCat("The response claims level ",
                          ReadLevelName(late.read_given), " only.")};
   }
   // A follower may answer strong reads, because it asks the leader first.
   const bool needs_leader = late.read_given != ReadLevel::kStrong &&
                             late.read_given != ReadLevel::kQuorum;
   if (needs_leader && AnsweredByFollower(history, late)) {
-    return {"stale-read", absl::StrCat(history.name(late.node),
-                                       " was no leader when it answered.")};
+    return {"stale-read",
+            absl::StrCat(history.name(late.node),
+                         " was not the leader when it responded.")};
   }
   if (const auto stale = FindStaleReplica(index, reader, victim)) {
     return {"stale-read", stale->evidence};
@@ -263,7 +264,7 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {
                          " was seen once, though never acknowledged, "
                          "and never again.")};
   }
-  return {"lost-ack", absl::StrCat("Nobody ever saw ", version,
+  return {"lost-ack", absl::StrCat("No client ever saw ", version,
                                    " again: an acknowledged write was lost.")};
 }
 

@@ -14,8 +14,8 @@ class PartialOrderSearch {
 
   // Bit i of `placed` is set if `order` has ops_[i].
   bool Extend(std::uint32_t placed, StateId state) {
-    constexpr std::size_t kMostTried = 20'000;
-    if (tried_.size() > kMostTried || !tried_.emplace(placed, state).second) {
+    constexpr std::size_t kMaxTried = 20'000;
+    if (tried_.size() > kMaxTried || !tried_.emplace(placed, state).second) {
       return false;
     }
     std::uint64_t deadline = failed_.ret;  // of the operations that are left

@@ -167,9 +167,9 @@ class StringRefuter {
   }
 
   // Finds the earliest-returning read that lacks a write. Sets `*reader` to the
-  // read and `*missing` to the write. Gives up after kMostSteps.
+  // read and `*missing` to the write. Gives up after kMaxSteps.
   bool Run(const SearchOp** reader, const SearchOp** missing) {
-    const std::uint64_t most = steps_ + kMostSteps;
+    const std::uint64_t most = steps_ + kMaxSteps;
     for (const SearchOp* read : reads_) {
       *missing = Missing(*read);
       *reader = read;
@@ -180,7 +180,7 @@ class StringRefuter {
   }
 
  private:
-  static constexpr std::uint64_t kMostSteps = 4'000'000;
+  static constexpr std::uint64_t kMaxSteps = 4'000'000;
 
   const SearchOp* Missing(const SearchOp& read) {
     const StateId seen = model_.Needs(read.action);

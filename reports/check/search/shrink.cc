@@ -213,9 +213,9 @@ void KeepProof(const SearchResult& failure, Shrunk* shrunk) {
 }  // namespace
 
 SearchBudget BudgetToExplain(const SearchResult& found) {
-  constexpr std::uint64_t kLeast = 100'000;
-  constexpr std::uint64_t kMost = 4'000'000;
-  return {.steps = std::clamp(found.steps, kLeast, kMost)};
+  constexpr std::uint64_t kMin = 100'000;
+  constexpr std::uint64_t kMax = 4'000'000;
+  return {.steps = std::clamp(found.steps, kMin, kMax)};
 }
 
 Shrunk ShrinkFailure(SequentialModel* model, const std::vector<SearchOp>& ops,

@@ -52,9 +52,9 @@ class OrderDrawing {
     return svg_.Figure(
         X(ForeignOp::kNever) + 8, height, "The operations of the violation",
         absl::StrCat(
-            "Each bar reaches from a call to its answer; a dashed one failed "
+            "Each bar reaches from a call to its response; a dashed one failed "
             "or "
-            "got no answer. Only the operations that matter are drawn.",
+            "got no response. Only the operations that matter are drawn.",
             order_.empty() ? ""
                            : " The line is a legal order of the others, with "
                              "the value after each. The red operation fits in "

@@ -116,7 +116,7 @@ std::string LogTable(const RunReport& r) {
   }
   std::string out = absl::StrCat(
       "<section id=\"log\"><style>", style,
-      "</style><h2>Logs and faults, in the order of time</h2>\n<p>", switches,
+      "</style><h2>Logs and faults, in time order</h2>\n<p>", switches,
       "</p>\n", links.empty() ? "" : absl::StrCat("<p>Go to: ", links, "</p>"),
       "<pre tabindex=\"0\">");
   for (const LogRow& row : rows) {
@@ -130,7 +130,7 @@ std::string LogTable(const RunReport& r) {
       r.log_lines_left_out == 0
           ? ""
           : absl::StrCat(" ", r.log_lines_left_out,
-                         " lines are left out; --log node prints all."),
+                         " lines are omitted; --log node prints all."),
       "</p></section>\n");
 }
 

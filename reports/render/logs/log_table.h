@@ -1,5 +1,5 @@
 // The section of a page that has the logs of all nodes, their connections, the
-// faults and the steps of the first story, in the order of time. It needs no
+// faults and the steps of the first story, in time order. It needs no
 // script.
 #ifndef WR_REPORTS_RENDER_LOGS_LOG_TABLE_H_
 #define WR_REPORTS_RENDER_LOGS_LOG_TABLE_H_

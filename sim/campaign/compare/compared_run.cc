@@ -161,12 +161,12 @@ std::string DefectOf(const JudgedRun& run) {
     if (!broken.waived && !no_bug && !measured) return TextOf(run, broken);
   }
   if (run.result.end == RunEnd::kEventLimit) {
-    return "the run passed its limit of events";
+    return "the run exceeded its event limit";
   }
   const std::vector<NodeId>& refusing = run.result.refusing;
   if (!refusing.empty() && !TraitsOf(run.scenario).syncs_its_store) {
     return absl::StrCat(NodeName(refusing[0]),
-                        " stopped for good: its storage engine never syncs");
+                        " stopped permanently: its storage engine never syncs");
   }
   return "";
 }
@@ -341,7 +341,7 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   const std::vector<std::string> words =
       absl::StrSplit(text, absl::MaxSplits(' ', kNumbers));
   const absl::Status damaged =
-      absl::DataLossError("a worker returned an invalid answer");
+      absl::DataLossError("a worker returned an invalid result");
   if (words.size() != kNumbers + 1) return damaged;
   ComparedRun run;
   std::uint64_t client_decides = 0;

@@ -157,7 +157,7 @@ absl::Status PartRunner::Prepare() const {
   std::filesystem::create_directory(results_.File("logs"), error);
   if (!error) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(
-      "cannot make \"", results_.File("logs"), "\": ", error.message()));
+      "cannot create \"", results_.File("logs"), "\": ", error.message()));
 }
 
 std::vector<PartRunner::Start> PartRunner::Starts() const {

@@ -48,7 +48,7 @@ class Queue {
     }
     return std::nullopt;
   }
-  // Lets Next return the proposals without an answer again.
+  // Lets Next return the proposals without a response again.
   void Rewind() { next_ = 0; }
   // True if all proposals before the first failing one have been answered.
   bool Settled() const {

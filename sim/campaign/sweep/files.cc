@@ -48,7 +48,7 @@ absl::Status MakeFolder(const std::string& path) {
   std::filesystem::create_directories(path, error);
   if (!error) return absl::OkStatus();
   return absl::UnavailableError(
-      absl::StrCat("cannot make \"", path, "\": ", error.message()));
+      absl::StrCat("cannot create \"", path, "\": ", error.message()));
 }
 
 absl::Status WriteFile(const std::string& path, Slice text) {

@@ -24,7 +24,7 @@ std::filesystem::path OwnPath();
 // Reads a whole file; fails like ReadWholeFile.
 absl::StatusOr<std::string> ReadFile(const std::string& path);
 
-// Creates the folder and its parents. Fails with kUnavailable.
+// Creates the directory and its parents. Fails with kUnavailable.
 absl::Status MakeFolder(const std::string& path);
 
 // Returns the file to write for `path`. For a regular or new file, that is a

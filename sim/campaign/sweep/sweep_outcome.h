@@ -34,7 +34,7 @@ struct SweepOutcome {
   bool unfinished = false;
 
   std::string command;   // repeats the sweep
-  std::string folder;    // results folder; empty: nothing was saved
+  std::string folder;    // results directory; empty: nothing was saved
   std::string baseline;  // the results compared with; empty: none
   // True if the user gave the baseline. Then the failure buckets in the
   // baseline do not fail this sweep.
@@ -50,7 +50,7 @@ struct SweepOutcome {
 
   // Paths of the HTML pages about failures, by ComparedKind::Id().
   std::map<std::string, std::string> pages;
-  // Failure buckets whose repeated run had another digest or fingerprint.
+  // Failure buckets whose repeated run had a different digest or fingerprint.
   std::vector<std::string> unstable;
 
   // Kinds of fault that never had an effect; see kFiredOften.

@@ -47,7 +47,7 @@ sim::Ended Git(const std::string& folder, std::vector<std::string> words) {
       {.words = std::move(words), .folder = "", .capture = true});
 }
 
-// The revision checked out in a folder, as "1a2b3c4 subject".
+// The revision checked out in a directory, as "1a2b3c4 subject".
 std::string CommitLine(const std::string& folder) {
   const sim::Ended log = Git(folder, {"log", "-1", "--format=%h %s"});
   return log.ok() ? log.out.substr(0, log.out.find('\n')) : "?";
@@ -139,7 +139,7 @@ int JudgeAnswer(const BisectOptions& options, const sim::Ended& ended) {
   return sim::kFinding;
 }
 
-// Builds and judges the revision in the current folder: kHeld, kFinding or
+// Builds and judges the revision in the current directory: kHeld, kFinding or
 // kCannotJudge. Prints the violation to stdout.
 int Step(const BisectOptions& options) {
   Err(absl::StrCat("wringer: ", CommitLine("."), "\n"));
@@ -237,7 +237,7 @@ class Search {
  private:
   int Prepare() {
     if (!workshop_.Open(options_.bad)) {
-      Complain("cannot make a worktree of " + options_.bad,
+      Complain("cannot create a worktree of " + options_.bad,
                "see git worktree list");
       return sim::kToolFailed;
     }
@@ -390,9 +390,9 @@ int Bisect(const CommonOptions& common, const BisectOptions& options) {
   commits.bad = CommitOf(options.bad);
   if (commits.good.empty() || commits.bad.empty()) {
     return Complain(
-        absl::StrCat("git knows no revision \"",
+        absl::StrCat("unknown git revision \"",
                      commits.good.empty() ? options.good : options.bad, "\""),
-        "run this inside of the checkout");
+        "run this inside the checkout");
   }
   commits.seed = ChooseSeed(options.seed, *scenario);
   if (commits.violation.empty() && scenario->capsule) {

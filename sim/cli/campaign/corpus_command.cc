@@ -150,9 +150,9 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
         "give it [regression] violation = \"safety/...\"");
   }
   if (!options.force && ShowsAsExpected(scenario, seed, violation)) {
-    Complain(absl::StrCat(file, " still shows ", violation),
-             "fix the bug first; if the design allows this, it is no "
-             "regression");
+    Complain(
+        absl::StrCat(file, " still shows ", violation),
+        "fix the bug first; if the design allows this, it is not a regression");
     return sim::kFinding;
   }
   // Copy the file unchanged if it already is a regression and has no passwords.
@@ -317,7 +317,7 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
     if (run != runs->end() && StillShows(seed, run->second)) ++showing;
   }
   // If there was nothing to verify, do not report success. If the user gave a
-  // folder, it must contain a regression.
+  // directory, it must contain a regression.
   const bool named = options.folder != CorpusOptions().folder;
   const bool idle = runs->empty() || (named && corpus->regressions.empty());
   const int code = failed > 0         ? sim::kFinding
@@ -335,7 +335,7 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
                    " failed",
                    open > 0 ? absl::StrCat(", ", open, " inconclusive") : "",
                    "; ", showing, " of ", corpus->seeds.size(),
-                   " seeds still show what they were kept for\n"));
+                   " seeds still show their recorded violation\n"));
   return code;
 }
 
@@ -345,7 +345,7 @@ bool SourcesExist(const Corpus& corpus) {
   for (const CorpusSeed& seed : corpus.seeds) {
     if (corpus.sources.count(SourceOf(seed)) > 0) continue;
     Complain(absl::StrCat("cannot find ", seed.scenario, ", which has seeds"),
-             "run this in the folder where they were added; if the scenario "
+             "run this in the directory where they were added; if the scenario "
              "was deleted, --force drops them");
     return false;
   }

@@ -56,7 +56,7 @@ bool LoadRegressions(const CommonOptions& common, const std::string& folder,
       Complain(
           absl::StrCat(entry.path, " expects ", *scenario->expect.violation,
                        ", so it passes while the bug is there"),
-          absl::StrCat("move it out of the folder, then run `",
+          absl::StrCat("move it out of the directory, then run `",
                        sim::ProgramName(), " corpus add FILE`"));
       return false;
     }

@@ -70,12 +70,13 @@ int CheckPartFlags(const sim::PartFlags& flags, bool resumes) {
   const bool starts = !flags.runner.empty() || flags.parts > 0;
   if (!flags.part.empty()) {
     if (starts) {
-      return Complain("--part makes one part; --runner and --parts start all",
-                      "omit --part, or the other two");
+      return Complain(
+          "--part runs one part; --runner and --parts start all parts",
+          "omit --part, or the other two");
     }
     if (!resumes) {
       return Complain("--part needs --resume RESULTS",
-                      "--runner and --parts make this directory");
+                      "--runner and --parts create this directory");
     }
     const auto part = sim::ParsePart(flags.part);
     return part.ok() ? sim::kHeld : Complain(part.status().message());
@@ -193,7 +194,7 @@ void ComplainOfMissing(const std::vector<sim::Part>& missing,
                        const DividedCampaign& divided) {
   if (missing.empty()) return;
   std::vector<std::string> numbers;
-  std::string help = "repeat what is missing, then collect all:";
+  std::string help = "rerun the missing parts, then collect the results:";
   for (const sim::Part& part : missing) {
     numbers.push_back(absl::StrCat(part.number));
     if (numbers.size() > kMissingShown) continue;

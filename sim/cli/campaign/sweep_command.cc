@@ -65,8 +65,8 @@ class Sweep {
       : common_(common), options_(std::move(options)) {}
 
   int Run() {
-    // --runs 0 only creates the results folder. Other processes (parts of the
-    // campaign) execute the runs later.
+    // --runs 0 only creates the results directory. Other processes (parts of
+    // the campaign) execute the runs later.
     const bool only_prepare = options_.runs == 0u && options_.resume.empty();
     if (only_prepare) options_.runs.reset();
     if (const int code = Prepare(); code != sim::kHeld) return code;

@@ -99,7 +99,8 @@ absl::StatusOr<std::string> KeepCapsule(const sim::Scenario& scenario,
   const sim::Verdict verdict = Judge(scenario, result);
   if (result.digest != kind.digest) {
     Err(absl::StrCat("warning: seed ", sim::SeedText(kind.seed), " of ",
-                     kind.scenario, " gave another run when it was repeated\n",
+                     kind.scenario,
+                     " gave a different run when it was replayed\n",
                      CallDivergenceReport(scenario, kind.seed)));
     return std::string();
   }

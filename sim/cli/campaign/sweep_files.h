@@ -16,25 +16,25 @@ namespace wringer::cli {
 
 // Earlier findings with which a sweep is compared.
 struct SweepBaseline {
-  std::string place;  // folder or file; empty: there is no baseline
+  std::string place;  // directory or file; empty: there is no baseline
   std::map<std::string, sim::FailureKind> kinds;
 };
 
-// Reads the findings from a results folder, results/latest or a findings.json.
-// Errors: kNotFound, kInvalidArgument.
+// Reads the findings from a results directory, results/latest or a
+// findings.json. Errors: kNotFound, kInvalidArgument.
 absl::StatusOr<SweepBaseline> ReadBaseline(const std::string& path);
 // Finds an earlier sweep with which the sweep in `folder` can be compared.
-// Searches the other results folders in the same parent folder, newest first.
-// Returns the findings of the first complete sweep that had the same scenario
-// paths and options. If there is none, `place` is empty.
+// Searches the other results directories in the same parent directory, newest
+// first. Returns the findings of the first complete sweep that had the same
+// scenario paths and options. If there is none, `place` is empty.
 SweepBaseline FormerSweep(const std::string& folder);
 
 // Saves what a user needs to repeat the failures of a sweep. Many runs can fail
 // in the same way, so one run is the example for each failure bucket. Each
-// kind gets a folder in `results`, with the resolved scenario of this run. The
-// first 16 kinds also get a capsule, the history and a trace, if their run can
-// be repeated and the sweep was not interrupted. The number is limited because
-// saving these needs extra runs.
+// kind gets a directory in `results`, with the resolved scenario of this run.
+// The first 16 kinds also get a capsule, the history and a trace, if their run
+// can be repeated and the sweep was not interrupted. The number is limited
+// because saving these needs extra runs.
 //
 // For each kind, puts the command that repeats its run into `outcome->replays`.
 absl::Status KeepFindings(const SweepOptions& options,

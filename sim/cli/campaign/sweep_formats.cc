@@ -145,7 +145,7 @@ reports::JUnitCase CaseOf(const sim::SweepOutcome& o,
   } else if (ran->second.inconclusive > 0) {
     c.skipped = absl::StrCat(ran->second.inconclusive, " inconclusive runs");
   } else if (o.SettingNeverHeld()) {
-    c.skipped = "a --set held in no run";
+    c.skipped = "a --set applied to no run";
   } else {
     for (const std::string& gap : NotTested(o)) {
       if (absl::StartsWith(gap, planned.path + ": ")) c.skipped = gap;
@@ -243,7 +243,7 @@ std::string SweepMarkdown(const sim::SweepOutcome& o) {
     absl::StrAppend(&text, "\nNote: ", caveat, "\n");
   }
   if (!o.kinds.empty()) {
-    absl::StrAppend(&text, "\n| | kind | seen | what | to see it again |\n",
+    absl::StrAppend(&text, "\n| | kind | seen | what | to reproduce |\n",
                     "|---|---|---|---|---|\n");
   }
   const std::size_t shown = std::min(o.kinds.size(), kMarkdownKinds);

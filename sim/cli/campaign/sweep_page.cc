@@ -118,7 +118,7 @@ std::string Kinds(const sim::SweepOutcome& o, const std::string& folder) {
   std::string out =
       "<section class=\"kinds\"><h2 id=\"kinds\">Failure buckets</h2>\n"
       "<table aria-labelledby=\"kinds\"><thead><tr><th>since the last sweep"
-      "</th><th>what happened, and how to repeat it</th><th>runs</th>"
+      "</th><th>what happened, and how to reproduce it</th><th>runs</th>"
       "<th>seeds until found</th></tr></thead><tbody>\n";
   for (const ComparedKind& kind : o.kinds) {
     absl::StrAppend(&out, KindRow(o, kind, folder));
@@ -161,7 +161,7 @@ std::string SelfTest(const sim::SweepOutcome& o) {
   }
   for (const std::string& name : o.unstable) {
     lines.push_back(absl::StrCat("Not deterministic: a second run of ", name,
-                                 " had another digest."));
+                                 " had a different digest."));
   }
   if (lines.empty()) return "";
   std::string out = "<section><h2>The sweep itself has problems</h2>\n<ul>\n";

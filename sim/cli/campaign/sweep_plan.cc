@@ -157,8 +157,8 @@ bool Seed(const Json* text, std::uint64_t* seed) {
 }
 
 // Warns and returns false if `path` is missing. For an `output`, only its
-// folder must exist. The results may have been copied to another machine since
-// the sweep began.
+// directory must exist. The results may have been copied to another machine
+// since the sweep began.
 bool MayStillUse(Slice flag, const std::filesystem::path& path, bool output) {
   std::error_code error;
   if (path.empty() ||
@@ -243,7 +243,8 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options) {
   if (!options->runs && !options->real_ns) ReadBudget(*json, options);
   options->began_with_budget = json->Find("runs") || json->Find("for_ns");
   ReadLimits(*json, options);
-  // Resuming scans the folders again and would silently skip a deleted file.
+  // Resuming scans the directories again and would silently skip a deleted
+  // file.
   if (const Json* planned = json->Find("scenarios")) {
     for (const std::string& file : planned->names) {
       std::error_code error;

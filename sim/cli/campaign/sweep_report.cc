@@ -160,10 +160,10 @@ std::string JudgedLine(const sim::SweepOutcome& o) {
     absl::StrAppend(&line, line.empty() ? " checked  " : ", ", model, " ",
                     reports::ShareText(judged.share()));
   }
-  return line.empty()
-             ? line
-             : line +
-                   " of the answers; the others are waived because of faults\n";
+  return line.empty() ? line
+                      : line +
+                            " of the responses; the others are waived because "
+                            "of faults\n";
 }
 
 std::string ResultsLine(const sim::SweepOutcome& o) {
@@ -232,7 +232,7 @@ std::string CommonExpectation(const sim::SweepOutcome& o) {
 }
 
 std::string UntestedVerdict(const sim::SweepOutcome& o) {
-  if (o.SettingNeverHeld()) return "INCONCLUSIVE   a --set held in no run";
+  if (o.SettingNeverHeld()) return "INCONCLUSIVE   a --set applied to no run";
   const std::size_t scenarios = o.plan->scenarios().size();
   if (!o.untested.empty()) {
     return o.untested.size() == scenarios
@@ -241,7 +241,7 @@ std::string UntestedVerdict(const sim::SweepOutcome& o) {
                               sim::Plural(scenarios, "scenario"),
                               " tested nothing");
   }
-  return o.unreached.empty() ? "INCONCLUSIVE   no client asked for anything"
+  return o.unreached.empty() ? "INCONCLUSIVE   no client made a request"
                              : "INCONCLUSIVE   no run executed a planted bug";
 }
 
@@ -484,7 +484,7 @@ std::string KindStory(const sim::SweepOutcome& o, const ComparedKind& listed) {
   auto replay = o.replays.find(absl::StrCat(listed.Id(), " ", kind.scenario));
   if (replay == o.replays.end()) replay = o.replays.find(listed.Id());
   if (replay != o.replays.end()) {
-    absl::StrAppend(&text, "\nTo see it again:\n  ", replay->second, "\n");
+    absl::StrAppend(&text, "\nTo reproduce:\n  ", replay->second, "\n");
   }
   for (std::size_t i = 1; i < kind.examples.size(); ++i) {
     const sim::FailureExample& example = kind.examples[i];

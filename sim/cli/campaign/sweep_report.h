@@ -24,8 +24,8 @@ std::string SweepPage(const sim::SweepOutcome& outcome,
                       const std::string& folder);
 // JUnit XML with one test case per scenario, not per seed.
 std::string SweepJUnit(const sim::SweepOutcome& outcome);
-// Annotations for GitHub Actions: one per failure bucket that was seen, and
-// one for a failed self-test.
+// Print annotations for GitHub Actions: one per failure bucket that was seen,
+// and one for a failed self-test.
 std::string SweepAnnotations(const sim::SweepOutcome& outcome);
 
 // "2,901 runs/s, ... on 8 workers". Uses the real time in the run records, so

@@ -440,7 +440,7 @@ class Compare {
     return limits;
   }
 
-  // Opens the results folder. Only --resume and --parts need it.
+  // Opens the results directory. Only --resume and --parts need it.
   absl::Status OpenFolder() {
     if (!options_.resume.empty()) {
       WR_ASSIGN_OR_RETURN(sim::ResultsDir results,

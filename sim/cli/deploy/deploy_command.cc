@@ -199,13 +199,14 @@ deploy::Request RequestOf(const sim::Scenario& scenario,
   return request;
 }
 
-// Runs `backup` or `restore`, whose arguments are backup folders, not nodes.
+// Runs `backup` or `restore`, whose arguments are backup directories, not
+// nodes.
 int RunWithFolder(const Verb& verb, const DeployOptions& options,
                   deploy::Request* request) {
   const bool writes = verb.run == deploy::BackUp;
   if (options.nodes.empty() || (writes && options.nodes.size() > 2)) {
     return Complain(
-        absl::StrCat("deploy ", verb.name, " needs a folder"),
+        absl::StrCat("deploy ", verb.name, " needs a directory"),
         absl::StrCat("for example: ", request->CommandFor(verb.name),
                      " saved-monday"));
   }
@@ -258,7 +259,7 @@ bool Prepare(const Verb& verb, deploy::Request& request) {
   if (::access(binary.c_str(), X_OK) != 0) {
     request.Complain(
         absl::StrCat("cannot run ", binary, ": ", std::strerror(errno)),
-        "--binary names the program wringerd, with its folder");
+        "--binary names the program wringerd, with its directory");
     return false;
   }
   // These commands start no node, so they work with wrong settings too.

@@ -17,7 +17,7 @@ std::string TextOf(Step step, const DeployedNode& node,
   const std::string changed = ChangedOptions(node, state);
   switch (step) {
     case Step::kNothing:
-      return "runs; nothing to do";
+      return "is running; nothing to do";
     case Step::kStart:
       return absl::StrCat("is down: would be started",
                           changed.empty() ? "" : "; that changes ", changed);
@@ -72,9 +72,9 @@ Outcome ShowPlan(const Request& request) {
                     "it loses power or its disk\n");
   }
   if (nodes.front().options.wal.sync == wal::SyncPolicy::kNone) {
-    absl::StrAppend(&text,
-                    "  ! wal.sync = \"none\": a power loss may take writes "
-                    "that were answered\n");
+    absl::StrAppend(
+        &text,
+        "  ! wal.sync = \"none\": a power loss may lose acknowledged writes\n");
   }
   for (const std::size_t i : request.chosen) {
     if (states[i].hangs) text += HowToEnd(request, nodes[i], states[i].pid);

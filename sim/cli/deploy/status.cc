@@ -164,13 +164,13 @@ std::string Alarms(const Request& request,
     for (const Slice group :
          absl::StrSplit(states[i].diverged, ' ', absl::SkipEmpty())) {
       const std::string path = absl::StrCat(nodes[i].folder, "/", group);
-      absl::StrAppend(&text, "  ! the cluster has lost writes that ",
-                      nodes[i].name,
-                      " had executed. They may have been acknowledged.\n    "
-                      "They are kept in ",
-                      path, "/log.damaged and ", path,
-                      "/data.damaged.\n    To end this remark, move both out "
-                      "of the folder of the node\n");
+      absl::StrAppend(
+          &text, "  ! the cluster has lost writes that ", nodes[i].name,
+          " had executed. They may have been acknowledged.\n    "
+          "They are kept in ",
+          path, "/log.damaged and ", path,
+          "/data.damaged.\n    To clear this warning, move both out "
+          "of the directory of the node\n");
     }
   }
   return text;
@@ -213,17 +213,18 @@ std::string Remarks(const Request& request,
   for (const std::size_t i : request.chosen) {
     const std::string& name = request.deployment.nodes[i].name;
     if (!states[i].restored()) continue;
-    absl::StrAppend(&text, "  ! ", name,
-                    " started with a copy of its folder, which may be old, and "
-                    "gets what it lacks from the others.\n    Was no folder "
-                    "restored? Then look at its disk. To end this remark: ",
-                    request.CommandFor("restart"), " ", name, "\n");
+    absl::StrAppend(
+        &text, "  ! ", name,
+        " started with a copy of its directory, which may be old, and "
+        "gets what it lacks from the others.\n    If nothing was restored, "
+        "check its disk. To clear this warning: ",
+        request.CommandFor("restart"), " ", name, "\n");
   }
   if (request.roster.changing()) {
-    absl::StrAppend(&text,
-                    "  ! a node is being added or removed; to go on with it: ",
-                    request.program, " deploy ",
-                    CommandOf(request.roster, request.file), "\n");
+    absl::StrAppend(
+        &text,
+        "  ! a node is being added or removed; to continue: ", request.program,
+        " deploy ", CommandOf(request.roster, request.file), "\n");
   }
   return text;
 }

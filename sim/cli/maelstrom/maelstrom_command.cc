@@ -35,7 +35,7 @@ std::string RangeOf(double low_seconds, double high_seconds) {
   return Microseconds(low_seconds) + ".." + Microseconds(high_seconds);
 }
 
-// The nodes see the folder of the program, and those that its links lead to.
+// The nodes see the directory of the program, and those that its links lead to.
 std::set<std::string> FoldersOf(const fs::path& program) {
   std::error_code error;
   std::set<std::string> folders = {program.parent_path()};

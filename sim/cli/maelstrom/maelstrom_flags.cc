@@ -44,11 +44,11 @@ void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
         return std::string();
       });
   AddCount(app, "--key-count", &options->key_count,
-           "Keys in use at one time (lin-kv: 3; others: 8)");
+           "Number of active keys (lin-kv: 3; others: 8)");
   AddExerciseKey(app, options, "--max-txn-length", "max_txn_length",
-                 "Steps of a transaction, at most (4)");
+                 "Max operations per transaction (4)");
   AddExerciseKey(app, options, "--max-writes-per-key", "writes_per_key",
-                 "After about so many writes, a key is replaced (16)");
+                 "Approximate number of writes before a key is replaced (16)");
 }
 
 // Returns what is wrong, or "".
@@ -78,7 +78,7 @@ void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_option("--latency-dist", options->latency_dist,
                   "Distribution of the latency (constant)")
       ->check(CLI::IsMember({"constant", "uniform", "exponential"}));
-  AddRepeated(app, "--nemesis", &options->nemesis, "Faults, with commas")
+  AddRepeated(app, "--nemesis", &options->nemesis, "Comma-separated faults")
       ->delimiter(',')
       ->check(CLI::IsMember({"partition", "one-way", "loss", "duplicate",
                              "delay", "stragglers", "crash", "kill",
@@ -90,18 +90,18 @@ void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
 
 void AddLimitFlags(CLI::App* app, MaelstromOptions* options) {
   AddExerciseKey(app, options, "--consistency-models", "consistency",
-                 "Levels of transactions, with commas (strict-serializable)");
+                 "Comma-separated consistency models (strict-serializable)");
   app->add_option(
       "--availability", options->availability,
       "Requests that must be served: total, or a share such as 0.9");
   AddExerciseKey(app, options, "--max-msgs-per-op", "messages_per_op",
-                 "Limit of messages between servers for each operation");
+                 "Max messages between servers per operation");
   AddExerciseKey(app, options, "--max-service-writes", "service_writes",
-                 "Limit of the requests to services, apart from reads");
+                 "Max requests to services, excluding reads");
   AddExerciseKey(app, options, "--max-median-latency", "median_latency",
-                 "Limit of the median stable latency, such as 400ms");
+                 "Limit on the median stable latency, such as 400ms");
   AddExerciseKey(app, options, "--max-latency", "max_latency",
-                 "Limit of the greatest stable latency, such as 600ms");
+                 "Limit on the max stable latency, such as 600ms");
   AddExerciseKey(app, options, "--recovery", "recovery",
                  "Time before the final reads (sets and counters: 10s)");
 }
@@ -109,20 +109,21 @@ void AddLimitFlags(CLI::App* app, MaelstromOptions* options) {
 void AddSeedFlags(CLI::App* app, MaelstromOptions* options) {
   AddSeed(app, &options->run.seed);
   app->add_option("--html", options->run.files.html,
-                  "Write a page with the sequence diagram here");
+                  "Write an HTML report with a sequence diagram to this file");
   app->add_option("--history", options->run.history,
-                  "Write the history here, in Jepsen's format as JSON");
+                  "Write the history to this file, in Jepsen's format as JSON");
   app->add_flag("--log-stderr", options->log_stderr, "Print the nodes' logs");
   app->add_flag("--log-net-send,--log-net-recv", options->log_messages,
                 "Print each message when it is sent and received");
   AddCount(app, "--cause-runs", &options->run.cause_runs,
-           "Runs that may be spent to find the causes of a failure (30)");
-  AddOff(app, "--no-keep", &options->run.keep, "Save no findings");
+           "Max reruns to find the causes of a failure (30)");
+  AddOff(app, "--no-keep", &options->run.keep, "Do not save findings");
   app->add_option("--seeds,--test-count", options->sweep.last_seed,
                   "Sweep the first N seeds, instead of one run")
       ->check(CLI::Range(1, 1'000'000'000).description(""))
       ->excludes("--seed", "--html", "--history", "--no-keep");
-  AddCount(app, "-j,--jobs", &options->sweep.workers, "Workers (one per core)");
+  AddCount(app, "-j,--jobs", &options->sweep.workers,
+           "Number of workers (one per core)");
 }
 
 }  // namespace
@@ -134,16 +135,16 @@ void AddMaelstrom(CommandLine* line) {
                 TestMaelstrom, options);
   app->footer(
       "Each node runs the program, which reads and writes JSON lines; its "
-      "working folder\nis its disk. See docs/how-to/maelstrom.md, and "
+      "working directory\nis its disk. See docs/how-to/maelstrom.md, and "
       "the "
       "course "
       "in scenarios/course.");
-  app->add_option("--bin", options->program, "The program of a node")
+  app->add_option("--bin", options->program, "The program that each node runs")
       ->required();
   app->add_option("arguments", options->words,
                   "Arguments of the program; a first `test` is ignored");
   AddRepeated(app, "--folder", &options->folders,
-              "A further folder that the program may read");
+              "An additional directory that the program may read");
   AddWorkloadFlags(app, options.get());
   AddWorldFlags(app, options.get());
   AddLimitFlags(app, options.get());

@@ -105,8 +105,9 @@ std::string Unquoted(Slice word) {
   return plain;
 }
 
-// The tested commands run in a folder of their own, not in the user's folder
-// `from`. So replaces `word` by its absolute path if it names a file in `from`.
+// The tested commands run in a directory of their own, not in the user's
+// directory `from`. So replaces `word` by its absolute path if it names a file
+// in `from`.
 void Anchor(const std::string& from, std::string* word) {
   std::error_code error;
   const std::filesystem::path path =
@@ -215,8 +216,8 @@ std::optional<sim::ProgramCheckOptions> Settled(
   if (!options.real.empty()) check.real = absl::StrSplit(options.real, ',');
   for (const std::string& name : check.real) {
     if (sim::IsRealFileSystem(name)) continue;
-    Complain(absl::StrCat("--real does not know \"", name, "\""),
-             "it knows ext4, xfs and btrfs");
+    Complain(absl::StrCat("--real does not support \"", name, "\""),
+             "it supports ext4, xfs and btrfs");
     return std::nullopt;
   }
   if (!absl::c_linear_search(crashcheck.given, "--file-system")) return check;
@@ -240,15 +241,15 @@ int Refuse(const absl::Status& status) {
   if (absl::IsFailedPrecondition(status)) {
     Complain(absl::StrCat("nothing was tested: ", message),
              absl::StrContains(message, "exit code")
-                 ? "commands run in an empty folder, $WRINGER_DIR; files "
-                   "beside you are in $WRINGER_FROM"
+                 ? "commands run in an empty directory, $WRINGER_DIR; the "
+                   "files of your current directory are in $WRINGER_FROM"
                  : "docs/how-to/crashcheck.md has an example");
     return sim::kInconclusive;
   }
   if (absl::IsDataLoss(status)) {
     Complain(
-        absl::StrCat("the recording does not explain the folder: ", message),
-        "this program does something that the tracer does not know, so any "
+        absl::StrCat("the recording does not explain the directory: ", message),
+        "this program does something that the tracer does not support, so any "
         "result would be wrong. Please report it");
     return sim::kToolFailed;
   }
@@ -256,8 +257,8 @@ int Refuse(const absl::Status& status) {
   return absl::IsInvalidArgument(status) ? sim::kUsage : sim::kToolFailed;
 }
 
-// Saves each explained finding in its own folder, and returns the folders. On
-// an error, prints it and returns an empty list.
+// Saves each explained finding in its own directory, and returns the
+// directories. On an error, prints it and returns an empty list.
 std::vector<std::string> SaveFindings(const CommonOptions& common,
                                       const sim::ProgramCheckOptions& options,
                                       const sim::ProgramCheckResult& result) {
@@ -295,10 +296,10 @@ bool WriteIfAsked(const std::string& path, const std::string& text) {
 int OpenFinding(const std::string& folder) {
   const auto saved = sim::LoadCase(folder);
   if (!saved.ok()) return Complain(saved.status().message());
-  Out(
-      absl::StrCat("This is a copy of the folder as the power loss left it; it "
-                   "is removed when you leave.\nThe check that fails: ",
-                   saved->verify, "\n"));
+  Out(absl::StrCat(
+      "This is a copy of the directory as the power loss left it; it "
+      "is removed when you leave.\nThe check that fails: ",
+      saved->verify, "\n"));
   const auto code = sim::OpenCase(*saved);
   if (!code.ok()) return Complain(code.status().message());
   return sim::kHeld;
@@ -318,7 +319,7 @@ int ReplayProgram(const CommonOptions& common, const std::string& folder) {
   const reports::Style style = StyleFor(common, STDOUT_FILENO);
   if (verdict->good) {
     Out(absl::StrCat(style.Paint(reports::Color::kGood, style.Sign("✓", "ok")),
-                     " the check succeeds on this folder\n"));
+                     " the check succeeds on this directory\n"));
     return sim::kHeld;
   }
   Out(absl::StrCat(style.Paint(reports::Color::kBad, style.Sign("✗", "x")),

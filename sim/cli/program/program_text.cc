@@ -68,9 +68,9 @@ std::string CureText(const sim::TestedSync& cure) {
                         " crash states still fail in this way");
   }
   if (!cure.complete) {
-    return absl::StrCat(
-        cure.what, ". Not confirmed: the counter-test was cut short after ",
-        sim::Plural(cure.checked, "crash state"));
+    return absl::StrCat(cure.what,
+                        ". Not confirmed: the control test was stopped after ",
+                        sim::Plural(cure.checked, "crash state"));
   }
   return absl::StrCat(
       cure.what, ". With this sync ",
@@ -116,7 +116,7 @@ std::string UntestedText(const sim::ProgramCheckOptions& options,
         " of files that the check never reads");
   }
   if (result.accepts_old && result.findings.empty()) {
-    add("durability, because the check also accepts the old folder when "
+    add("durability, because the check also accepts the old directory when "
         "$WRINGER_ACKS says \"done\"");
   }
   if (!result.outside.empty())
@@ -317,7 +317,7 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
   lines.emplace_back(
       "fix",
       cure.empty()
-          ? "not searched. Mend the other findings first, or allow more time"
+          ? "not searched. Fix the other findings first, or allow more time"
           : cure);
   if (!finding.seen_on.empty()) {
     lines.emplace_back(
@@ -367,7 +367,7 @@ std::string FindingReadme(const sim::ProgramCheckOptions& options,
   }
   return absl::StrCat(
       out,
-      "\nstate/ is the folder as the power loss left it, acks "
+      "\nstate/ is the directory as the power loss left it, acks "
       "what had been acknowledged,\nand verify the command that "
       "fails there.\n");
 }

@@ -28,8 +28,8 @@ std::string ClosingText(const reports::Style& style,
                         const sim::ProgramCheckResult& result);
 
 // Returns the lines that describe finding `number`, as pairs of a label
-// ("lost", "cure", ...) and a text. `folders[i]` is the folder of finding i, if
-// it was saved.
+// ("lost", "cure", ...) and a text. `folders[i]` is the directory of finding i,
+// if it was saved.
 std::vector<std::pair<std::string, std::string>> FindingLines(
     const sim::ProgramCheckOptions& options,
     const sim::ProgramCheckResult& result, std::size_t number,
@@ -42,7 +42,7 @@ std::string ProgramText(const reports::Style& style,
 std::string ProgramJson(const sim::ProgramCheckOptions& options,
                         const sim::ProgramCheckResult& result,
                         const std::vector<std::string>& folders);
-// The README text for the folder of a finding.
+// The README text for the directory of a finding.
 std::string FindingReadme(const sim::ProgramCheckOptions& options,
                           const sim::ProgramCheckResult& result,
                           std::size_t number);

@@ -118,8 +118,8 @@ std::string FootText(std::uint64_t seed, const Answer& answer,
   for (const Total& total : answer.totals) texts += total.texts;
   if (texts > 0) {
     absl::StrAppend(&text, "not in the sum: ", sim::CountText(texts),
-                    texts == 1 ? " value that is no number\n"
-                               : " values that are no numbers\n");
+                    texts == 1 ? " value that is not a number\n"
+                               : " values that are not numbers\n");
   }
   absl::StrAppend(&text, sim::CountText(answer.examined), " keys read in ",
                   Counted(answer.groups.size(), "group"), ", ",

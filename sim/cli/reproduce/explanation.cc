@@ -156,7 +156,7 @@ std::string StepsText(const Explanation& e, const Style& style) {
     absl::StrAppend(&out, "\n");
   }
   if (e.steps_cut > 0) {
-    absl::StrAppend(&out, "  (", e.steps_cut, " further steps cut)\n");
+    absl::StrAppend(&out, "  (", e.steps_cut, " more steps omitted)\n");
   }
   return out;
 }

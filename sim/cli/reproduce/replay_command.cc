@@ -133,8 +133,8 @@ int CompareWithCapsule(const sim::Scenario& scenario,
         "them.\n");
   } else {
     say(
-        absl::StrCat("  Two runs of this build agree, so the capsule is from "
-                     "another program:\n  ",
+        absl::StrCat("  Two runs of this build agree, so the capsule is from a "
+                     "different program:\n  ",
                      scenario.capsule->build, "\n"));
   }
   if (!force) {
@@ -171,8 +171,9 @@ std::string SameVerdict(const sim::CapsuleSpec& capsule,
   const sim::Failure failure = FailureOf(verdict);
   const bool same = failure.id == capsule.violation &&
                     failure.fingerprint == capsule.fingerprint;
-  return absl::StrCat(same ? "  same verdict: " : "  ANOTHER verdict; it was ",
-                      capsule.violation, " ", capsule.fingerprint, "\n");
+  return absl::StrCat(
+      same ? "  same verdict: " : "  DIFFERENT verdict; it was ",
+      capsule.violation, " ", capsule.fingerprint, "\n");
 }
 
 }  // namespace

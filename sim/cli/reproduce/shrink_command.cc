@@ -192,7 +192,8 @@ class ShrinkSession {
   static void PrintDrawn() {
     Err("warning: the failure does not occur when the scenario lists each "
         "operation of the run\n"
-        "  = help: so the operations are still drawn at random, and only whole "
+        "  = help: so the operations are still generated at random, and only "
+        "whole "
         "clients were removed; please report this as a bug\n");
   }
   void PrintPass(const sim::PassReport& report) {
@@ -216,7 +217,7 @@ class ShrinkSession {
   // returns an error code.
   int Verify(const std::string& path);
   std::string OutputPath() const;
-  // Makes the folder of the output. Complains and returns false if the file
+  // Makes the directory of the output. Complains and returns false if the file
   // cannot be written, or is the input.
   bool PrepareOutput() const;
   void PrintJson(const sim::ShrinkResult& shrunk, const std::string& path,
@@ -474,7 +475,7 @@ int ShrinkSession::Finish(sim::ShrinkResult shrunk) {
     Out(absl::StrCat(
         interrupted != 0  ? "INTERRUPTED   the best so far"
         : shrunk.complete ? "done"
-                          : "stopped early: smaller may be possible",
+                          : "stopped early: a smaller scenario may exist",
         " in ", sim::DurationText(status_.elapsed_ns()), " (",
         sim::CountText(prober_->runs()), " runs, ",
         sim::CountText(prober_->cached()), " cached). ",

@@ -54,7 +54,7 @@ using reports::Style;
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
 // States with greater numbers lose more data. A number that is too large
 // selects the last state.
-constexpr std::uint64_t kLosesMost = sim::kMostCrashStates;
+constexpr std::uint64_t kLosesMost = sim::kMaxCrashStates;
 constexpr Nanos kDownFor = 20 * kMillisecond;
 constexpr Slice kCrashId = "crashcheck";
 constexpr Slice kSecondCrashId = "crashcheck-again";

@@ -61,9 +61,10 @@ bool ParseFilter(const std::vector<std::string>& words,
         known.push_back(env::ComponentName(env::Component(i)));
       }
       Complain(
-          absl::StrCat("--log: there is no node or part \"", word, "\""),
-          DidYouMean(word, known,
-                     "nodes are n1, m1, c1...; parts are " + Listed(known)));
+          absl::StrCat("--log: there is no node or component \"", word, "\""),
+          DidYouMean(
+              word, known,
+              "nodes are n1, m1, c1...; components are " + Listed(known)));
       return false;
     }
   }

@@ -114,7 +114,7 @@ std::string VerifyText(const sim::Scenario& scenario, std::uint64_t seed,
         "PASS   two runs of ", sim::CountText(first.events),
         " events, same digest ", sim::DigestText(first.digest),
         both.calls ? absl::StrCat("; all ", sim::CountText(both.calls->calls),
-                                  " system calls are equal, digest ",
+                                  " syscalls are identical, digest ",
                                   sim::DigestText(both.calls->digest))
                    : "",
         "\n");

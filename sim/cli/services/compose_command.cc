@@ -69,7 +69,7 @@ std::string NextSteps(const sim::ComposeScenario& scenario,
                       const std::string& output) {
   std::string text = absl::StrCat("Wrote ", output, ".\n");
   if (!scenario.unsupported.empty()) {
-    absl::StrAppend(&text, "\nNot taken over from the Compose file:\n  ",
+    absl::StrAppend(&text, "\nNot imported from the Compose file:\n  ",
                     absl::StrJoin(scenario.unsupported, "\n  "), "\n");
   }
   text += "\nBuild or pull the images, and save them:\n  mkdir -p images\n";

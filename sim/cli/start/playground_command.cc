@@ -1,5 +1,5 @@
-// wringer playground: serves the folder that scripts/playground has built, on
-// this machine only, and opens it in the browser.
+// wringer playground: serves the directory that scripts/playground has built,
+// on this machine only, and opens it in the browser.
 #include <unistd.h>
 
 #include <cerrno>
@@ -53,7 +53,7 @@ int ServePlayground(const PlaygroundOptions& options) {
   const std::string port = absl::StrCat(options.port);
   const std::string address = absl::StrCat("http://127.0.0.1:", port, "/");
   Out(absl::StrCat("The playground: ", address, "   (Ctrl-C ends it)\n"));
-  // The current folder may belong to someone else, so nothing in it may run.
+  // The current directory may belong to someone else, so nothing in it may run.
   // Leave it, because PATH may have a relative entry. With -I, Python imports
   // no module from its working directory or from PYTHONPATH.
   std::error_code error;

@@ -1,6 +1,6 @@
 // Makes the crash states of a recorded program one by one, in the order in
-// which they are checked. A *crash state* is the folder as a power loss leaves
-// it.
+// which they are checked. A *crash state* is the directory as a power loss
+// leaves it.
 //
 // The order and the set of states depend only on the recording, the options and
 // the files that the check reads. So time decides only how far a search gets.

@@ -29,7 +29,7 @@ int Lock(const std::string& path, int flags) {
   return -1;
 }
 
-// Removes the folders that killed processes left behind.
+// Removes the directories that killed processes left behind.
 void RemoveAbandoned(const std::string& folder) {
   std::error_code error;
   std::vector<std::filesystem::path> abandoned;
@@ -65,7 +65,7 @@ absl::StatusOr<std::unique_ptr<Home>> Home::Make() {
   }
   std::unique_ptr<Home> home(new Home(path));
   // Lock the file before it gets the name "lock". Otherwise RemoveAbandoned in
-  // another process could find it unlocked and remove the folder.
+  // another process could find it unlocked and remove the directory.
   home->lock_ = Lock(path + "/new", O_CREAT);
   ::rename((path + "/new").c_str(), (path + "/lock").c_str());
   // Give other users access, because some databases refuse to run as root.

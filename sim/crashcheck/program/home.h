@@ -1,4 +1,4 @@
-// The temporary folder in which a program is tested:
+// The temporary directory in which a program is tested:
 //   folder/  is what the commands see as $WRINGER_DIR
 //   acks     is $WRINGER_ACKS, where the program lists what it has saved
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_HOME_H_
@@ -15,8 +15,8 @@ namespace wringer::sim {
 
 class Home {
  public:
-  // Creates the folder in $TMPDIR, or in /tmp. Returns kFailedPrecondition if
-  // that location is not writable.
+  // Creates the directory in $TMPDIR, or in /tmp. Returns kFailedPrecondition
+  // if that location is not writable.
   static absl::StatusOr<std::unique_ptr<Home>> Make();
   ~Home();
   Home(const Home&) = delete;
@@ -28,8 +28,8 @@ class Home {
   // Where the initial files of a large folder() are kept, so that each check
   // writes only its differences from them.
   std::string base() const { return path_ + ".base"; }
-  // The environment variables for all commands. `from` is the folder in which
-  // the user started wringer.
+  // The environment variables for all commands. `from` is the directory in
+  // which the user started wringer.
   std::vector<std::pair<std::string, std::string>> Environment(
       const std::string& from) const;
 

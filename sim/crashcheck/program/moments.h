@@ -45,7 +45,7 @@ class Relevance {
   Since status_;
   Since bytes_;
   // The first operation that may give many files a name that the check reads,
-  // such as the rename of a folder. From then on, everything counts.
+  // such as the rename of a directory. From then on, everything counts.
   std::size_t all_since_ = ~std::size_t{0};
 };
 

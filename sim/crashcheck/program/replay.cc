@@ -15,8 +15,8 @@ using Kind = FileOperation::Kind;
 
 constexpr std::size_t kSectorBytes = 512;
 
-// Whether `op` changes the file or folder that has the number `file` and, after
-// `op`, the name `path`.
+// Whether `op` changes the file or directory that has the number `file` and,
+// after `op`, the name `path`.
 bool Changes(const FileOperation& op, FileNumber file,
              const std::string& path) {
   if (op.file == file) return file != 0 && op.kind != Kind::kClose;
@@ -27,7 +27,7 @@ bool Changes(const FileOperation& op, FileNumber file,
 }
 
 // Returns the name that `path` had before `op`. It differs if `op` renamed a
-// folder that contains `path`.
+// directory that contains `path`.
 std::string PathBefore(const FileOperation& op, const std::string& path) {
   if (op.to.empty()) return path;
   if (absl::StartsWith(path, op.to + "/")) {
@@ -73,9 +73,9 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Start(
       365 * 24 * 3600 * kSecond;
   std::unique_ptr<Replay> replay(new Replay(recording, options, commit));
   // `early` operations fill a file that the program synced elsewhere and then
-  // moved into the folder. Apply them now, so that the sync at the end of the
-  // setup makes them durable. A sync at their position in the recording would
-  // also make file names durable that the program did not sync.
+  // moved into the directory. Apply them now, so that the sync at the end of
+  // the setup makes them durable. A sync at their position in the recording
+  // would also make file names durable that the program did not sync.
   for (const FileOperation& op : recording.operations) {
     if (op.early) WR_RETURN_IF_ERROR(replay->Apply(op));
   }
@@ -213,7 +213,7 @@ absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
   return absl::OkStatus();
 }
 
-// Whether the file or folder of `sync` has a change that is not durable yet.
+// Whether the file or directory of `sync` has a change that is not durable yet.
 // Without such a change, a real fsync may skip the journal commit, so the names
 // of other files can still be lost. The virtual disk always commits, so the
 // caller must handle this case.
@@ -240,8 +240,8 @@ absl::Status Replay::ApplySync(const FileOperation& op) {
     return absl::OkStatus();
   }
   if (op.kind == Kind::kSyncFolder) {
-    // On XFS, the sync of an unchanged folder does nothing. On ext4, it still
-    // commits the journal.
+    // On XFS, the sync of an unchanged directory does nothing. On ext4, it
+    // still commits the journal.
     if (disk().options().profile.name == "xfs-like" && !HasUnsyncedChange(op)) {
       return absl::OkStatus();
     }

@@ -58,9 +58,9 @@ bool IsSavedCase(const std::string& folder) {
 
 absl::StatusOr<SavedCase> LoadCase(const std::string& folder) {
   if (!IsSavedCase(folder)) {
-    return absl::NotFoundError(
-        absl::StrCat("no saved power loss in ", folder,
-                     ": a finding has the folder state and the file verify"));
+    return absl::NotFoundError(absl::StrCat(
+        "no saved power loss in ", folder,
+        ": a finding has the directory state and the file verify"));
   }
   WR_ASSIGN_OR_RETURN(DurableImage state, ReadState(folder + "/state"));
   SavedCase saved{std::move(state), ReadText(folder + "/acks"),

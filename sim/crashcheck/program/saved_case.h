@@ -1,6 +1,6 @@
 // One power loss that a program does not survive, saved for people:
 //
-//   state/      the folder as the power loss left it
+//   state/      the directory as the power loss left it
 //   acks        what the program had reported as durable until then
 //   verify      the command that fails
 //   from        the directory in which the user started wringer
@@ -29,14 +29,14 @@ struct SavedCase {
   bool host_network = false;
 };
 
-// The present contents of a real folder.
+// The present contents of a real directory.
 absl::StatusOr<DurableImage> ReadState(const std::string& folder);
 
 // Makes `folder`, which must not exist.
 absl::Status SaveCase(const SavedCase& saved, Slice readme,
                       const std::string& folder);
 bool IsSavedCase(const std::string& folder);
-// kNotFound if the folder has no saved case.
+// kNotFound if the directory has no saved case.
 absl::StatusOr<SavedCase> LoadCase(const std::string& folder);
 
 // Runs the check again.

@@ -42,7 +42,7 @@ bool MountOverlay(const std::string& home, const std::string& base_folder) {
   ::mkdir(work.c_str(), 0755);
   const std::string options = absl::StrCat(
       "lowerdir=", base_folder, ",upperdir=", upper, ",workdir=", work);
-  // Without redirect_dir, folders of the lower layer cannot be renamed.
+  // Without redirect_dir, directories of the lower layer cannot be renamed.
   return ::mount("overlay", (home + "/folder").c_str(), "overlay", 0,
                  (options + ",redirect_dir=on").c_str()) == 0;
 }
@@ -139,7 +139,7 @@ void Verifier::Abandon() {
   }
 }
 
-// Checks run one at a time if they would share the folder (no namespaces) or
+// Checks run one at a time if they would share the directory (no namespaces) or
 // the ports (host_network).
 std::size_t Verifier::limit() const {
   if (!HasNamespaces() || options_.host_network) return 1;

@@ -1,5 +1,5 @@
 // Runs the user's check command on the states in which a crash may leave the
-// folder of the tested program. Several checks may run at a time.
+// directory of the tested program. Several checks may run at a time.
 #ifndef WR_SIM_CRASHCHECK_PROGRAM_VERIFIER_H_
 #define WR_SIM_CRASHCHECK_PROGRAM_VERIFIER_H_
 
@@ -51,8 +51,9 @@ struct VerifierOptions {
   // sees both under the same paths as the program did.
   std::string home;
   std::vector<std::pair<std::string, std::string>> environment;
-  // For large folders. If not empty, this folder holds the files of `base`, and
-  // each check mounts an overlay on it and writes only the differences.
+  // For large directories. If not empty, this directory holds the files of
+  // `base`, and each check mounts an overlay on it and writes only the
+  // differences.
   std::string base_folder;
   DurableImage base;
   int seconds_max = 30;

@@ -16,7 +16,7 @@ namespace {
 
 using Op = FileOperation;
 
-// Whether a sync of its file makes `op` durable; otherwise one of a folder
+// Whether a sync of its file makes `op` durable; otherwise one of a directory
 // does.
 bool ChangesFile(const Op& op) {
   if (op.kind == Op::Kind::kAttributes) {
@@ -25,7 +25,7 @@ bool ChangesFile(const Op& op) {
   return op.kind == Op::Kind::kWrite || op.kind == Op::Kind::kResize;
 }
 
-// The folders that must be synced for `op`. REQUIRES: !ChangesFile(op).
+// The directories that must be synced for `op`. REQUIRES: !ChangesFile(op).
 std::set<std::string> ChangedFolders(const Op& op) {
   if (op.kind == Op::Kind::kAttributes) return {op.path};
   return {FolderOf(op.path), FolderOf(op.to.empty() ? op.path : op.to)};
@@ -44,7 +44,7 @@ std::string EventOf(const Op& trigger, FileNumber file) {
   const std::string name = same ? "it" : ShownPath(trigger.path);
   switch (trigger.kind) {
     case Op::Kind::kAck:
-      return trigger.answered         ? "the answer is sent"
+      return trigger.answered         ? "the response is sent"
              : trigger.data == "done" ? "the program ends"
                                       : "the acknowledgement";
     case Op::Kind::kWrite:
@@ -81,11 +81,12 @@ bool WasEmptied(const Recording& recording, std::size_t index) {
 std::string AdviceFor(const Recording& recording, const SmallestLoss& loss) {
   const Op& trigger = recording.operations[loss.operation - 1];
   const std::string name = ShownPath(trigger.path);
-  const std::string replace = absl::StrCat(
-      "write a new file, sync it, rename it to ", name, " and sync the folder");
+  const std::string replace =
+      absl::StrCat("write a new file, sync it, rename it to ", name,
+                   " and sync the directory");
   if (trigger.kind == Op::Kind::kAck) {
     return absl::StrCat(
-        trigger.answered ? "the answer was sent" : "the acknowledgement came",
+        trigger.answered ? "the response was sent" : "the acknowledgement came",
         " before the data was written. Write and sync it first");
   }
   if (ChangesFile(trigger) && WasEmptied(recording, loss.operation - 1)) {
@@ -116,7 +117,7 @@ std::string AdviceFor(const Recording& recording, const SmallestLoss& loss) {
                         replace);
   }
   return absl::StrCat(
-      "the change takes several steps, and the folder is invalid after the ",
+      "the change takes several steps, and the directory is invalid after the ",
       Describe(trigger),
       ". Let the recovery finish or undo it, or make it with one rename");
 }
@@ -168,7 +169,7 @@ class SyncWriter {
     }
   }
 
-  // Syncs at once, because a folder may have another path later.
+  // Syncs at once, because a directory may have another path later.
   std::string SyncFolders(const Op& lost) {
     const auto& all = recording_.operations;
     for (std::size_t i = recording_.setup; i < all.size(); ++i) {
@@ -181,9 +182,10 @@ class SyncWriter {
     for (const std::string& folder : ChangedFolders(lost)) {
       names.push_back(ShownPath(folder));
     }
-    return absl::StrCat("sync the folder", names.size() > 1 ? "s " : " ",
-                        absl::StrJoin(names, " and "), " after the ",
-                        Describe(lost), ", before ", EventOf(trigger_, 0));
+    return absl::StrCat(
+        names.size() > 1 ? "sync the directories " : "sync the directory ",
+        absl::StrJoin(names, " and "), " after the ", Describe(lost),
+        ", before ", EventOf(trigger_, 0));
   }
 
   // Mentions it if the program has the sync, but right after its
@@ -194,7 +196,7 @@ class SyncWriter {
     const Op& next = all[index_ + 1];
     if (!next.is_sync() || next.file != lost.file) return "";
     return absl::StrCat(
-        trigger_.answered ? ": the answer was sent" : ": it came", " before ",
+        trigger_.answered ? ": the response was sent" : ": it came", " before ",
         Describe(next));
   }
 
@@ -220,7 +222,7 @@ Cure DeriveCure(const Recording& recording, const SmallestLoss& loss) {
   Cure cure;
   if (loss.operation <= recording.setup) {
     cure.advice =
-        "the check is not repeatable: it passed on this folder before";
+        "the check is not repeatable: it passed on this directory before";
     return cure;
   }
   const auto& all = recording.operations;

@@ -22,7 +22,8 @@ struct LostBytes {
   bool all = true;
 };
 
-// True if several commands changed the folder; messages then name the command.
+// True if several commands changed the directory; messages then name the
+// command.
 bool HasSeveralCommands(const Recording& recording) {
   const auto& all = recording.operations;
   return std::any_of(all.begin() + std::ptrdiff_t(recording.setup), all.end(),
@@ -38,7 +39,7 @@ std::string CommandOf(const Recording& recording, const FileOperation& op) {
   if (!line.empty()) return absl::StrCat("  (", line, ")");
   const std::string& command = recording.origins[op.origin];
   if (command.empty() || !HasSeveralCommands(recording)) return "";
-  // Remove the folder of the program, and shorten a long command.
+  // Remove the directory of the program, and shorten a long command.
   const std::size_t program = command.substr(0, command.find(' ')).rfind('/');
   const std::string name =
       command.substr(program == std::string::npos ? 0 : program + 1);

@@ -12,7 +12,7 @@
 namespace wringer::sim {
 namespace {
 
-// The check does not see the other files in the runner's folder, and it does
+// The check does not see the other files in the runner's directory, and it does
 // not depend on Python's cache.
 bool MayBeData(const ProgramRunner& runner, const std::string& path) {
   return !absl::StartsWith(path, runner.home().path() + "/") &&
@@ -59,7 +59,8 @@ absl::Status ProbeGoodFolders(ProgramRunner* runner, const TestedRun& run,
   verifier.set_seconds_max(seconds);
   if (verdict.good) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
-      "--verify fails on the folder as it was before --run: ", verdict.message,
+      "--verify fails on the directory as it was before --run: ",
+      verdict.message,
       ". It may ask only for what $WRINGER_ACKS lists; or let --setup make "
       "the first version"));
 }
@@ -76,7 +77,8 @@ absl::Status ProbeBadFolders(ProgramRunner* runner, const TestedRun& run,
                       Probe(&verifier, nothing, acknowledgements, budget));
   if (empty.good) {
     result->doubts.push_back(
-        "the check also passes on an empty folder. It must exit with an error "
+        "the check also passes on an empty directory. It must exit with an "
+        "error "
         "if data is missing; a pipe has the exit code of its last command");
     return absl::OkStatus();
   }

@@ -1,5 +1,5 @@
 // Tests the check itself, because its success proves something only if it
-// succeeds on good folders, fails on bad ones, and reads the tested files.
+// succeeds on good directories, fails on bad ones, and reads the tested files.
 #ifndef WR_SIM_CRASHCHECK_VERDICT_PROBES_H_
 #define WR_SIM_CRASHCHECK_VERDICT_PROBES_H_
 
@@ -8,25 +8,25 @@
 
 namespace wringer::sim {
 
-// Runs the check on the folders before and after `run`, and sets the timeouts
-// from the time that it takes. kFailedPrecondition: it fails there.
+// Runs the check on the directories before and after `run`, and sets the
+// timeouts from the time that it takes. kFailedPrecondition: it fails there.
 absl::Status ProbeGoodFolders(ProgramRunner* runner, const TestedRun& run,
                               const DurableImage& first,
                               const DurableImage& last, Budget budget);
 
-// Runs the check with all acknowledgements of `run` on an empty folder, and on
-// the stale folder `first`. Notes in `result` if it succeeds there.
+// Runs the check with all acknowledgements of `run` on an empty directory, and
+// on the stale directory `first`. Notes in `result` if it succeeds there.
 absl::Status ProbeBadFolders(ProgramRunner* runner, const TestedRun& run,
                              const DurableImage& first, Budget budget,
                              ProgramCheckResult* result);
 
-// The first file that `recording` wrote outside the folder and that still
+// The first file that `recording` wrote outside the directory and that still
 // exists; "": none. Ignores the files of the runner, and Python's cache.
 std::string WrittenOutside(const ProgramRunner& runner,
                            const Recording& recording);
 
 // Notes in `result` if any check has read a file that `recording` wrote outside
-// the folder.
+// the directory.
 void ProbeOutsideData(ProgramRunner* runner, const Recording& recording,
                       ProgramCheckResult* result);
 

@@ -96,7 +96,7 @@ class ProgramCheck {
     if (!absl::IsDeadlineExceeded(probed) || budget_.IsOver()) return probed;
     // The search may still find a failure.
     result_.cut_short.push_back(absl::StrCat(
-        "the check must fail on an empty or stale folder, but there it was ",
+        "the check must fail on an empty or stale directory, but there it was ",
         probed.message()));
     return absl::OkStatus();
   }
@@ -139,17 +139,17 @@ class ProgramCheck {
     if (result_.asynchronous) {
       absl::StrAppend(&said, said.empty() ? "" : ". ",
                       "It asked for asynchronous I/O (io_uring or io_submit), "
-                      "which is refused because it cannot be traced. Switch it "
-                      "off, if the program has an option for that");
+                      "which is refused because it cannot be traced. Disable "
+                      "it if the program has an option for that");
     }
     WR_RETURN_IF_ERROR(CommandStatus("--run", run_.recording.exit_code, said));
     if (result_.operations == 0) {
       return absl::FailedPreconditionError(absl::StrCat(
-          "--run changed nothing in its folder, $WRINGER_DIR",
+          "--run changed nothing in its directory, $WRINGER_DIR",
           result_.outside.empty()
               ? ""
               : absl::StrCat(", but it wrote ", result_.outside,
-                             ". Make it use the folder, for instance with "
+                             ". Make it use the directory, for instance with "
                              "HOME=$WRINGER_DIR"),
           result_.left_running.empty() ? "" : ". ", result_.left_running));
     }

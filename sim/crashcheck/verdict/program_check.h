@@ -8,14 +8,15 @@
 // An *acknowledgement* is a line that the program appends to the file
 // $WRINGER_ACKS to say what must not be lost. If the program makes no
 // acknowledgement, its successful exit counts as the acknowledgement "done".
-// The *check* is the command `verify`. A *state* is the contents of the folder
-// after a power loss.
+// The *check* is the command `verify`. A *state* is the contents of the
+// directory after a power loss.
 //
 // The program runs once, under a tracer. Its file operations are repeated on
 // the virtual disk, and the check runs on the states that a power loss may
 // leave. These steps prevent false findings:
-//   1. the replay must equal the real folder, byte for byte;
-//   2. the check must succeed twice on the undamaged folder, and a state that
+//   1. the replay must equal the real directory, byte for byte;
+//   2. the check must succeed twice on the undamaged directory, and a state
+//   that
 //      fails must fail twice;
 //   3. lost changes are put back while the check still fails, so that only
 //      those that cause the failure are reported;
@@ -23,7 +24,7 @@
 //   5. on request, power is cut on real file systems as well.
 // These prevent false passes:
 //   6. an acknowledgement is dated by its cause (tracer/ack_dates.h);
-//   7. the check must fail on an empty and on a stale folder (probes.h);
+//   7. the check must fail on an empty and on a stale directory (probes.h);
 //   8. the search must reach its end, which does not depend on time
 //      (program/crash_search.h).
 #ifndef WR_SIM_CRASHCHECK_VERDICT_PROGRAM_CHECK_H_
@@ -136,8 +137,8 @@ struct ProgramCheckResult {
   std::vector<std::string> doubts;
   // What a limit of time or of states did not allow to finish.
   std::vector<std::string> cut_short;
-  // The program made no acknowledgement, and the check accepts the folder as it
-  // was before. So only atomicity was tested, and not durability.
+  // The program made no acknowledgement, and the check accepts the directory as
+  // it was before. So only atomicity was tested, and not durability.
   bool accepts_old = false;
   bool explains = false;  // checks are done; causes are being searched
   // Actions of the program that could not be recorded or replayed exactly.
@@ -172,8 +173,8 @@ ProgramVerdict VerdictOf(const ProgramCheckResult& result);
 // kInvalidArgument: `printed_acks` is invalid. kNotFound: a profile is unknown.
 // kFailedPrecondition: the test is impossible, for example because a command
 // fails without any crash, the program changes nothing, or this system does not
-// permit ptrace. kDataLoss: the replay differs from the real folder. `progress`
-// is called after each check and may be empty.
+// permit ptrace. kDataLoss: the replay differs from the real directory.
+// `progress` is called after each check and may be empty.
 absl::StatusOr<ProgramCheckResult> CheckProgram(
     const ProgramCheckOptions& options,
     const std::function<void(const ProgramCheckResult&)>& progress);

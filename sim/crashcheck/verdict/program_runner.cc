@@ -25,7 +25,7 @@ namespace {
 
 // After a crash, a command may take this many times as long as without one.
 constexpr int kSlower = 10;
-// A folder with more pages than this is written once, and each check writes
+// A directory with more pages than this is written once, and each check writes
 // only its differences: see VerifierOptions::base_folder.
 constexpr std::uint64_t kLargeFolderPages = 16 << 10;
 

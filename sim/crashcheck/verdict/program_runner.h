@@ -1,5 +1,6 @@
-// Runs the user's commands in the tested folder, and keeps what all parts of a
-// test share. program_check.h explains "check", "state" and "acknowledgement".
+// Runs the user's commands in the tested directory, and keeps what all parts of
+// a test share. program_check.h explains "check", "state" and
+// "acknowledgement".
 //
 // Each function that takes a budget returns kDeadlineExceeded if it ends first.
 #ifndef WR_SIM_CRASHCHECK_VERDICT_PROGRAM_RUNNER_H_
@@ -47,9 +48,9 @@ class ProgramRunner {
   Verifier& verifier() { return *verifier_; }
   ShellCommand InFolder(const std::string& command) const;
 
-  // Empties the folder and runs the setup command.
+  // Empties the directory and runs the setup command.
   absl::Status SetUp(Budget budget);
-  // Puts a crash state and its acknowledgements into the folder.
+  // Puts a crash state and its acknowledgements into the directory.
   absl::Status Restore(const DurableImage& state,
                        const std::string& acknowledgements);
   void WriteAcks(const std::string& acknowledgements);
@@ -61,8 +62,8 @@ class ProgramRunner {
   absl::Status Trace(const std::string& command, const FailingCalls& failing,
                      int seconds, Budget budget, TestedRun* run);
   // Returns the last state of `run`, or kDataLoss if it differs from the
-  // folder. Adds to `unfollowed` what the tracer or the virtual disk could not
-  // follow.
+  // directory. Adds to `unfollowed` what the tracer or the virtual disk could
+  // not follow.
   absl::StatusOr<DurableImage> CompareReplay(
       const TestedRun& run, std::vector<std::string>* unfollowed);
 

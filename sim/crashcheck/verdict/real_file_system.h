@@ -33,8 +33,8 @@ struct RealCrash {
 // "ext4", "xfs" or "btrfs".
 bool IsRealFileSystem(const std::string& name);
 
-// Runs `setup` and then `run`, whose folder must be empty. Returns at most 16
-// states. If the program makes no acknowledgements, its exit counts as one.
+// Runs `setup` and then `run`, whose directory must be empty. Returns at most
+// 16 states. If the program makes no acknowledgements, its exit counts as one.
 // kFailedPrecondition: `setup` fails, or root, loop devices or the program mkfs
 // are missing. kUnavailable: the disk is `late`, and FUSE is missing.
 // kDeadlineExceeded: `budget` ended before the program did.

@@ -22,7 +22,7 @@ std::optional<std::size_t> DelayOf(const Recording& recording,
   const Op& sync = all[index];
   for (std::size_t i = index + 1; i < all.size(); ++i) {
     const Op& op = all[i];
-    // The replay finds a folder by its path.
+    // The replay finds a directory by its path.
     if (sync.kind == Op::Kind::kSyncFolder && op.changes_name() &&
         absl::StartsWith(sync.path + "/", op.path + "/")) {
       break;

@@ -112,7 +112,7 @@ reports::ReportCauses ReportCausesOf(const JudgedRun& run,
     if (causes.faults.empty()) out.needed = "No planned fault is needed.";
     absl::StrAppend(&out.needed, " At the end of the load, ",
                     NodeNames(run.result.lost),
-                    " failed for good, as run.core says.");
+                    " failed permanently, as run.core says.");
   }
   if (causes.needs_planted_bug) {
     absl::StrAppend(&out.method, " The run passes without its planted bug.");

@@ -151,8 +151,8 @@ std::string ChangeText(const std::vector<NodeId>& before,
   const std::string where = absl::StrCat("group ", group.value());
   if (left.empty()) return absl::StrCat(NamesOf(joined), " joined ", where);
   if (joined.empty()) return absl::StrCat(NamesOf(left), " left ", where);
-  return absl::StrCat(NamesOf(joined), " took the place of ", NamesOf(left),
-                      " in ", where);
+  return absl::StrCat(NamesOf(joined), " replaced ", NamesOf(left), " in ",
+                      where);
 }
 
 void FillMembers(const RunResult& result, reports::RunReport* report) {

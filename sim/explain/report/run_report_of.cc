@@ -182,8 +182,7 @@ std::string WhatWasDone(const RunReport& report) {
       failed + unknown == 0
           ? "all were answered."
           : absl::StrCat(CountText(ok), " were answered, ", CountText(failed),
-                         " failed, ", CountText(unknown),
-                         " stayed without an answer."));
+                         " failed, ", CountText(unknown), " got no response."));
   if (report.failing() != nullptr) {
     absl::StrAppend(&out, " ", Capital(report.failing()->summary), ".");
   }

@@ -52,7 +52,7 @@ constexpr KindWords kKinds[] = {
     {"duplicate-apply", "applied one request twice"},
     {"divergence", "ended with replicas that hold different data"},
     {"late-convergence", "did not bring all replicas to agree in time"},
-    {"non-linearizable", "gave answers that fit no order of operations"},
+    {"non-linearizable", "gave responses that fit no order of operations"},
     {"wrong-refusal", "refused an update that it had to accept"},
     {"read-your-writes", "did not show a client its own write"},
     {"non-monotonic-read", "showed a client a newer value, then an older one"},
@@ -182,7 +182,7 @@ std::string PassHead(const PrintedRun& run) {
   if (order != nullptr && order->holds()) {
     return absl::StrCat(DesignName(run.scenario),
                         order->left_out == 0
-                            ? " gave correct answers only"
+                            ? " gave only correct responses"
                             : " answered all writes and strong reads correctly",
                         through);
   }
@@ -212,7 +212,8 @@ FaultWords PartitionWords(const LedgerEntry& entry) {
   if (absl::StrContains(target, "->")) {
     return {absl::StrCat("messages cut, ", target), "messages were cut"};
   }
-  return {absl::StrCat("network split: ", target), "the network was split"};
+  return {absl::StrCat("network partition: ", target),
+          "the network was partitioned"};
 }
 
 ReportEvidence FaultEvidence(const reports::RunReport& report) {
@@ -230,16 +231,16 @@ ReportEvidence FaultEvidence(const reports::RunReport& report) {
     to = std::max(to, fault.to_ns);
   }
   if (effective == 0) {
-    one.text = "No fault did any damage.";
+    one.text = "No fault had an effect.";
     one.detail = "This run shows only how the design works without faults.";
     return one;
   }
   if (effective > 3)
     absl::StrAppend(&one.detail, " And ", effective - 3, " more.");
   one.text = report.faults.size() == 1
-                 ? "The fault did real damage."
+                 ? "The fault had an effect."
                  : absl::StrCat(effective, " of ", report.faults.size(),
-                                " faults did real damage.");
+                                " faults had an effect.");
   one.from_ns = std::max<std::int64_t>(0, from - (to - from) / 10);
   one.to_ns = std::min(report.end_ns, to + (to - from) / 10 + 1);
   return one;
@@ -256,13 +257,12 @@ ReportEvidence ClientEvidence(const PrintedRun& run) {
     kind = stream.reads ? "read" : "write";
   }
   ReportEvidence one;
-  one.text = "Clients hardly waited.";
+  one.text = "Clients saw no outage.";
   one.detail = absl::StrCat(
       "The longest time in which no ", kind, " was answered was ",
       DurationText(longest.length()), ". ",
       CountText(run.result.metrics.operations.failed), " operations failed, ",
-      CountText(run.result.metrics.operations.unknown),
-      " stayed without an answer.");
+      CountText(run.result.metrics.operations.unknown), " got no response.");
   one.from_ns = std::max<std::int64_t>(0, longest.from_ns - longest.length());
   one.to_ns = longest.to_ns + longest.length();
   return one;
@@ -441,7 +441,7 @@ std::vector<ReportEvidence> EvidenceFor(const PrintedRun& run,
     out.push_back(rare);
   }
   if (repeated) {
-    out.push_back({.text = "The run repeats.",
+    out.push_back({.text = "The run is deterministic.",
                    .detail = absl::StrCat("A second run had the same ",
                                           CountText(run.result.events),
                                           " events and the same digest.")});

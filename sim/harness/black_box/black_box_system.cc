@@ -60,7 +60,7 @@ void CheckWorkload(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                        "give put a weight");
   }
   if (workload.pace.kind == PaceSpec::Kind::kOpen) {
-    diagnostics->Error("workload.pace", "these clients wait for each answer",
+    diagnostics->Error("workload.pace", "these clients wait for each response",
                        "use a closed pace: \"closed 50ms\"");
   }
   if (workload.pinned_clients > 0 &&

@@ -108,7 +108,7 @@ void SceneRecorder::OnSent(const MessageSent& sent) {
   Decode(sent, &message);
   if (now < options_.from || now > options_.to) return;
   Begin();
-  if (scene_.messages.size() >= options_.most_messages) {
+  if (scene_.messages.size() >= options_.max_messages) {
     scene_.cut = true;
     return;
   }

@@ -24,7 +24,7 @@ class SceneRecorder : public RunObserver {
     // The recorded time span, in simulated time since the start of the run.
     Nanos from = std::numeric_limits<Nanos>::min();
     Nanos to = std::numeric_limits<Nanos>::max();
-    std::size_t most_messages = 20'000;
+    std::size_t max_messages = 20'000;
     bool files = false;  // records Scene::files, which takes time
   };
 

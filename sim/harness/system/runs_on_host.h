@@ -81,7 +81,7 @@ struct PackageCoverage {
 
 class RunsOnHost {
  public:
-  // Makes a run record all system calls. Its digest stays the same.
+  // Makes a run record all syscalls. Its digest stays the same.
   virtual void RecordCalls(RunOptions* options) const = 0;
   // REQUIRES: both runs have recorded their calls.
   virtual CallComparison CompareCalls(const RunResult& first,

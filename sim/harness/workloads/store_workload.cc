@@ -225,7 +225,8 @@ void StoreWorkload::VisitNodes() {
           const std::string why = absl::StrCat(
               "served ", request == Request::kGet ? "reads" : "writes",
               " before the faults, but now fails them (",
-              failure->request.error, "), and no other node has taken over");
+              failure->request.error,
+              "), and fewer nodes serve them than before");
           first_lost.emplace(request, UnreadyNode{node, why});
         }
         // The final reads show whether this node's writes reach the others.

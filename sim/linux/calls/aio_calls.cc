@@ -86,7 +86,7 @@ AioContext* FindAioContext(const Thread& thread) {
 }
 
 // On Linux, the id is the address of a ring of events, which libaio inspects.
-// It finds no magic number in this empty page, and so makes the system call.
+// It finds no magic number in this empty page, and so makes the syscall.
 Outcome SetUpAio(Thread& thread) {
   const auto capacity = std::uint32_t(thread.arg(0));
   if (capacity == 0 || thread.tracee.Read<std::uint64_t>(thread.arg(1)) != 0) {
@@ -208,7 +208,7 @@ class AioSubmission {
     });
   }
 
-  // Runs `change`, and tells the disk of it as of the system call `number`.
+  // Runs `change`, and tells the disk of it as of the syscall `number`.
   Outcome Change(long number, absl::FunctionRef<std::int64_t()> change) {
     TracedCall traced;
     traced.thread = thread_.tracee.id();

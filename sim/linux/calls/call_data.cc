@@ -1,4 +1,4 @@
-// Which bytes of a guest's memory belong to a system call, for the audit.
+// Which bytes of a guest's memory belong to a syscall, for the audit.
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/stat.h>

@@ -1,4 +1,4 @@
-// The handlers of system calls, by topic. A call that none of them lists is
+// The handlers of syscalls, by topic. A call that none of them lists is
 // unsupported.
 #ifndef WR_SIM_LINUX_CALLS_CALLS_H_
 #define WR_SIM_LINUX_CALLS_CALLS_H_
@@ -36,7 +36,7 @@ void AddAioCalls(CallTable* table);
 
 // Notes for the compatibility page.
 inline constexpr char kHasOlderAlternative[] =
-    "Programs fall back to an older system call.";
+    "Programs fall back to an older syscall.";
 inline constexpr char kNotImplemented[] = "Not implemented.";
 
 // The real memory use depends on the host, so every process reports this.
@@ -45,7 +45,7 @@ inline constexpr std::uint64_t kReportedResidentBytes = 32 << 20;
 inline constexpr Nanos kClockTick = 10 * kMillisecond;
 
 // Runs the real call, and does to the node's disk what it has done to the data
-// folder. Before that, `admit` may return a request that delays or fails it.
+// directory. Before that, `admit` may return a request that delays or fails it.
 using Admission = absl::FunctionRef<std::shared_ptr<DiskRequest>(
     DataFolder&, const TracedCall&)>;
 Outcome RunOnDisk(Thread& thread, Admission admit);
@@ -93,7 +93,7 @@ Outcome DenyOtherIds(Thread& thread, Outcome outcome);
 bool IsMisalignedDirectIo(const OpenFile& file, const Transfer& transfer,
                           std::uint64_t position);
 
-// True if the sockaddr at `address` names a Unix socket in a folder of the
+// True if the sockaddr at `address` names a Unix socket in a directory of the
 // host.
 bool NamesSocketOfHost(const Thread& thread, std::uint64_t address);
 

@@ -1,4 +1,4 @@
-// System calls that open, name, map, lock and sync files.
+// Syscalls that open, name, map, lock and sync files.
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/mman.h>
@@ -20,7 +20,7 @@
 namespace wringer::sim::guest {
 namespace {
 
-// The path on the node's disk; nothing if `path` is not in the data folder.
+// The path on the node's disk; nothing if `path` is not in the data directory.
 std::optional<std::string> PathOnDisk(const Thread& thread, Slice path) {
   const Container* const container = thread.kernel.sandbox().container();
   const Slice disk =
@@ -57,7 +57,7 @@ Outcome ChangeName(Thread& thread, const std::string& guest_path) {
 }
 
 // CallReader follows symbolic links from the root of the host. So it would miss
-// a change whose path leads into the data folder through an absolute one.
+// a change whose path leads into the data directory through an absolute one.
 bool IsHiddenFromMirror(const Kernel& kernel, const std::string& path) {
   if (kernel.data() == nullptr) return false;
   const std::string folder = path.substr(0, path.rfind('/') + 1);
@@ -69,7 +69,7 @@ bool IsHiddenFromMirror(const Kernel& kernel, const std::string& path) {
 }
 
 // The arguments kPaths are the paths that the call changes. If kAt, the
-// descriptor of its folder comes before each.
+// descriptor of its directory comes before each.
 template <bool kAt, std::size_t... kPaths>
 Outcome ChangeNamesIn(Thread& thread) {
   if (thread.call.begun) return RunOnDisk(thread);

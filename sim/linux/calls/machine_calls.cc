@@ -1,4 +1,4 @@
-// System calls about the machine: its one CPU, its memory, and random numbers.
+// Syscalls about the machine: its one CPU, its memory, and random numbers.
 #include <sys/resource.h>
 #include <sys/sem.h>
 #include <sys/syscall.h>
@@ -20,9 +20,9 @@ constexpr long kCachestat = 451;
 constexpr long kMapShadowStack = 453;
 
 Outcome GetRandom(Thread& thread) {
-  constexpr std::uint64_t kMostBytes = 32 << 20;
+  constexpr std::uint64_t kMaxBytes = 32 << 20;
   const std::string bytes =
-      thread.kernel.RandomBytes(std::min(thread.arg(1), kMostBytes));
+      thread.kernel.RandomBytes(std::min(thread.arg(1), kMaxBytes));
   if (!thread.tracee.WriteBytes(thread.arg(0), bytes)) return -EFAULT;
   return std::int64_t(bytes.size());
 }
@@ -70,7 +70,7 @@ Outcome OperateOnSemaphores(Thread& thread) {
       sizeof(SharedPage::scratch) / sizeof(sembuf);
   const auto count = std::uint32_t(thread.arg(2));
   if (count > kMaxOperations) {
-    return thread.Refuse("so many operations in one semop", E2BIG);
+    return thread.Refuse("this many operations in one semop", E2BIG);
   }
   const std::string given =
       thread.tracee.ReadBytes(thread.arg(1), count * sizeof(sembuf));

@@ -14,7 +14,7 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr std::uint64_t kMostPolled = 1 << 20;
+constexpr std::uint64_t kMaxPolled = 1 << 20;
 // A loop that only polls would make a million calls in a simulated second.
 // After this many idle calls, a poll without a timeout waits a little.
 constexpr int kIdleCallsBeforeWait = 20;
@@ -71,7 +71,7 @@ std::vector<Thread::Awaited> PollCopies(const Thread& thread,
 
 Outcome Poll(Thread& thread) {
   const auto count = std::uint32_t(thread.arg(1));
-  if (count > kMostPolled) return -EINVAL;
+  if (count > kMaxPolled) return -EINVAL;
   std::vector<pollfd> entries(count);
   const std::size_t size = count * sizeof(pollfd);
   const std::string bytes = thread.tracee.ReadBytes(thread.arg(0), size);
@@ -142,7 +142,7 @@ class SelectSets {
 };
 
 Outcome Select(Thread& thread) {
-  if (std::uint32_t(thread.arg(0)) > kMostPolled) return -EINVAL;
+  if (std::uint32_t(thread.arg(0)) > kMaxPolled) return -EINVAL;
   const bool plain = thread.call.number == SYS_select;
   const std::uint64_t timeout_at = thread.arg(4);
   const Nanos timeout = plain ? TimeoutAt<timeval>(thread, timeout_at)

@@ -1,4 +1,4 @@
-// System calls that need privileges. Guests are an unprivileged user, and get
+// Syscalls that need privileges. Guests are an unprivileged user, and get
 // the error that such a user gets on Linux.
 #include <sched.h>
 #include <sys/resource.h>

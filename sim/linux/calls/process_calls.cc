@@ -1,4 +1,4 @@
-// System calls that start, end and wait for threads and processes.
+// Syscalls that start, end and wait for threads and processes.
 #include <sched.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>

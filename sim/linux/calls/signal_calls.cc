@@ -1,4 +1,4 @@
-// System calls that send signals or wait for them. The signals are real, but a
+// Syscalls that send signals or wait for them. The signals are real, but a
 // thread at a seccomp stop notices none, so the supervisor must wake it.
 #include <sys/signalfd.h>
 #include <sys/syscall.h>

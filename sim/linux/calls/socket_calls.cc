@@ -1,4 +1,4 @@
-// System calls on sockets, except sending and receiving. IPv4 and netlink
+// Syscalls on sockets, except sending and receiving. IPv4 and netlink
 // sockets are simulated. Unix sockets are real, and stay within their node.
 #include <fcntl.h>
 #include <linux/netlink.h>

@@ -1,4 +1,4 @@
-// System calls that describe files or set their times. They are real, but
+// Syscalls that describe files or set their times. They are real, but
 // times, device numbers and inode numbers differ from run to run, and are
 // replaced.
 #include <dirent.h>

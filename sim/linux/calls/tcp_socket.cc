@@ -15,7 +15,7 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr std::uint64_t kMostReceivedBytes = 256 << 10;  // in one step
+constexpr std::uint64_t kMaxReceivedBytes = 256 << 10;  // in one step
 
 class TcpSocket final : public InternetSocket {
  public:
@@ -312,7 +312,7 @@ Outcome TcpSocket::Read(Thread& thread, OpenFile& file, const Transfer& into) {
   into.SetSender(thread, "");
   std::uint64_t& done = thread.call.bytes_done;
   const bool wants_all = (into.flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
-  const std::size_t room = std::min(into.size, kMostReceivedBytes);
+  const std::size_t room = std::min(into.size, kMaxReceivedBytes);
   const auto buffer = std::make_unique_for_overwrite<char[]>(room);
   do {
     const ssize_t n =

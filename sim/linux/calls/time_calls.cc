@@ -306,7 +306,7 @@ Outcome UseTimerFile(Thread& thread) {
 void AddTimeCalls(CallTable* table) {
   table->Handle({SYS_clock_getres, SYS_gettimeofday, SYS_time}, ReadClock);
   table->Handle({SYS_clock_gettime, SYS_times}, ReadClock,
-                Partial("CPU time counts system calls (1 µs) and clock "
+                Partial("CPU time counts syscalls (1 µs) and clock "
                         "readings (40 ns). Computing takes no time."));
   table->Handle({SYS_nanosleep}, Sleep);
   table->Handle({SYS_clock_nanosleep}, Sleep,

@@ -13,8 +13,8 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr std::uint64_t kMostRandomBytes = 32 << 20;
-constexpr std::uint64_t kMostSentFileBytes = 256 << 10;
+constexpr std::uint64_t kMaxRandomBytes = 32 << 20;
+constexpr std::uint64_t kMaxSentFileBytes = 256 << 10;
 
 bool IsRandomDevice(const struct stat& status) {
   return S_ISCHR(status.st_mode) &&
@@ -116,7 +116,7 @@ Outcome Read(Thread& thread) {
   if (MayBlock(file.status)) return TransferOnStream(thread, file, into, false);
   if (IsRandomDevice(file.status)) {
     const std::string bytes =
-        thread.kernel.RandomBytes(std::min(into.size, kMostRandomBytes));
+        thread.kernel.RandomBytes(std::min(into.size, kMaxRandomBytes));
     return into.Scatter(thread, 0, bytes) ? std::int64_t(bytes.size())
                                           : -EFAULT;
   }
@@ -231,7 +231,7 @@ Outcome SendFile(Thread& thread) {
   const std::uint64_t offset_at = thread.arg(2);
   const off_t offset = offset_at != 0 ? thread.tracee.Read<off_t>(offset_at)
                                       : ::lseek(source.copy.get(), 0, SEEK_CUR);
-  std::string bytes(std::min(thread.arg(3), kMostSentFileBytes), '\0');
+  std::string bytes(std::min(thread.arg(3), kMaxSentFileBytes), '\0');
   const ssize_t n =
       ::pread(source.copy.get(), bytes.data(), bytes.size(), offset);
   if (n <= 0) return n == 0 ? 0 : -errno;

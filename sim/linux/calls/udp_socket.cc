@@ -15,7 +15,7 @@ namespace wringer::sim::guest {
 namespace {
 
 constexpr std::uint64_t kLargestDatagram = 65507;
-constexpr std::size_t kMostWaitingDatagrams = 256;
+constexpr std::size_t kMaxWaitingDatagrams = 256;
 
 class UdpSocket final : public InternetSocket {
  public:
@@ -149,7 +149,7 @@ class UdpSocket final : public InternetSocket {
   void OnBound() override {
     const auto receive = [this](Endpoint from, Slice bytes) {
       if (peer_ && *peer_ != from) return;
-      if (waiting_.size() == kMostWaitingDatagrams) return;
+      if (waiting_.size() == kMaxWaitingDatagrams) return;
       waiting_.push_back({from, std::string(bytes)});
       MakeReadable();
       kernel_.ScheduleTurn();

@@ -263,7 +263,7 @@ void GuestDeployment::AddRemarks() {
   if (const std::uint64_t loops = guests_->stats().spin_loops; loops > 0) {
     remarks.emplace_back("busy waiting",
                          absl::StrCat(Counted(loops, "loop"),
-                                      " without a system call had to sleep"));
+                                      " without a syscall had to sleep"));
   }
   if (const std::string thread = guests_->DescribeBusyThread();
       !thread.empty() && loop().cut_short() == RunEnd::kWallLimit) {

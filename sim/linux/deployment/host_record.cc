@@ -151,8 +151,7 @@ CallComparison CompareAudits(const guest::Audit& first,
   const auto found = guest::FirstDifference(first.calls(), second.calls());
   if (!found) return both;
   std::string& text = both.difference;
-  text = absl::StrCat("  Two runs differ in system call ", found->index + 1,
-                      ":\n");
+  text = absl::StrCat("  Two runs differ in syscall ", found->index + 1, ":\n");
   for (std::size_t i = found->index - std::min(found->index, kEqualCallsShown);
        i < found->index; ++i) {
     absl::StrAppend(&text, "    both    ", CallText(first.calls()[i]), "\n");

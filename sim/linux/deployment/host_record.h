@@ -1,5 +1,5 @@
 // What a run of programs has to do with the real machine: the files that it
-// used, the system calls that it made, and the files that it leaves.
+// used, the syscalls that it made, and the files that it leaves.
 #ifndef WR_SIM_LINUX_DEPLOYMENT_HOST_RECORD_H_
 #define WR_SIM_LINUX_DEPLOYMENT_HOST_RECORD_H_
 
@@ -22,7 +22,7 @@ std::vector<std::string> ChangesSince(const HostSpec& host,
 CallComparison CompareAudits(const guest::Audit& first,
                              const guest::Audit& second);
 
-// Replaces FOLDER/n1.log and, unless `disk` is null, the folder FOLDER/n1.
+// Replaces FOLDER/n1.log and, unless `disk` is null, the directory FOLDER/n1.
 absl::Status KeepNode(const std::string& folder, NodeId node, Slice log,
                       const DurableImage* disk);
 

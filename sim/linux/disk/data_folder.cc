@@ -170,7 +170,7 @@ std::shared_ptr<DiskRequest> DataFolder::Read(const MirrorFile& file,
 std::function<absl::Status()> DataFolder::SyncOf(const FileOperation& op) {
   if (op.kind == OperationKind::kSyncFolder) {
     return [files = files_, path = op.path] {
-      // Another thread may have removed the folder since the call.
+      // Another thread may have removed the directory since the call.
       const absl::Status status = files->SyncDirectory(path);
       return absl::IsNotFound(status) ? absl::OkStatus() : status;
     };

@@ -1,10 +1,10 @@
-// Keeps the real folder of a node's guests and the node's SimDisk in step.
+// Keeps the real directory of a node's guests and the node's SimDisk in step.
 //
 // Guests work on a tmpfs, which is filled from the disk at each start. Before a
-// call changes the folder, the disk may delay or refuse it (Admit). After the
-// call, CallReader and FolderMirror say what has changed, and the same is done
-// to the disk (End). Syncs and reads are requests to the disk, and take its
-// time. So the disk alone decides what survives a crash.
+// call changes the directory, the disk may delay or refuse it (Admit). After
+// the call, CallReader and FolderMirror say what has changed, and the same is
+// done to the disk (End). Syncs and reads are requests to the disk, and take
+// its time. So the disk alone decides what survives a crash.
 #ifndef WR_SIM_LINUX_DISK_DATA_FOLDER_H_
 #define WR_SIM_LINUX_DISK_DATA_FOLDER_H_
 
@@ -52,7 +52,7 @@ class DataFolder {
       FileTimes* times);
   ~DataFolder();
 
-  // Returns null if the file is not in the folder.
+  // Returns null if the file is not in the directory.
   const MirrorFile* Find(const struct stat& file) const {
     return mirror_.Find(KeyOf(file));
   }
@@ -71,7 +71,7 @@ class DataFolder {
   // The call will add, remove or rename `path`, which is a path on the disk.
   std::shared_ptr<DiskRequest> AdmitName(const TracedCall& call,
                                          std::string path);
-  // The bytes may differ from those in the folder, if the disk is damaged.
+  // The bytes may differ from those in the directory, if the disk is damaged.
   std::shared_ptr<DiskRequest> Read(const MirrorFile& file,
                                     std::uint64_t offset, std::uint64_t n);
 
@@ -91,13 +91,13 @@ class DataFolder {
   void CollectMappedWrites();
   void SyncAll();
 
-  // Why the disk may differ from the folder; "" if there is no known reason.
+  // Why the disk may differ from the directory; "" if there is no known reason.
   std::string Problem() const;
 
  private:
   class Caller;
   struct DiskFile {
-    std::shared_ptr<SimFile> file;  // null for a folder
+    std::shared_ptr<SimFile> file;  // null for a directory
     std::string attributes;
     Nanos modified = kWallEpoch;
     FileOrigin origin;

@@ -15,7 +15,7 @@
 
 namespace wringer::sim::guest {
 
-// A folder that the supervisor and the guests of a node can both write.
+// A directory that the supervisor and the guests of a node can both write.
 inline constexpr char kExchangeFolder[] = "/.wringer/exchange";
 // The real procfs. /proc has invented files, and links to this one.
 inline constexpr char kRealProcFolder[] = "/.wringer/proc";

@@ -242,11 +242,11 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Start(
   std::unique_ptr<Sandbox> sandbox(new Sandbox(init));
   sandbox->container_ = plan.container;
   sandbox->started_ = started;
-  WR_RETURN_IF_ERROR(sandbox->Furnish(plan));
+  WR_RETURN_IF_ERROR(sandbox->SetUp(plan));
   return sandbox;
 }
 
-absl::Status Sandbox::Furnish(const SandboxPlan& plan) {
+absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
   if (const std::int64_t result = init_.RunExec({}); result != 0) {
     return plan.container
                ? StartError("start a container", int(-result), kOverlayRemedy)

@@ -3,7 +3,7 @@
 // A sandbox has its own user, PID, mount, network, UTS and IPC namespaces, so
 // process ids repeat from run to run, and no real network is in reach. Its
 // process 1 never runs code of its own. It keeps the namespaces alive, and the
-// supervisor injects system calls into it.
+// supervisor injects syscalls into it.
 #ifndef WR_SIM_LINUX_HOST_SANDBOX_H_
 #define WR_SIM_LINUX_HOST_SANDBOX_H_
 
@@ -100,7 +100,7 @@ class Sandbox {
 
  private:
   explicit Sandbox(Tracee init) : init_(init) {}
-  absl::Status Furnish(const SandboxPlan& plan);
+  absl::Status SetUp(const SandboxPlan& plan);
   Descriptor OpenPath(const std::string& path, int flags) const;
 
   Tracee init_;

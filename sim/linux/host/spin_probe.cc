@@ -121,7 +121,7 @@ class LoopProbe {
   bool is_periodic_ = false;
 };
 
-// The thread may have stopped before a system call, or at a fault of its own.
+// The thread may have stopped before a syscall, or at a fault of its own.
 // Both happen again when it is resumed.
 LoopProbe::~LoopProbe() {
   if (tracee_.ended()) return;

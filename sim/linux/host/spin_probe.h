@@ -1,4 +1,4 @@
-// Watches a thread that makes no system call. Only one thread runs at a time,
+// Watches a thread that makes no syscall. Only one thread runs at a time,
 // so a loop that waits for another thread to change memory would never end.
 //
 // The host's speed decides when the watch looks, so nothing that the guest can

@@ -257,7 +257,7 @@ int Tracee::Reap() {
   return *wait_status_;
 }
 
-// ------------------------------------------------------------- system calls
+// ------------------------------------------------------------- syscalls
 
 Arguments Tracee::arguments() const {
   const user_regs_struct& r = registers_;

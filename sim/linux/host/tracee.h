@@ -58,8 +58,8 @@ class TracingScope {
 class Tracee {
  public:
   enum class Stop : std::uint8_t {
-    kEntry,    // before a trapped system call
-    kExit,     // after a system call
+    kEntry,    // before a trapped syscall
+    kExit,     // after a syscall
     kSignal,   // before signal() is delivered
     kChild,    // inside a call that has made a thread or process
     kTrap,     // new, or after execve, or interrupted
@@ -89,7 +89,7 @@ class Tracee {
   Stop Interrupt();
   // Executes one instruction. The stop is then kSignal with SIGTRAP.
   Stop Step();
-  // Like Continue, but stops with kExit before any system call, even one that
+  // Like Continue, but stops with kExit before any syscall, even one that
   // the filter does not trap. PostponeCall must follow such a stop.
   Stop ContinueWithoutCalls();
   // Skips the call, and lets the thread make it again when it is resumed.
@@ -107,7 +107,7 @@ class Tracee {
   siginfo_t SignalInfo() const;
   void SetSignalInfo(const siginfo_t& info);
 
-  // ---- system calls; results are as the kernel returns them ----
+  // ---- syscalls; results are as the kernel returns them ----
   // The trapped call. They are valid from kEntry until the next Continue.
   long call() const { return long(registers_.orig_rax); }
   Arguments arguments() const;

@@ -1,4 +1,4 @@
-// The names of the system calls of x86-64 Linux, in the order of their numbers.
+// The names of the syscalls of x86-64 Linux, in the order of their numbers.
 #include <string>
 #include <vector>
 
@@ -94,7 +94,7 @@ const char* CallName(long number) {
   static const std::vector<std::string> names = NamesByNumber();
   const auto index = std::size_t(number);
   const bool known = index < names.size() && !names[index].empty();
-  return known ? names[index].c_str() : "an unknown system call";
+  return known ? names[index].c_str() : "an unknown syscall";
 }
 
 }  // namespace wringer::sim::guest

@@ -1,4 +1,4 @@
-// How each system call is treated. sim/linux/calls fills the table. The seccomp
+// How each syscall is treated. sim/linux/calls fills the table. The seccomp
 // filter and the compatibility page are both derived from it.
 #ifndef WR_SIM_LINUX_KERNEL_CALL_TABLE_H_
 #define WR_SIM_LINUX_KERNEL_CALL_TABLE_H_
@@ -39,10 +39,10 @@ struct Outcome {
 
 // "openat".
 const char* CallName(long number);
-// The numbers of all x86-64 system calls that CallName knows, ascending.
+// The numbers of all x86-64 syscalls that CallName knows, ascending.
 std::vector<long> KnownCalls();
 
-// How closely a system call, socket option, message flag or ioctl matches
+// How closely a syscall, socket option, message flag or ioctl matches
 // Linux. Every level except kSupported needs a note.
 struct Support {
   enum class Level : std::uint8_t {
@@ -77,7 +77,7 @@ class CallTable {
     std::uint32_t equals = 0;
   };
 
-  // A value of a system call's argument that has its own row on the
+  // A value of a syscall's argument that has its own row on the
   // compatibility page, such as a socket option.
   struct Feature {
     enum class Kind : std::uint8_t { kSocketOption, kMessageFlag, kIoctl };

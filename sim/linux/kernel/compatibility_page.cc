@@ -1,4 +1,4 @@
-// Renders the table of system calls as the compatibility page.
+// Renders the table of syscalls as the compatibility page.
 #include <algorithm>
 #include <map>
 #include <string>
@@ -16,7 +16,7 @@ constexpr char kPageIntroduction[] = R"(# Linux compatibility
 
 <!-- Generated from the tables in sim/linux/calls. To update it, run sim_guest_test with WRINGER_UPDATE_GOLDEN=1. -->
 
-This page lists how Wringer treats each system call, socket option, message flag and ioctl of a guest on x86-64.
+This page lists how Wringer treats each syscall, socket option, message flag and ioctl of a guest on x86-64.
 [The supervisor's README](../../sim/linux/README.md) describes the simulated machine and its other limits.
 
 | support | meaning |
@@ -28,7 +28,7 @@ This page lists how Wringer treats each system call, socket option, message flag
 | unsupported | Fails, and the run gets no verdict, because programs do not expect the failure. |
 )";
 
-// Differences that belong to no single system call.
+// Differences that belong to no single syscall.
 constexpr char kOtherDifferences[] = R"(
 ## Other differences
 
@@ -40,7 +40,7 @@ constexpr char kOtherDifferences[] = R"(
 | signals to a process | Any thread that does not block the signal may handle it, as POSIX allows. Linux prefers the main thread. |
 | `/proc` | Memory sizes (`statm`, `status`, `meminfo`) and I/O and network counters (`io`, `net/dev`, `net/snmp`) are constants. There is no `/proc/locks`; `F_GETLK` works. A write to `oom_score_adj` succeeds, but the value stays 0. |
 | sparse files | A hole counts toward `disk.capacity`, which is 1 GiB by default. Raise the capacity for programs that create large sparse files; holes use no memory on the host. |
-| preemption | Computing takes no simulated time, so no timer interrupts it. A thread that waits for another in a loop is preempted only if the loop makes simulated system calls, or [repeats its state](../../sim/linux/README.md#limits). `getpid`, `rt_sigaction` and similar calls go directly to the real kernel, and do not count. |
+| preemption | Computing takes no simulated time, so no timer interrupts it. A thread that waits for another in a loop is preempted only if the loop makes simulated syscalls, or [repeats its state](../../sim/linux/README.md#limits). `getpid`, `rt_sigaction` and similar calls go directly to the real kernel, and do not count. |
 )";
 
 constexpr const char* kLevelNames[] = {"supported", "partial", "ignored",
@@ -88,7 +88,7 @@ std::string CompatibilityPage(const CallTable& table) {
   }
   return absl::StrCat(
       kPageIntroduction,
-      calls.Render("System calls", "Any other system call is unsupported."),
+      calls.Render("Syscalls", "Any other syscall is unsupported."),
       features[Kind::kSocketOption].Render(
           "Socket options",
           "These apply to TCP, UDP and netlink sockets. Any other option is "

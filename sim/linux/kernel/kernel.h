@@ -3,7 +3,7 @@
 // waking for signals. The real kernel keeps memory, descriptors and files.
 //
 // One thread of all nodes runs at a time. Its turn is one event of the node. It
-// lasts until the thread blocks, or ends by chance at a system call. Every
+// lasts until the thread blocks, or ends by chance at a syscall. Every
 // trapped call is charged to the node's CPU.
 #ifndef WR_SIM_LINUX_KERNEL_KERNEL_H_
 #define WR_SIM_LINUX_KERNEL_KERNEL_H_
@@ -183,7 +183,7 @@ class Kernel {
   void Record(const Thread& thread, std::int64_t result);
   void FeedInputs();
   // Reaps all threads of a dying process, and tells those who wait for it.
-  void Bury(Process& process);
+  void ReapProcess(Process& process);
   void TellOfEnd(Process& process);
 
   RunState& run_;

@@ -92,7 +92,7 @@ void Kernel::Retire(Thread& thread) {
   MoveOwner(&thread, &thread.process.threads, &ended_threads_);
 }
 
-void Kernel::Bury(Process& process) {
+void Kernel::ReapProcess(Process& process) {
   int status = 0;
   while (!process.threads.empty()) {
     Thread& thread = *process.threads.back();
@@ -115,7 +115,7 @@ void Kernel::Bury(Process& process) {
   MoveOwner(&process, &processes_, &ended_processes_);
   if (stopping_) return;
   if (WIFSIGNALED(status) && WTERMSIG(status) == SIGSYS) {
-    Report(process, "a 32-bit system call");
+    Report(process, "a 32-bit syscall");
   }
   if (WIFSIGNALED(status) && IsCrashSignal(WTERMSIG(status))) {
     run_.on_crash({.node = runtime()->id(),
@@ -154,7 +154,7 @@ void Kernel::TellOfEnd(Process& process) {
 void Kernel::Signal(Process& process, int signal) {
   if (signal == 0 || process.threads.empty()) return;
   ::kill(process.host_id, signal);
-  signal == SIGKILL ? Bury(process) : NoteSignal(process);
+  signal == SIGKILL ? ReapProcess(process) : NoteSignal(process);
 }
 
 void Kernel::SignalThread(Thread& thread, int signal) {

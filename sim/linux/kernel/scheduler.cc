@@ -1,4 +1,4 @@
-// Turns: which thread runs, and what happens between two of its system calls.
+// Turns: which thread runs, and what happens between two of its syscalls.
 #include <poll.h>
 
 #include <algorithm>
@@ -157,7 +157,7 @@ void Kernel::RunThread(Thread& thread) {
     if (order_.Below(kCallsPerTurn) == 0) return runnable_.push_back(&thread);
   }
   if (thread.state != Thread::State::kGone && thread.tracee.ended()) {
-    Bury(thread.process);
+    ReapProcess(thread.process);
   }
 }
 
@@ -261,10 +261,9 @@ bool Kernel::WatchComputation(Thread& thread, SpinWatch* watch) {
   }
   if (finding == SpinWatch::Finding::kEndless) {
     tracee.Interrupt();
-    Report(
-        thread.process,
-        absl::StrCat("a loop without system calls that cannot be preempted (",
-                     DescribeThread(thread), ")"));
+    Report(thread.process,
+           absl::StrCat("a loop without syscalls that cannot be preempted (",
+                        DescribeThread(thread), ")"));
     Signal(thread.process, SIGKILL);
   }
   return true;

@@ -1,4 +1,4 @@
-// The threads and processes of a node, and the ways in which a system call
+// The threads and processes of a node, and the ways in which a syscall
 // waits.
 //
 // No guest sleeps in the real kernel. A call that must wait stays at its

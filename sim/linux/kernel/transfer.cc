@@ -11,7 +11,7 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr std::uint64_t kMostSpans = 1024;           // IOV_MAX
+constexpr std::uint64_t kMaxIovecs = 1024;           // IOV_MAX
 constexpr std::uint64_t kLongestSpan = 0x7fff'f000;  // MAX_RW_COUNT
 
 // struct msghdr, with a guest's addresses.
@@ -87,7 +87,7 @@ Transfer Transfer::OfMessage(const Thread& thread, std::uint64_t address,
 Transfer Transfer::OfVector(const Thread& thread, std::uint64_t address,
                             std::uint64_t count) {
   const std::string bytes = thread.tracee.ReadBytes(
-      address, std::min(count, kMostSpans) * sizeof(Span));
+      address, std::min(count, kMaxIovecs) * sizeof(Span));
   std::vector<Span> spans(bytes.size() / sizeof(Span));
   for (std::size_t i = 0; i < spans.size(); ++i) {
     std::memcpy(&spans[i], bytes.data() + i * sizeof spans[i], sizeof spans[i]);

@@ -37,7 +37,7 @@ absl::Status TcpStream::Await(absl::FunctionRef<bool()> ready, Nanos deadline) {
   connection_->set_on_change(nullptr);
   if (ready()) return absl::OkStatus();
   return ended() ? StatusOfEnd(connection_->error())
-                 : absl::DeadlineExceededError("no answer in time");
+                 : absl::DeadlineExceededError("no response in time");
 }
 
 absl::Status TcpStream::Connect(Endpoint to, Nanos deadline) {

@@ -98,14 +98,14 @@ absl::StatusOr<std::vector<std::string>> FoldersToShow(
     if (path.ends_with('/')) path.pop_back();
     if (!std::filesystem::is_directory(view.RealPath(path) + "/", error)) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "the host folder '", view.RealPath(folder), "' does not exist",
+          "the host directory '", view.RealPath(folder), "' does not exist",
           kAdvicePrefix, "create it, or correct `folders`. ", kInstallHint));
     }
     if (HidesGuestDirectory(path)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("the host folder '", folder,
-                       "' would hide a folder of the guests. Move its files to "
-                       "another one"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the host directory '", folder,
+          "' would hide a directory of the guests. Move its files to "
+          "another one"));
     }
     if (!view.project.empty() && IsAtOrUnder(path, kProjectDirectory)) {
       in_project.insert(path);

@@ -4,11 +4,11 @@
 //
 // A *program* is a process from its execve on, with its threads and with the
 // children that execute nothing else. The cause of a line is the last *answer*
-// of the program that last changed or synced the folder: its last send through
-// a socket, pipe or terminal, its start of another program, or its exit. The
-// line keeps its own date if
+// of the program that last changed or synced the directory: its last send
+// through a socket, pipe or terminal, its start of another program, or its
+// exit. The line keeps its own date if
 // - that program wrote the line itself,
-// - another program changed the folder after the answer,
+// - another program changed the directory after the answer,
 // - each answer has already caused an earlier line, or
 // - the program got a further request or signal and never sent again: it may
 //   have answered by closing the connection, as many do when they shut down.
@@ -35,7 +35,7 @@ class AckDates {
   void NoteChild(pid_t parent, pid_t child);
   void NoteExec(pid_t thread);
   void NoteEnd(pid_t thread);
-  // Call it before `call` runs, unless the call concerns the tested folder.
+  // Call it before `call` runs, unless the call concerns the tested directory.
   void NoteCall(const TracedCall& call);
   // Call it after a call of socketpair() has succeeded.
   void NoteSocketPair(const TracedCall& call);

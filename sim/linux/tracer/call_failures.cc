@@ -91,7 +91,7 @@ std::optional<long> CallFailures::ResultOf(const TracedCall& call,
                                            const std::set<pid_t>& processes) {
   // The tested program lists in a separate file what it acknowledges as
   // durable. Calls on this file do not fail, because it is outside the tested
-  // folder. The exception is syncfs, which syncs the tested folder too.
+  // directory. The exception is syncfs, which syncs the tested directory too.
   if (call.acknowledges && call.number != SYS_syncfs) return std::nullopt;
   if (reader_.IsSync(call)) {
     const std::optional<long> result = ResultOfSync(call, processes);
@@ -150,7 +150,7 @@ void CallFailures::LoseWrites(const TracedCall& call,
 }
 
 // Returns the descriptors that have `file` open. File 0 means any file of the
-// folder.
+// directory.
 std::vector<OpenFile> CallFailures::WhoHasOpen(
     FileNumber file, const std::set<pid_t>& processes) const {
   std::vector<OpenFile> found;

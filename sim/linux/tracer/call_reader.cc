@@ -320,7 +320,7 @@ std::string CallReader::TakeLine(const TracedCall& call) {
   if (lines_.empty()) return "";
   const auto& a = call.arguments;
   // Find the first argument that is a path. In calls such as openat(), it comes
-  // after a folder descriptor.
+  // after a directory descriptor.
   bool at = true;
 #ifdef SYS_open
   for (const long without : {SYS_open, SYS_creat, SYS_rename, SYS_link,

@@ -1,4 +1,4 @@
-// Finds out what one system call of the traced program changed. It asks the
+// Finds out what one syscall of the traced program changed. It asks the
 // kernel, through /proc/PID, and never keeps tables of descriptors or paths.
 //
 // An "acknowledgement" here is a line that the program appends to the acks
@@ -25,7 +25,7 @@ struct TracedCall {
   SourcePlace place;
   // ---- filled in by Begin ----
   // The file of the call's descriptor (for msync: of its address). Null if
-  // there is none, or if the file is outside the tested folder.
+  // there is none, or if the file is outside the tested directory.
   MirrorFile* file = nullptr;
   bool acknowledges = false;  // the descriptor is the file of acknowledgements
   std::size_t covers = 0;     // operations completed before the call
@@ -53,7 +53,7 @@ class CallReader {
   // Like IsSync, but false for writes.
   static bool IsPlainSync(const TracedCall& call);
   // Whether the call fails on a full disk: it writes, makes a new file or
-  // folder, or adds a name to a folder that has no room for it.
+  // directory, or adds a name to a directory that has no room for it.
   bool NeedsSpace(const TracedCall& call);
   // For write and pwrite: the number of bytes before the last page boundary
   // that the call crosses. 0 if it crosses none, and for other calls.
@@ -75,8 +75,8 @@ class CallReader {
   std::string TakeLine(const TracedCall& call);
 
  private:
-  // The parent folder and the name that a path argument refers to. `folder` is
-  // null if the path is outside the tested folder.
+  // The parent directory and the name that a path argument refers to. `folder`
+  // is null if the path is outside the tested directory.
   struct Place {
     MirrorFile* folder = nullptr;
     std::string name;
@@ -109,7 +109,7 @@ class CallReader {
   void EndOfPath(const TracedCall& call, bool alone);
   void EndOfAttributes(const TracedCall& call);
 
-  // `at`: the descriptor of a folder, or AT_FDCWD.
+  // `at`: the descriptor of a directory, or AT_FDCWD.
   std::string ProcPath(pid_t thread, std::uint64_t at, const std::string& path);
   Place PlaceOf(pid_t thread, std::uint64_t at, std::uint64_t path);
   Place PlaceOfText(pid_t thread, std::uint64_t at, std::string text);

@@ -69,8 +69,8 @@ std::string PathIn(const MirrorFile& folder, const std::string& name) {
   return absl::StrCat(above == "/" ? "" : above, "/", name);
 }
 
-// Calls on a removed folder are not recorded. The replay finds folders by their
-// path, and this path may now belong to another folder.
+// Calls on a removed directory are not recorded. The replay finds directories
+// by their path, and this path may now belong to another directory.
 bool IsRemovedFolder(const MirrorFile& file) {
   return file.type == Type::kFolder && file.folder != nullptr &&
          file.names == 0;
@@ -106,7 +106,7 @@ absl::Status FolderMirror::Import() {
   bool is_new = false;
   MirrorFile* top = Adopt(AT_FDCWD, folder_, &is_new);
   if (top == nullptr || top->type != Type::kFolder) {
-    return absl::NotFoundError(absl::StrCat("no such folder: ", folder_));
+    return absl::NotFoundError(absl::StrCat("no such directory: ", folder_));
   }
   outside_.set_device(top->key.first);
   Record(Kind::kAttributes, top).data = Pack(top->attributes);
@@ -192,7 +192,7 @@ MirrorFile* FolderMirror::Adopt(int folder, const std::string& path,
 }
 
 // Records bytes that were written before the program started, or outside the
-// folder. REQUIRES: the last operation is the creation of `file`.
+// directory. REQUIRES: the last operation is the creation of `file`.
 void FolderMirror::AdoptContents(MirrorFile& file, const struct stat& stat,
                                  const std::string& name) {
   using State = OutsideFiles::State;
@@ -202,7 +202,7 @@ void FolderMirror::AdoptContents(MirrorFile& file, const struct stat& stat,
     recording_->unfollowed.push_back(absl::StrCat(
         "which bytes of ", name, " are synced: it was ",
         state == State::kMapped ? "mapped" : "partly synced",
-        " outside the folder and then moved in. Create it in $WRINGER_DIR"));
+        " outside the directory and then moved in. Create it in $WRINGER_DIR"));
   }
   const std::size_t creation = operations() - 1;
   NoteSize(file);
@@ -286,8 +286,9 @@ void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
   // The mirror ignores devices, but a device may have replaced a known file.
   if (Child(folder, name) != nullptr) RecordLeaving(folder, name);
   if (file == nullptr) return;
-  // A folder has only one name, so a known folder with a new name was renamed.
-  // The rename was not recorded, because the thread was killed during the call.
+  // A directory has only one name, so a known directory with a new name was
+  // renamed. The rename was not recorded, because the thread was killed during
+  // the call.
   if (file->type == Type::kFolder && file->names > 0) {
     return NoteRename(*file->folder, file->name, &folder, name, false);
   }
@@ -296,7 +297,7 @@ void FolderMirror::NoteName(MirrorFile& folder, const std::string& name) {
     FileOperation& link = Record(Kind::kLink, file);
     link.first_name = is_new;
     // If Adopt has recorded more than the creation, the file already had
-    // contents, so it came from outside the folder.
+    // contents, so it came from outside the directory.
     link.moved_in = replaces || (adopted > before + 1 && recording_->setup > 0);
     for (std::size_t i = before + 1; i < adopted; ++i) {
       recording_->operations[i].path = link.path;
@@ -354,7 +355,8 @@ void FolderMirror::NoteRemoval(MirrorFile& folder, const std::string& name) {
   RecordLeaving(folder, name);
 }
 
-// Removes a name. If it names a folder, first removes everything in the folder.
+// Removes a name. If it names a directory, first removes everything in the
+// directory.
 void FolderMirror::RecordLeaving(MirrorFile& folder, const std::string& name) {
   MirrorFile* file = Child(folder, name);
   if (file == nullptr) return;

@@ -1,5 +1,5 @@
-// Keeps an in-memory copy of the traced folder. Updates the copy after each
-// system call of the program, and adds the changes to the recording.
+// Keeps an in-memory copy of the traced directory. Updates the copy after each
+// syscall of the program, and adds the changes to the recording.
 //
 // After a call that may have changed a file, the mirror reads the state of the
 // real file. Files are identified by device and inode number, not by path, and
@@ -44,17 +44,17 @@ struct MirrorFile {
   FileAttributes attributes;
   PageTable bytes;
   std::uint64_t changes = 0;  // number of recorded writes and resizes
-  // True if the program can change bytes without a system call, through a
+  // True if the program can change bytes without a syscall, through a
   // writable shared mapping (mmap).
   bool mapped = false;
   bool read_only_mapping = false;  // mprotect may make it writable
   bool changed = false;            // since the last comparison
   bool awaits_close = false;       // was truncated to zero since the last close
-  MirrorFile* folder = nullptr;    // its last name is `name` in this folder
+  MirrorFile* folder = nullptr;    // its last name is `name` in this directory
   std::string name;
   std::uint32_t names = 0;
   SourcePlace made_at;
-  // ---- only for folders ----
+  // ---- only for directories ----
   StringMap<MirrorFile*> entries;
   std::uint64_t name_bytes = 0;  // the sum of EntryBytes() of its entries
 };
@@ -70,7 +70,7 @@ class FolderMirror {
   // Records the present contents as the state before the program starts.
   absl::Status Import();
 
-  // Returns null if the file is not in the folder.
+  // Returns null if the file is not in the directory.
   MirrorFile* Find(const FileKey& key) const;
   const MirrorFile& file(FileNumber number) const {
     return *files_[number - 1];
@@ -81,14 +81,14 @@ class FolderMirror {
   // The Note functions record the effect of a completed call. Each reads the
   // result from the file system.
   //
-  // Records a new name. It may belong to a new file or folder, to a known file,
-  // or to a file that was moved in from outside.
+  // Records a new name. It may belong to a new file or directory, to a known
+  // file, or to a file that was moved in from outside.
   void NoteName(MirrorFile& folder, const std::string& name);
   // Records a new file without a name. `link` is its path /proc/PID/fd/N.
   void NoteUnnamed(const std::string& link);
   // Adds a file to Recording::outside. `link` is its path /proc/PID/fd/N.
   void NoteOutside(const struct stat& file, const std::string& link);
-  // `to_folder` is null if the file left the traced folder.
+  // `to_folder` is null if the file left the traced directory.
   void NoteRename(MirrorFile& from_folder, const std::string& from,
                   MirrorFile* to_folder, const std::string& to, bool exchange);
   void NoteRemoval(MirrorFile& folder, const std::string& name);

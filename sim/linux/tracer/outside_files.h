@@ -1,5 +1,5 @@
-// Remembers which files outside the traced folder have unsynced bytes, because
-// the program may move them into the folder later.
+// Remembers which files outside the traced directory have unsynced bytes,
+// because the program may move them into the directory later.
 #ifndef WR_SIM_LINUX_TRACER_OUTSIDE_FILES_H_
 #define WR_SIM_LINUX_TRACER_OUTSIDE_FILES_H_
 
@@ -19,7 +19,7 @@ class OutsideFiles {
     kMapped,    // its bytes may change without a call
   };
 
-  // Only files on the device of the folder can be moved into it.
+  // Only files on the device of the directory can be moved into it.
   void set_device(dev_t device) { device_ = device; }
   bool IsOnDevice(const struct stat& file) const {
     return file.st_dev == device_;

@@ -17,15 +17,15 @@ absl::StatusOr<std::unique_ptr<PrintedAcks>> PrintedAcks::Make(
     const std::string& pattern, int output, std::string acks) {
   if (absl::StrContains(pattern, "\\d")) {
     return absl::InvalidArgumentError(
-        "--ack does not know \\d; write [0-9] instead");
+        "--ack does not support \\d; write [0-9] instead");
   }
   std::unique_ptr<PrintedAcks> made(new PrintedAcks(output, std::move(acks)));
   const int error = ::regcomp(&made->pattern_, pattern.c_str(), REG_EXTENDED);
   if (error != 0) {
     char why[200];
     ::regerror(error, &made->pattern_, why, sizeof why);
-    return absl::InvalidArgumentError(
-        absl::StrCat("\"", pattern, "\" is no regular expression: ", why));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "\"", pattern, "\" is not a valid regular expression: ", why));
   }
   ::fstat(output, &made->file_);
   // The program may open the output a second time. Without O_APPEND, the first

@@ -11,7 +11,7 @@
 
 namespace wringer::sim {
 
-// Paths are within the tested folder, as in FileOperation: "/a/b".
+// Paths are within the tested directory, as in FileOperation: "/a/b".
 class ReadSet {
  public:
   // ReadWatcher writes each read as one of these letters, a path and a zero
@@ -19,7 +19,7 @@ class ReadSet {
   enum class Use : char {
     kLookedUp = 's',  // whether it exists; its size and attributes
     kOpened = 'o',    // its bytes
-    kListed = 'l',    // the names in this folder
+    kListed = 'l',    // the names in this directory
     kOutside = 'x',   // a regular file elsewhere, by its absolute path
     kUnknown = '?',   // a call that the watcher cannot follow
   };

@@ -27,9 +27,9 @@ constexpr int kNoArgument = -1;
 enum class Access : std::uint8_t {
   kStatus,
   kBytes,
-  kOpen,    // the bytes; the next argument has the flags of open()
-  kNames,   // of a folder; rmdir learns whether there are any
-  kMove,    // later calls read the file, or all in the folder, by another name
+  kOpen,   // the bytes; the next argument has the flags of open()
+  kNames,  // of a directory; rmdir learns whether there are any
+  kMove,  // later calls read the file, or all in the directory, by another name
   kSocket,  // the status; the path is in a socket address
   kAnything,
 };

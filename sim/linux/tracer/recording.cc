@@ -144,14 +144,14 @@ std::string Describe(const FileOperation& op) {
     case Kind::kDataSync:
       return absl::StrCat("fdatasync of ", path);
     case Kind::kSyncFolder:
-      return absl::StrCat("fsync of the folder ", path);
+      return absl::StrCat("fsync of the directory ", path);
     case Kind::kSyncAll:
       return "sync";
     case Kind::kFailedSync:
       return op.file == 0 ? "failed sync"
                           : absl::StrCat("failed fsync of ", path);
     case Kind::kAck:
-      return absl::StrCat(op.answered ? "answer that led to the " : "",
+      return absl::StrCat(op.answered ? "response that led to the " : "",
                           "acknowledgement of \"", op.data, "\"");
   }
   return path;

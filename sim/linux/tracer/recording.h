@@ -1,4 +1,4 @@
-// What a traced program did to one folder: plain data, in the order in which
+// What a traced program did to one directory: plain data, in the order in which
 // the calls were completed.
 #ifndef WR_SIM_LINUX_TRACER_RECORDING_H_
 #define WR_SIM_LINUX_TRACER_RECORDING_H_
@@ -53,15 +53,16 @@ struct FileOperation {
     kLink,        // `path` is a new name of the file
     kRename,      // `path` to `to`
     kExchange,    // `path` with `to`
-    kRemove,      // `path`, a name of a file or an empty folder
+    kRemove,      // `path`, a name of a file or an empty directory
     kWrite,       // `data` at `offset`
     kResize,      // to `offset` bytes
-    kAttributes,  // `data`: all attributes, of the file or the folder at `path`
+    kAttributes,  // `data`: all attributes, of the file or the directory at
+                  // `path`
     kClose,       // of a file that was emptied and written again; some file
                   // systems then start to write its data to disk
     kSync,        // fsync of a file
     kDataSync,    // fdatasync
-    kSyncFolder,  // fsync of the folder at `path`
+    kSyncFolder,  // fsync of the directory at `path`
     kSyncAll,
     kFailedSync,  // loses the unsynced data of `file`. If `file` is 0, all
                   // files lose theirs, but changes of names become durable
@@ -70,7 +71,7 @@ struct FileOperation {
 
   Kind kind = Kind::kWrite;
   FileNumber file = 0;
-  std::string path;  // within the folder: "/a/b"; "/" is the folder
+  std::string path;  // within the directory: "/a/b"; "/" is the directory
   std::string to;
   std::uint64_t offset = 0;
   std::string data;
@@ -86,8 +87,8 @@ struct FileOperation {
   // one step.
   bool moved_in = false;
   // True if this operation creates or fills a file that was synced outside the
-  // folder and then moved in. Its contents are already durable, so the replay
-  // applies the operation with the setup (Recording::setup).
+  // directory and then moved in. Its contents are already durable, so the
+  // replay applies the operation with the setup (Recording::setup).
   bool early = false;
   // kAck: it has the date of the answer that caused it (ack_dates.h).
   bool answered = false;
@@ -110,8 +111,8 @@ struct FileOperation {
 };
 
 struct Recording {
-  // The first `setup` operations make the folder as it was before the program
-  // started; they count as synced.
+  // The first `setup` operations make the directory as it was before the
+  // program started; they count as synced.
   std::vector<FileOperation> operations;
   std::size_t setup = 0;
   std::vector<std::string> origins = {""};  // command lines of the callers
@@ -119,7 +120,7 @@ struct Recording {
   // Descriptions of the actions that the tracer could not record. If there are
   // any, the check cannot pass.
   std::vector<std::string> unfollowed;
-  // The paths of the files outside the folder that the program wrote.
+  // The paths of the files outside the directory that the program wrote.
   std::map<FileKey, std::string> outside;
   // The program asked for asynchronous I/O, and was refused.
   bool asynchronous = false;
@@ -177,7 +178,7 @@ FileAttributes Unpack(Slice packed);
 
 // "/data" for "/data/log".
 std::string FolderOf(const std::string& path);
-// A path within the folder, for people: "data/log" for "/data/log".
+// A path within the directory, for people: "data/log" for "/data/log".
 std::string ShownPath(const std::string& path);
 // "write of 512 bytes at 0 of data/log", for people.
 std::string Describe(const FileOperation& operation);

@@ -1,4 +1,4 @@
-// Finds the source line from which a stopped thread made its system call. libdw
+// Finds the source line from which a stopped thread made its syscall. libdw
 // unwinds the stack, and later maps the addresses to lines.
 #ifndef WR_SIM_LINUX_TRACER_STACK_READER_H_
 #define WR_SIM_LINUX_TRACER_STACK_READER_H_

@@ -192,7 +192,7 @@ absl::Status WriteState(const DurableImage& state, const std::string& folder,
     WR_RETURN_IF_ERROR(
         WriteFile(state, path, folder + path, contents, &written));
   }
-  // Children before parents: a new file changes the time of its folder.
+  // Children before parents: a new file changes the time of its directory.
   const std::vector<std::string>& all = state.directories();
   for (auto path = all.rbegin(); path != all.rend(); ++path) {
     ApplyAttributes(AttributesOf(state, *path, Type::kFolder), folder + *path);
@@ -217,7 +217,7 @@ std::string DifferenceFrom(const DurableImage& state,
       return absl::StrCat(path, " exists, but not in the replay");
     }
     if (S_ISDIR(stat.st_mode)) continue;
-    if (!state.Contains(path)) return absl::StrCat(path, " is no folder");
+    if (!state.Contains(path)) return absl::StrCat(path, " is not a directory");
     const std::string difference = CompareFile(state, path, full, stat);
     if (!difference.empty()) return difference;
   }
@@ -227,7 +227,7 @@ std::string DifferenceFrom(const DurableImage& state,
 
 void EmptyFolder(const std::string& folder) {
   std::error_code error;
-  // The program may have left a folder that is read-only.
+  // The program may have left a directory that is read-only.
   fs::permissions(folder, fs::perms::owner_all, fs::perm_options::add, error);
   std::vector<fs::path> entries;
   for (const auto& entry : fs::directory_iterator(folder, error)) {

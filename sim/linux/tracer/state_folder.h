@@ -1,4 +1,4 @@
-// Writes states of the virtual disk to real folders, and compares the two.
+// Writes states of the virtual disk to real directories, and compares the two.
 #ifndef WR_SIM_LINUX_TRACER_STATE_FOLDER_H_
 #define WR_SIM_LINUX_TRACER_STATE_FOLDER_H_
 
@@ -21,9 +21,9 @@ absl::Status WriteState(const DurableImage& state, const std::string& folder,
 std::string DifferenceFrom(const DurableImage& state,
                            const std::string& folder);
 
-// Removes everything in `folder`, but not the folder itself.
+// Removes everything in `folder`, but not the directory itself.
 void EmptyFolder(const std::string& folder);
-// Removes a file, or a folder with everything in it.
+// Removes a file, or a directory with everything in it.
 void RemoveTree(const std::string& path);
 
 }  // namespace wringer::sim

@@ -24,7 +24,7 @@ constexpr std::uint32_t kArchitecture = AUDIT_ARCH_X86_64;
 #elif defined(__aarch64__)
 constexpr std::uint32_t kArchitecture = AUDIT_ARCH_AARCH64;
 #else
-#error "the tracer knows x86-64 and AArch64"
+#error "the tracer supports x86-64 and AArch64"
 #endif
 
 constexpr std::uint32_t kX32Bit = 0x40000000;
@@ -70,7 +70,7 @@ constexpr int kChanging[] = {
     SYS_unlinkat,
     SYS_mkdirat,
     SYS_mknodat,
-    SYS_bind,  // a Unix socket has a name in a folder
+    SYS_bind,  // a Unix socket has a name in a directory
     SYS_truncate,
     SYS_ftruncate,
     SYS_fallocate,

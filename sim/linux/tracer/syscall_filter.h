@@ -1,5 +1,5 @@
 // The seccomp filter of a traced program: rules by which the kernel decides at
-// which system calls the program stops for the tracer. It stops at calls that
+// which syscalls the program stops for the tracer. It stops at calls that
 // can change or sync files or send messages; for some calls, such as open, this
 // depends on the arguments. All other calls run at full speed.
 #ifndef WR_SIM_LINUX_TRACER_SYSCALL_FILTER_H_

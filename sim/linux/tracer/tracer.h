@@ -1,4 +1,4 @@
-// Runs an unmodified program once and records what it does to one folder.
+// Runs an unmodified program once and records what it does to one directory.
 //
 // The program runs under ptrace with a seccomp filter that stops it only at
 // calls that can change files. Threads and child processes are followed,
@@ -16,7 +16,7 @@
 
 namespace wringer::sim {
 
-// The tracer records the changes in the folder of the command.
+// The tracer records the changes in the directory of the command.
 struct TraceOptions : ShellCommand {
   // Each line that the program writes to this file is an "acknowledgement": it
   // claims that some data is now durable.
@@ -37,7 +37,7 @@ struct TraceOptions : ShellCommand {
 
 // Blocks until the command has ended. kFailedPrecondition: this system does not
 // permit ptrace. kInvalidArgument: `printed_acks` is invalid. kDataLoss: the
-// recording does not match the folder, so this program cannot be tested.
+// recording does not match the directory, so this program cannot be tested.
 absl::Status TraceProgram(const TraceOptions& options, Recording* recording);
 
 }  // namespace wringer::sim

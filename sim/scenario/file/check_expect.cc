@@ -13,10 +13,11 @@ void CheckExpectedViolation(const Scenario& s, DiagnosticsByPath* diagnostics) {
   constexpr Slice kPath = "expect.violation";
   if (!e.violation) {
     if (!e.also.empty()) {
-      diagnostics->Error("expect.also",
-                         "`also` says what may come with `violation`, but "
-                         "`violation` is missing",
-                         "name the violation that must appear in `violation`");
+      diagnostics->Error(
+          "expect.also",
+          "`also` lists violations that may accompany `violation`, but "
+          "`violation` is missing",
+          "name the violation that must appear in `violation`");
     }
     return;
   }

@@ -30,8 +30,9 @@ void CheckLatency(const Scenario& s, DiagnosticsByPath* diagnostics) {
     if (patience == 0 || answer < patience) return;
     diagnostics->Warning(
         "network.latency",
-        absl::StrCat("an answer takes ", DurationText(answer), " or more, but ",
-                     who, " wait ", DurationText(patience), " only: ", key),
+        absl::StrCat("a response takes ", DurationText(answer),
+                     " or more, but ", who, " wait ", DurationText(patience),
+                     " only: ", key),
         absl::StrCat("raise ", key, " above ", DurationText(answer),
                      ", or lower the latency"));
   };

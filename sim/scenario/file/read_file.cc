@@ -13,7 +13,7 @@ absl::StatusOr<std::string> ReadWholeFile(const std::string& path) {
   std::error_code error;
   if (std::filesystem::is_directory(path, error)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("cannot read \"", path, "\": it is a folder"));
+        absl::StrCat("cannot read \"", path, "\": it is a directory"));
   }
   std::ifstream file(path, std::ios::binary);
   if (!file) {

@@ -9,7 +9,7 @@
 namespace wringer::sim {
 
 // Returns the whole contents of a file, pipe or device. Fails with kNotFound if
-// it cannot be opened, kInvalidArgument if it is a folder, kUnavailable if
+// it cannot be opened, kInvalidArgument if it is a directory, kUnavailable if
 // reading fails.
 absl::StatusOr<std::string> ReadWholeFile(const std::string& path);
 

@@ -25,7 +25,7 @@
 namespace wringer::sim {
 
 struct ParseOptions {
-  // --set KEY=VALUE, in order; later ones win.
+  // --set KEY=VALUE, in order; later ones take precedence.
   std::vector<std::string> settings;
   // False: checks each key by itself, but not whether the keys fit together.
   bool across = true;

@@ -18,7 +18,7 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
   std::error_code error;
   if (std::filesystem::is_directory(path, error)) {
     return absl::FailedPreconditionError(
-        absl::StrCat(path, " is a folder, not a scenario"));
+        absl::StrCat(path, " is a directory, not a scenario"));
   }
   if (!std::filesystem::is_regular_file(path, error)) {
     return absl::NotFoundError(absl::StrCat("there is no file ", path));
@@ -33,7 +33,8 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
 Slice RemedyFor(const std::string& missing) {
   if (!absl::EndsWith(missing, "capsule.toml")) return kWhereScenariosAre;
   return "a capsule is in the results of the machine that found the failure; "
-         "if you have only its page, download the scenario from it, and run "
+         "if you have only its HTML report, download the scenario from it, and "
+         "run "
          "that";
 }
 

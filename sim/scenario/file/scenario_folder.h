@@ -1,4 +1,4 @@
-// Finds and loads the scenario files of a folder.
+// Finds and loads the scenario files of a directory.
 #ifndef WR_SIM_SCENARIO_FILE_SCENARIO_FOLDER_H_
 #define WR_SIM_SCENARIO_FILE_SCENARIO_FOLDER_H_
 

@@ -43,7 +43,7 @@ void FinishPartition(const DocValue& row, FaultSpec* fault,
     p.shape = PartitionShape::kBridge;
     if (!p.sides.empty() && p.sides.size() != 2) {
       log->Error(Locate(row, "sides").span, "a bridge stands between two sides",
-                 "give two sides, or none to have them drawn");
+                 "give two sides, or none to choose them at random");
     }
   } else {
     p.shape = PartitionShape::kSides;

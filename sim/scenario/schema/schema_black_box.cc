@@ -63,7 +63,7 @@ const Table& StoreMixTable() {
 const Table& StoreLevelsTable() {
   using S = LevelsSpec;
   static const Table kTable = InlineTable<S>(
-      "What the clients ask for.",
+      "The consistency level that clients request.",
       {Value<ReadLevelCodec, &S::read>(
            "read", "strong, or local: the server's own copy, which may be old"),
        Value<ChoiceCodec<txn::Isolation>, &S::isolation>("isolation",

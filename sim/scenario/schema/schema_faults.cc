@@ -236,7 +236,7 @@ const std::vector<Field>& NetworkFields() {
           "duplicate", "messages that arrive twice", "\"5%\"")
           .For(kLinks),
       Value<ShareCodec, &S::link, &L::reorder>(
-          "reorder", "messages that take a detour (network.order = \"any\")",
+          "reorder", "messages that are reordered (network.order = \"any\")",
           "\"5%\"")
           .For(kLinks),
       Value<NewBandwidthCodec, &S::link, &L::bandwidth>(

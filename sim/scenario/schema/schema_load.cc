@@ -86,46 +86,45 @@ const Table& LevelsTable() {
            "as the model is configured",
            "\"k(2)\""),
        Value<ChoiceCodec<txn::Isolation>, &S::isolation>(
-           "isolation", "how much transactions may notice of each other")});
+           "isolation", "isolation level of transactions")});
   return kTable;
 }
 
 const Table& AvailabilityTable() {
   using S = AvailabilitySpec;
   static const Table kTable = InlineTable<S>(
-      "Share of operations answered, in every window.",
-      {Value<Maybe<ShareCodec>, &S::min>("min", "smallest percentage allowed",
-                                         "\"99%\""),
+      "Fraction of operations that succeed, in every window.",
+      {Value<Maybe<ShareCodec>, &S::min>("min", "min percentage", "\"99%\""),
        Value<DurationCodec, &S::window>("window", "length of a window")
            .AtLeast(kMillisecond),
        Value<FlagCodec, &S::outside_faults>(
-           "outside_faults", "leave out windows that touch a fault")});
+           "outside_faults", "ignore windows that overlap a fault")});
   return kTable;
 }
 
 const Table& LatencyTable() {
   using S = LatencySpec;
   static const Table kTable = InlineTable<S>(
-      "Greatest latency. Failed operations count if they raise a figure.",
+      "Max latency. Failed operations count if they raise a figure.",
       {Value<Maybe<DurationCodec>, &S::p50>("p50", "median", "\"2ms\""),
        Value<Maybe<DurationCodec>, &S::p99>("p99", "99th percentile",
                                             "\"60ms\""),
        Value<Maybe<DurationCodec>, &S::max>("max", "slowest", "\"1s\""),
        Value<FlagCodec, &S::outside_faults>(
-           "outside_faults", "leave out operations during faults")});
+           "outside_faults", "ignore operations during faults")});
   return kTable;
 }
 
 const Table& ThroughputTable() {
   using S = ThroughputSpec;
   static const Table kTable = InlineTable<S>(
-      "Operations answered a second, in every window.",
-      {Value<Maybe<Count64>, &S::min>("min", "smallest number a second", "500")
+      "Successful operations per second, in every window.",
+      {Value<Maybe<Count64>, &S::min>("min", "min operations per second", "500")
            .AtLeast(1),
        Value<DurationCodec, &S::window>("window", "length of a window")
            .AtLeast(kMillisecond),
        Value<FlagCodec, &S::outside_faults>(
-           "outside_faults", "leave out windows that touch a fault")});
+           "outside_faults", "ignore windows that overlap a fault")});
   return kTable;
 }
 
@@ -139,7 +138,7 @@ const Table& LagTable() {
            "catch_up", "how long a replica may be further behind, at a time")
            .AtLeast(0),
        Value<FlagCodec, &S::outside_faults>("outside_faults",
-                                            "leave out the time of faults")});
+                                            "ignore the time during faults")});
   return kTable;
 }
 
@@ -153,7 +152,7 @@ const Table& LoadChangeTable() {
        Value<ShareCodec, &S::load>("load",
                                    "percentage of the usual pace (with `for`: "
                                    "of the pace at that time); "
-                                   "0%: nothing is asked",
+                                   "0%: no requests",
                                    "\"300%\"")
            .Between(0, 1000 * std::int64_t{kAlways})
            .Required(),
@@ -280,10 +279,10 @@ const Table& WorkloadTable() {
        Value<DurationCodec, &S::timeout>("timeout", "timeout of one attempt")
            .AtLeast(kMicrosecond),
        Value<Count32, &S::retries>("retries",
-                                   "further attempts with the same request id")
+                                   "retries with the same request id")
            .Between(0, 1'000),
        Value<DurationRangeCodec, &S::backoff>("backoff",
-                                              "pause before a further attempt"),
+                                              "delay before a retry"),
        Value<FlagCodec, &S::preload>("preload",
                                      "write every key before the start"),
        Value<FlagCodec, &S::final_reads>("final_reads",
@@ -292,8 +291,8 @@ const Table& WorkloadTable() {
            "operations", "stop after this many; unset: at run.length", "10_000")
            .AtLeast(1),
        Rows<&S::script>("script", ScriptTable,
-                        "the operations one by one, instead of drawing "
-                        "them from mix, values and think time"),
+                        "the operations one by one, instead of generating them "
+                        "from mix, values and think time"),
        Value<Count32, &S::script_of>(
            "script_of",
            "if the script lists the operations of a run: its number of "
@@ -317,11 +316,11 @@ const Table& ExpectTable() {
            "[\"read-your-writes\", \"monotonic-reads\"]"),
        Value<Maybe<ChoiceCodec<txn::Isolation>>, &S::isolation>(
            "isolation",
-           "how transactions must look; unset: as "
+           "required isolation level; unset: as "
            "workload.levels.isolation says",
            "\"serializable\""),
        Value<Maybe<DurationCodec>, &S::staleness>(
-           "staleness", "greatest age of a value read", "\"500ms\""),
+           "staleness", "max staleness of a read", "\"500ms\""),
        Value<Maybe<ViolationCodec>, &S::violation>(
            "violation",
            "a violation that this run must show: exit 0 if it does, 1 "
@@ -329,7 +328,8 @@ const Table& ExpectTable() {
            "\"safety/lost-ack\""),
        Value<ViolationListCodec, &S::also>(
            "also",
-           "what may come with `violation`; anything else still fails "
+           "other violations that may accompany `violation`; anything else "
+           "still fails "
            "the run",
            "[\"safety/promise\"]"),
        Value<Maybe<DurationCodec>, &S::converges>(
@@ -380,7 +380,7 @@ const Table& MatrixTable() {
            "baseline", "the combination that the others are compared with",
            "{ \"wal.sync\" = \"group\" }"),
        Value<ConditionListCodec, &S::where>(
-           "where", "what a design must fulfil, as `--where`",
+           "where", "conditions that a design must meet, as `--where`",
            "[\"linearizable\", \"write_p99<10ms\"]"),
        Value<TextListCodec, &S::best>(
            "best", "measures that decide which design is best",
@@ -419,7 +419,7 @@ const Table& CapsuleTable() {
 const Table& CommonTable() {
   using S = Scenario;
   static const Table kTable = Section<S>(
-      "The file itself.",
+      "Top-level keys.",
       {Value<FormatCodec, &S::format>("format", "version of the format"),
        Value<Maybe<TextCodec>, &S::system>(
            "system", "the system under test; unset: that of the program",
@@ -432,9 +432,10 @@ const Table& CommonTable() {
        Value<TextListCodec, &S::tags>("tags", "words to select scenarios by",
                                       "[\"raft\", \"durability\"]"),
        Value<Maybe<SeedCodec>, &S::seed>(
-           "seed", "unset: a fresh one per run; --seed wins", "\"0x2f9c41d7\""),
-       Value<MutantListCodec, &S::mutants>(
-           "mutants", "planted bugs to switch on", "[\"wal_ack_before_sync\"]"),
+           "seed", "unset: a fresh one per run; --seed overrides it",
+           "\"0x2f9c41d7\""),
+       Value<MutantListCodec, &S::mutants>("mutants", "planted bugs to enable",
+                                           "[\"wal_ack_before_sync\"]"),
        SubTable<&S::run>("run", RunTable),
        SubTable<&S::cluster>("cluster", ClusterTable),
        SubTable<&S::network>("network", NetworkTable),

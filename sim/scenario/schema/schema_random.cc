@@ -79,7 +79,7 @@ const Table& ClockDriftTable() {
 const Table& IoErrorTable() {
   using S = RandomIoError;
   static const Table kTable = KindTable<S>(
-      "Failing file calls.",
+      "Failing file operations.",
       {Value<FlagSetCodec<IoCalls>, &S::on>("on", "which calls"),
        Value<CountRangeCodec, &S::errors>("errors", "how many fail")
            .Between(1, 1'000'000)});
@@ -89,7 +89,7 @@ const Table& IoErrorTable() {
 const Table& IoHangTable() {
   using S = RandomIoHang;
   static const Table kTable =
-      KindTable<S>("File calls that never return.",
+      KindTable<S>("File operations that never return.",
                    {Value<FlagSetCodec<IoCalls>, &S::on>("on", "which calls")});
   return kTable;
 }
@@ -126,7 +126,7 @@ const Table& LostWriteTable() {
 const Table& MisdirectedReadTable() {
   using S = RandomMisdirectedRead;
   static const Table kTable = KindTable<S>(
-      "Reads that return the bytes of another place.",
+      "Reads that return data from the wrong offset.",
       {Value<CountRangeCodec, &S::reads>("reads", "how many")
            .Between(1, 1'000'000),
        Value<ShareCodec, &S::sticky>("sticky",
@@ -157,7 +157,7 @@ const Table& AtMostTable() {
 const Table& RandomFaultsTable() {
   using S = RandomFaultsSpec;
   static const Table kTable = Section<S>(
-      "Random faults, drawn from the seed before the run starts. A kind "
+      "Random faults, generated from the seed before the run starts. A kind "
       "that is not named never happens.",
       {Value<DurationCodec, &S::from>(
            "from", "no fault begins before this time", "\"5s\""),

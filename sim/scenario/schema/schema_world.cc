@@ -56,7 +56,7 @@ struct RegionsCodec {
 const Table& LinkTable() {
   using S = LinkSpec;
   static const Table kTable = InlineTable<S>(
-      "Overrides of single links; later entries win.",
+      "Overrides of single links; later entries take precedence.",
       {Value<TargetListCodec, &S::between>(
            "between", "two targets: every pair across them, both ways",
            "[\"zone:east\", \"zone:west\"]"),
@@ -93,10 +93,9 @@ const Table& NetworkTable() {
   using S = NetworkSpec;
   using Q = LinkQuality;
   static const Table kTable = Section<S>(
-      "The message bus. `profile` sets every value below it; keys written "
-      "beside it win.",
-      {Whole<NetworkProfileCodec>("profile",
-                                  "where the values below start from"),
+      "The message bus. `profile` sets every value below it; explicit keys "
+      "override it.",
+      {Whole<NetworkProfileCodec>("profile", "preset for the values below"),
        Whole<RegionsCodec>("regions",
                            "where nodes and clients are, in turn: three "
                            "regions, with published delays between them",
@@ -110,7 +109,7 @@ const Table& NetworkTable() {
        Value<ShareCodec, &S::quality, &Q::duplicate>(
            "duplicate", "messages that arrive twice"),
        Value<ShareCodec, &S::quality, &Q::reorder>(
-           "reorder", "messages that take a detour (order = \"any\")"),
+           "reorder", "messages that are reordered (order = \"any\")"),
        Value<DurationCodec, &S::quality, &Q::reorder_by>("reorder_by",
                                                          "longest detour"),
        Value<BandwidthCodec, &S::quality, &Q::bandwidth>(
@@ -120,8 +119,9 @@ const Table& NetworkTable() {
            "what a node can send in a second, to all others together; "
            "unset: unlimited",
            "\"1Gbit/s\""),
-       Rows<&S::links>("links", LinkTable,
-                       "overrides of single links; later ones win")});
+       Rows<&S::links>(
+           "links", LinkTable,
+           "overrides of single links; later ones take precedence")});
   return kTable;
 }
 
@@ -142,7 +142,7 @@ const Table& DiskTable() {
               Value<ChoiceCodec<FileSystemProfile>, &S::file_system>(
                   "file_system",
                   "which unsynced changes may survive a power loss"),
-              Value<SizeCodec, &S::capacity>("capacity", "bytes it holds")
+              Value<SizeCodec, &S::capacity>("capacity", "size of the disk")
                   .Between(1 << 20, std::int64_t{1} << 42),
               Value<SizeCodec, &S::sector>("sector",
                                            "logical sector: 512B or 4KiB")
@@ -158,8 +158,8 @@ const Table& DiskTable() {
                   "\"10%\""),
               Value<FlagCodec, &S::neighbour_damage>(
                   "neighbour_damage",
-                  "a power loss during a write may also damage the bytes "
-                  "beside it, in the same physical sector",
+                  "a power loss during a write may also corrupt adjacent "
+                  "bytes, in the same physical sector",
                   "true"),
               Value<ChoiceCodec<AfterFsyncError>, &S::after_fsync_error>(
                   "after_fsync_error",
@@ -185,7 +185,7 @@ const Table& DiskTable() {
         if (disk.torn_writes == 0 && ruins) {
           log->Error(
               Locate(table, "torn_writes").span,
-              "a disk that writes everything whole damages no sector",
+              "a disk that writes everything whole corrupts no sector",
               "leave out torn_garbage and neighbour_damage, or torn_writes");
         }
       }};
@@ -196,7 +196,7 @@ const Table& ClocksTable() {
   using S = ClockSpec;
   constexpr std::int64_t kDay = std::int64_t{86'400} * kSecond;
   static const Table kTable =
-      Section<S>("The nodes' clocks; drawn once per node.",
+      Section<S>("The nodes' clocks; values are chosen once per node.",
                  {Value<DurationRangeCodec, &S::offset>(
                       "offset", "of the wall clock", "\"-5ms..5ms\"")
                       .Between(-kDay, kDay),

@@ -36,17 +36,17 @@ const std::vector<Choice>& Choices() {
   static const auto* const choices = new std::vector<Choice>{
       {"primary_backup",
        {"replication.primary_backup.ack=sync"},
-       "Confirm a write only when every copy has it."},
+       "Acknowledge a write only when every replica has it."},
       {"primary_backup",
        {"replication.primary_backup.visible=after-ack"},
-       "Show a write to readers only when it is confirmed."},
+       "Show a write to readers only when it is acknowledged."},
       {"quorum",
        {"replication.quorum.sloppy=false"},
        "Store a write only on the nodes that own its key."},
       {"quorum",
        {"replication.quorum.versions=abd", "workload.levels.read=strong"},
        "Store what a read finds at a majority before the client gets it."},
-      {nullptr, {"wal.sync=group"}, "Sync a write before it is confirmed."},
+      {nullptr, {"wal.sync=group"}, "Sync a write before it is acknowledged."},
       {nullptr,
        {"workload.levels.read=strong"},
        "Let a node prove that it leads before it answers a read."},
@@ -55,7 +55,7 @@ const std::vector<Choice>& Choices() {
        "Let a transaction read all keys as of one moment."},
       {nullptr,
        {"workload.levels.isolation=serializable"},
-       "Let a transaction begin again if what it read has changed."},
+       "Restart a transaction if what it read has changed."},
       {nullptr, {"replication.model=raft"}, "Let a majority decide (Raft)."}};
   return *choices;
 }

@@ -171,7 +171,7 @@ class Node : private env::MessageReceiver, private env::TimerTarget {
   // Opens a file, and creates it if necessary. Its name is durable on return.
   // Blocks, and throws like DiskFile.
   DiskFile Open(Slice name);
-  // The lower level: folders, renames, error codes, locks between fibers.
+  // The lower level: directories, renames, error codes, locks between fibers.
   const env::Env& env() const { return env_; }
 
   // ---- what must hold; a name identifies an invariant across nodes ----

@@ -69,8 +69,8 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
   const bool with_client = std::erase(words, "--client") > 0;
   const NodeId self = words.empty() ? kNoNode : ParseNodeName(words[0]);
   if (!IsReplica(self) || words.size() < 2 + std::size_t{self.value()}) {
-    return cli::Complain("serve needs a server, its folder and the addresses",
-                         kServeUsage);
+    return cli::Complain(
+        "serve needs a server, its directory and the addresses", kServeUsage);
   }
   if (with_client && !parts.client) {
     return cli::Complain("--client needs a body from Clients()",

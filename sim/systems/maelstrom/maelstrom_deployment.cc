@@ -316,7 +316,7 @@ void ExerciseDeployment::OnMessageLine(NodeId node, const std::string& line) {
   for (const std::string* name : {&message->src, &message->dest}) {
     if (parties_.contains(*name) || *name == kOperator) continue;
     return refuse(
-        absl::StrCat("nobody is called \"", Excerpt(*name),
+        absl::StrCat("unknown destination \"", Excerpt(*name),
                      "\"; `init` names the nodes, and "
                      "the services are lin-kv, seq-kv, lww-kv and lin-tso"));
   }

@@ -53,16 +53,15 @@ namespace {
 const Table& ExerciseTable() {
   using S = Exercise;
   static const Table kTable = Section<S>(
-      "The program, and what is asked of it.",
+      "The program and its workload.",
       {Value<BlockTextCodec, &S::run>("run", "shell command at every start")
            .Required(),
        Value<Maybe<StringListCodec>, &S::environment>(
            "environment", "NAME=value", "[\"DEBUG=1\"]"),
        Value<Maybe<StringListCodec>, &S::folders>(
-           "folders", "further folders of this machine to show, read-only",
+           "folders", "additional host directories to mount read-only",
            "[\"/home/me/raft\"]"),
-       Value<ChoiceCodec<Workload>, &S::workload>("workload",
-                                                  "what clients ask")
+       Value<ChoiceCodec<Workload>, &S::workload>("workload", "the workload")
            .Required(),
        Value<Maybe<Count32>, &S::first_node>(
            "first_node", "nodes count from n0 or n1; unset: 1", "0")
@@ -73,10 +72,11 @@ const Table& ExerciseTable() {
        Value<ChoiceCodec<Topology>, &S::topology>(
            "topology", "broadcast: the neighbours that are proposed"),
        Value<Count32, &S::max_txn_length>("max_txn_length",
-                                          "steps of a transaction, at most")
+                                          "max operations per transaction")
            .Between(1, 100),
        Value<Count32, &S::writes_per_key>(
-           "writes_per_key", "after about so many, a list or log is replaced")
+           "writes_per_key",
+           "approximate number of writes before a list or log is replaced")
            .Between(1, 1'000'000),
        Value<Maybe<TextCodec>, &S::consistency>(
            "consistency", "levels of transactions; unset: strict-serializable",
@@ -89,16 +89,14 @@ const Table& ExerciseTable() {
        Value<Maybe<ShareCodec>, &S::availability>(
            "availability", "requests that must be served", "\"100%\""),
        Value<Maybe<Count32>, &S::messages_per_op>(
-           "messages_per_op", "limit of messages between nodes and services",
-           "30"),
+           "messages_per_op",
+           "max messages between nodes and services, per operation", "30"),
        Value<Maybe<Count32>, &S::service_writes>(
-           "service_writes",
-           "limit of the requests to services, apart from reads", "0"),
+           "service_writes", "max requests to services, excluding reads", "0"),
        Value<Maybe<DurationCodec>, &S::median_latency>(
-           "median_latency", "limit of the median stable latency", "\"400ms\""),
+           "median_latency", "limit on the median stable latency", "\"400ms\""),
        Value<Maybe<DurationCodec>, &S::max_latency>(
-           "max_latency", "limit of the greatest stable latency",
-           "\"600ms\"")});
+           "max_latency", "limit on the max stable latency", "\"600ms\"")});
   return kTable;
 }
 

@@ -64,7 +64,8 @@ absl::StatusOr<std::vector<guest::BindMount>> MountsOf(
   for (const std::string& mount : group.mounts) {
     const std::size_t colon = mount.rfind(':');
     mounts.push_back(
-        {GuestPathOf(scenario, Filled(scenario, node, mount.substr(0, colon))),
+        {GuestPathOf(scenario, ExpandPlaceholders(scenario, node,
+                                                  mount.substr(0, colon))),
          mount.substr(colon + 1)});
   }
   for (guest::BindMount& mount : mounts) {
@@ -86,7 +87,8 @@ std::vector<std::string> ArgumentsOf(const Scenario& scenario, NodeId node,
                                      const image::Image& image) {
   const GuestSpec& group = GuestOf(scenario, node);
   const auto filled = [&](std::vector<std::string> words) {
-    for (std::string& word : words) word = Filled(scenario, node, word);
+    for (std::string& word : words)
+      word = ExpandPlaceholders(scenario, node, word);
     return words;
   };
   std::vector<std::string> all =
@@ -112,10 +114,10 @@ absl::Status Configure(const Scenario& scenario, const image::Image& image,
   WR_ASSIGN_OR_RETURN(container.mounts, MountsOf(scenario, id, image));
   WR_ASSIGN_OR_RETURN(
       const std::string workdir,
-      image::ResolveInRoot(image.root(),
-                           group.workdir.empty()
-                               ? image.working_directory
-                               : Filled(scenario, id, group.workdir)));
+      image::ResolveInRoot(
+          image.root(), group.workdir.empty()
+                            ? image.working_directory
+                            : ExpandPlaceholders(scenario, id, group.workdir)));
   if (!workdir.empty()) container.working_directory = workdir;
   const std::string inside = container.volume + "/";
   if (workdir.starts_with(inside) ||

@@ -18,7 +18,8 @@ HealthChecks::HealthChecks(const Testbed* testbed, guest::Guests* guests,
   const Scenario& scenario = testbed_.scenario;
   for (const NodeId node : ReplicasOf(scenario)) {
     const std::string& command = GuestOf(scenario, node).ready.command;
-    if (!command.empty()) checks_[node] = {Filled(scenario, node, command)};
+    if (!command.empty())
+      checks_[node] = {ExpandPlaceholders(scenario, node, command)};
   }
   if (!checks_.empty()) later_.Call(kHealthInterval, [this] { Poll(); });
 }

@@ -125,7 +125,7 @@ void OperatorCommands::Launch(Command* command) {
       if (same_start || !IsRandom(*command->spec)) TimeOut(command);
     });
   }
-  const std::string text = Filled(scenario_, node, spec.run);
+  const std::string text = ExpandPlaceholders(scenario_, node, spec.run);
   const bool has_reports = absl::StrContains(
       absl::StrReplaceAll(text, {{"${", ""}}), kReportsPlaceholder);
   command->reports = has_reports ? guests_.NewDirectory(node) : "";

@@ -211,11 +211,12 @@ absl::Status ProgramsDeployment::Create(SetupCache* setups,
     nodes.push_back({.runtime = &machine(node).runtime(),
                      .disk = &machine(node).disk(),
                      .aliases = row.aliases,
-                     .setup = Filled(scenario(), node, row.setup),
-                     .command = Filled(scenario(), node, row.run),
+                     .setup = ExpandPlaceholders(scenario(), node, row.setup),
+                     .command = ExpandPlaceholders(scenario(), node, row.run),
                      .environment = environment});
     for (const std::string& variable : row.environment) {
-      nodes.back().environment.push_back(Filled(scenario(), node, variable));
+      nodes.back().environment.push_back(
+          ExpandPlaceholders(scenario(), node, variable));
     }
     if (!row.image.empty()) {
       WR_ASSIGN_OR_RETURN(const image::Image* const root,
@@ -407,7 +408,8 @@ void ProgramsDeployment::StartClient(NodeId client, std::vector<NodeId> servers,
   }
   auto& program = client_programs_[client];
   program = std::make_unique<ClientProgram>(
-      &scenario(), Filled(scenario(), client, spec_.client->run, servers),
+      &scenario(),
+      ExpandPlaceholders(scenario(), client, spec_.client->run, servers),
       &runtime, &guests(), &later_, status());
   if (!runtime.alive()) return;
   runtime.Spawn("client", [body, store = program.get()] { body(store); });

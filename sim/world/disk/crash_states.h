@@ -19,7 +19,7 @@
 namespace wringer::sim {
 
 // The bound used by faults that select a crash state by its number.
-inline constexpr std::size_t kMostCrashStates = 64;
+inline constexpr std::size_t kMaxCrashStates = 64;
 
 struct CrashStates {
   // kept[s][i] is true if unit i survives in state s. All states differ; those

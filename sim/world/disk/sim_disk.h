@@ -76,7 +76,7 @@ struct DiskOptions {
   std::uint32_t torn_garbage_ppm = 0;
   // A sector in flight also damages the rest of its physical sector.
   bool neighbour_damage = false;
-  // The device acknowledges flushes but does not carry them out.
+  // The device acknowledges flushes but does not perform them.
   bool ignores_syncs = false;
   // False: data that no call waits for stays in the page cache, as if the
   // device finished such writes arbitrarily late.
@@ -182,7 +182,7 @@ class SimDisk {
   // disk.
   void Restore(const DurableImage& image);
 
-  // Like the system call sync(): makes all changes up to number `upto` durable.
+  // Like the syscall sync(): makes all changes up to number `upto` durable.
   // Takes no simulated time.
   void SyncAll(UnitSeq upto);
 

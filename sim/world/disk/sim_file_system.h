@@ -90,7 +90,7 @@ class SimFileSystem final : public env::FileSystem {
   // Like SyncDirectory, but syncs only the changes up to number `upto`.
   absl::Status SyncDirectoryUpTo(Slice path, UnitSeq upto);
 
-  // ---- for programs whose real calls change a real folder first ----
+  // ---- for programs whose real calls change a real directory first ----
   // Waits and fails as a change of the name `path` would, but changes nothing.
   // For a write, SimFile::Allocate does the same. May yield.
   absl::Status AdmitName(Slice path, bool needs_space);

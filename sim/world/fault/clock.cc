@@ -13,7 +13,7 @@ namespace {
 constexpr std::int64_t kPpbPerPpm = 1000;
 
 // Sets the clocks for the node's faults of `kind`. The latest drift decides the
-// rate, and the clocks stand still until the last freeze ends.
+// rate, and the clocks stop until the last freeze ends.
 void Apply(FaultKind kind, const NodeFaults& faults, NodeRuntime* runtime) {
   const FaultSpec* const latest = faults.Latest(kind);
   if (kind == FaultKind::kClockDrift) {

@@ -37,7 +37,7 @@ struct PowerLossChoice {
   std::uint64_t key = 0;  // key of the random draws
   Ppm keep = 0;           // probability that an unsynced piece survives
   // Only for power losses. If not 0, nothing is drawn: this is the number of a
-  // state in LegalCrashStates (called with the limit kMostCrashStates). If
+  // state in LegalCrashStates (called with the limit kMaxCrashStates). If
   // there are fewer states, the last one is used.
   std::uint64_t state = 0;
 };

@@ -211,8 +211,8 @@ class PauseInjector : public Injector {
     const Nanos until =
         paused_.empty() ? ended_ : context_.cluster->world().now();
     effect.count = static_cast<std::uint64_t>(until - began_);
-    effect.text = absl::StrCat("stood still for ",
-                               (until - began_) / kMillisecond, " ms");
+    effect.text =
+        absl::StrCat("was paused for ", (until - began_) / kMillisecond, " ms");
     if (waited_ > 0) {
       absl::StrAppend(&effect.text, " while ", Counted(waited_, "message"),
                       " waited");

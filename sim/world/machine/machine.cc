@@ -114,7 +114,7 @@ CrashReport Machine::LosePower(const PowerLossChoice& choice,
   }
   std::vector<CrashUnit> units = disk_->PendingUnits();
   const CrashStates states = LegalCrashStates(disk_->options().profile, units,
-                                              kMostCrashStates, choice.key);
+                                              kMaxCrashStates, choice.key);
   report->crash_states = states.kept.size();
   const std::uint64_t chosen = std::min(choice.state, report->crash_states);
   KeepUnits(states.kept[chosen - 1], &units);

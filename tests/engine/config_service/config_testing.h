@@ -1,4 +1,4 @@
-// The nodes of the tests in this folder.
+// The nodes of the tests in this directory.
 #ifndef WR_TESTS_ENGINE_CONFIG_SERVICE_CONFIG_TESTING_H_
 #define WR_TESTS_ENGINE_CONFIG_SERVICE_CONFIG_TESTING_H_
 

@@ -1,4 +1,4 @@
-// A folder that is removed when the object is destroyed.
+// A directory that is removed when the object is destroyed.
 #ifndef WR_TESTS_ENGINE_POSIX_TEMPORARY_FOLDER_H_
 #define WR_TESTS_ENGINE_POSIX_TEMPORARY_FOLDER_H_
 

@@ -254,7 +254,7 @@ TEST(Run, TheLimitOfBytesIsForAllGroupsTogether) {
     PageResult result;
     Row& row = result.rows.emplace_back();
     row.key = question.group == GroupId{3} ? "k4" : "k1";
-    row.value.assign(kMostAnswerBytes * 3 / 4, 'x');
+    row.value.assign(kMaxAnswerBytes * 3 / 4, 'x');
     run.OnPage(question.group, NodeId{1}, {Term{1}, LogIndex{1}}, result);
   }
   const Answer answer = *run.Finish();

@@ -168,7 +168,7 @@ TEST_F(IndexTest, IsBuiltWhileRecordsChange) {
 TEST_F(IndexTest, IsNotUsedIfTooManyEntriesMatchOutsideTheKeysOfTheQuery) {
   Order(IndexOrder::Kind::kCreate, "by_f", "f");
   Order(IndexOrder::Kind::kBuild, "by_f");
-  for (std::uint64_t i = 0; i <= query::kMostExamined;) {
+  for (std::uint64_t i = 0; i <= query::kMaxExamined;) {
     txn::Batch batch;
     while (batch.ops.size() < 500) {
       batch.ops.push_back({.kind = txn::Op::Kind::kPut,
@@ -203,7 +203,7 @@ TEST_F(IndexTest, RefusesWhatItCannotDo) {
             Status::kDone);
   EXPECT_EQ(Order(IndexOrder::Kind::kCreate, "by_f", "g").status,
             Status::kOther);
-  for (std::size_t i = 1; i < query::kMostIndexes; ++i) {
+  for (std::size_t i = 1; i < query::kMaxIndexes; ++i) {
     Order(IndexOrder::Kind::kCreate, absl::StrCat("i", i), "f");
   }
   EXPECT_EQ(Order(IndexOrder::Kind::kCreate, "more", "f").status,

@@ -188,7 +188,7 @@ TEST_F(ShippingTest, ASnapshotInManyPartsSurvivesLosses) {
   EXPECT_LT(heartbeats, 100u);
 }
 
-// The delay has grown while a follower was away. Its first prompt answer
+// The delay has grown while a follower was down. Its first prompt answer
 // resets it, so the next loss costs only three heartbeats.
 TEST_F(ShippingTest, APromptAnswerEndsTheBackoff) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);

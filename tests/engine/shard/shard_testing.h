@@ -1,4 +1,4 @@
-// The groups of the tests in this folder.
+// The groups of the tests in this directory.
 #ifndef WR_TESTS_ENGINE_SHARD_SHARD_TESTING_H_
 #define WR_TESTS_ENGINE_SHARD_SHARD_TESTING_H_
 

@@ -62,7 +62,7 @@ constexpr std::size_t kValueBytes = 1000;
 constexpr std::size_t kDataBytes = kKeys * kValueBytes;
 // Memtable and cache together: a twentieth of the data.
 constexpr std::size_t kCacheBytes = kDataBytes / 40;
-constexpr std::size_t kMostBytes = kDataBytes / 4;
+constexpr std::size_t kMaxBytes = kDataBytes / 4;
 constexpr LogPosition kLast{Term{1}, LogIndex{kKeys}};
 
 class BoundedMemory : public ::testing::TestWithParam<const char*> {
@@ -176,18 +176,18 @@ TEST_P(BoundedMemory, IsAFractionOfTheData) {
               ASSERT_TRUE(engine->Open().ok());
               Fill(*engine);
             }),
-            kMostBytes);
+            kMaxBytes);
   engine = NewEngine(name, "/from");
-  EXPECT_LT(PeakOf([&] { ASSERT_TRUE(engine->Open().ok()); }), kMostBytes);
+  EXPECT_LT(PeakOf([&] { ASSERT_TRUE(engine->Open().ok()); }), kMaxBytes);
   EXPECT_EQ(engine->last_sequence(), SequenceNumber{kKeys});
-  EXPECT_LT(PeakOf([&] { Audit(*engine); }), kMostBytes);
+  EXPECT_LT(PeakOf([&] { Audit(*engine); }), kMaxBytes);
 
   const auto receiver = NewEngine(other, "/to");
   EXPECT_LT(PeakOf([&] {
               ASSERT_TRUE(receiver->Open().ok());
               SendSnapshot(*engine, *receiver);
             }),
-            kMostBytes);
+            kMaxBytes);
   PeakOf([&] { Audit(*receiver); });
 }
 

@@ -72,9 +72,9 @@ TEST(Batch, EachOperationSeesWhatThoseBeforeItLeft) {
 
 TEST(Batch, ShortOperationsCannotWriteWithoutLimit) {
   Batch batch;
-  for (std::uint64_t i = 0; i <= kMostWrittenBytes / kMostValueBytes; ++i) {
+  for (std::uint64_t i = 0; i <= kMaxWrittenBytes / kMaxValueBytes; ++i) {
     batch.ops.push_back(Make(Op::Kind::kPutPart, i + 1, std::to_string(i), "x",
-                             kMostValueBytes - 1));
+                             kMaxValueBytes - 1));
   }
   Store store;
   EXPECT_TRUE(Executor(&store)(batch).too_large);
@@ -103,8 +103,8 @@ bool IsTooLarge(Store store, std::vector<Op> first,
 TEST(Batch, ShortOperationsCannotWorkWithoutLimit) {
   Store store;
   std::vector<Op> read_all;
-  for (std::size_t i = 0; i <= kMostWrittenBytes / kMostValueBytes; ++i) {
-    store[std::to_string(i)].value = std::string(kMostValueBytes, 'x');
+  for (std::size_t i = 0; i <= kMaxWrittenBytes / kMaxValueBytes; ++i) {
+    store[std::to_string(i)].value = std::string(kMaxValueBytes, 'x');
     read_all.push_back(Make(Op::Kind::kLength, 1, std::to_string(i)));
   }
   // The batch keeps the first value in memory, but not the last one.
@@ -115,7 +115,7 @@ TEST(Batch, ShortOperationsCannotWorkWithoutLimit) {
   EXPECT_TRUE(IsTooLarge(store, {}, {add}, 129));
   // An old log must give the same result as before.
   EXPECT_FALSE(IsTooLarge(store, {}, {add}, 129, /*format=*/4));
-  const Op fill = Make(Op::Kind::kPutPart, 1, "k", "x", kMostValueBytes - 1);
+  const Op fill = Make(Op::Kind::kPutPart, 1, "k", "x", kMaxValueBytes - 1);
   EXPECT_TRUE(
       IsTooLarge({}, {}, {fill, Make(Op::Kind::kDelete, 2, "k")}, 1100));
 }
@@ -180,7 +180,7 @@ TEST(Batch, AnOperationThatDoesNotFitFailsAlone) {
   Store store{{"text", {OpId{1}, "abc"}},
               {"padded", {OpId{1}, "07"}},
               {"most", {OpId{1}, most}},
-              {"long", {OpId{1}, std::string(kMostValueBytes, 'x')}}};
+              {"long", {OpId{1}, std::string(kMaxValueBytes, 'x')}}};
   const BatchResult result = Executor(&store)(
       {.expects = {},
        .ops = {Make(Op::Kind::kAdd, 2, "text", "", 1),
@@ -203,7 +203,7 @@ TEST(Batch, AnOperationThatDoesNotFitFailsAlone) {
 }
 
 TEST(Batch, AValueThatCannotBeReturnedIsNotLost) {
-  Store store{{"a", {OpId{1}, std::string(kMostReturnedBytes, 'x')}},
+  Store store{{"a", {OpId{1}, std::string(kMaxReturnedBytes, 'x')}},
               {"b", {OpId{2}, "y"}}};
   std::vector<Op> ops = {Make(Op::Kind::kDelete, 3, "a"),
                          Make(Op::Kind::kDelete, 4, "b")};
@@ -431,7 +431,7 @@ TEST(Batch, ChangesAPartOfAValue) {
       run({.expects = {},
            .ops = {Make(Op::Kind::kPutPart, 2, "k", "you", 7),
                    Make(Op::Kind::kPutPart, 3, "k", "", 50),
-                   Make(Op::Kind::kPutPart, 4, "k", "x", kMostValueBytes),
+                   Make(Op::Kind::kPutPart, 4, "k", "x", kMaxValueBytes),
                    Make(Op::Kind::kPutPart, 5, "new", "", 3),
                    Make(Op::Kind::kAddDecimal, 6, "n", "10.25"),
                    Make(Op::Kind::kAddDecimal, 7, "n", "-0.05"),
@@ -576,7 +576,7 @@ TEST(BatchCodec, AKeyThatIsTooLongIsRefused) {
   std::string bytes;
   EncodeBatch(
       {.expects = {},
-       .ops = {Make(Op::Kind::kGet, 1, std::string(kMostKeyBytes + 1, 'k'))}},
+       .ops = {Make(Op::Kind::kGet, 1, std::string(kMaxKeyBytes + 1, 'k'))}},
       &bytes);
   Batch decoded;
   EXPECT_TRUE(absl::IsInvalidArgument(DecodeBatch(bytes, &decoded)));

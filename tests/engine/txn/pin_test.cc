@@ -110,7 +110,7 @@ TEST(Participant, PreparedWritesHaveALimitTogether) {
       step.part.ops.push_back({.kind = Op::Kind::kPutPart,
                                .key = std::to_string(100 * txn + i),
                                .value = "x",
-                               .number = kMostValueBytes - 1});
+                               .number = kMaxValueBytes - 1});
     }
     return groups.Do(GroupId{2}, step).vote;
   };

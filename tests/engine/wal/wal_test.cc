@@ -157,7 +157,7 @@ std::uint64_t SyncsOfBusyClients(bool gather, bool late = false) {
 }
 
 TEST(Wal, GatherLetsAllBusyClientsShareASync) {
-  EXPECT_GE(SyncsOfBusyClients(false), 39u);  // two syncs for each write
+  EXPECT_GE(SyncsOfBusyClients(false), 39u);  // two syncs per write
   EXPECT_LE(SyncsOfBusyClients(true), 22u);
 }
 

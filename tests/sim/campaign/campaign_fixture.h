@@ -52,7 +52,7 @@ inline RunRecord SampleRecord(std::uint64_t seed) {
   return record;
 }
 
-// A temporary folder for one test, removed at the end.
+// A temporary directory for one test, removed at the end.
 class Scratch {
  public:
   Scratch() {

@@ -15,7 +15,7 @@ namespace wringer::sim {
 namespace {
 
 constexpr std::uint64_t kPlans = 1'000;
-constexpr int kMostRuns = 60;
+constexpr int kMaxRuns = 60;
 
 using Drawn = std::function<bool(const Scenario&)>;
 using Seen = std::function<bool(const RunResult&)>;
@@ -73,7 +73,7 @@ void ExpectSeen(const Drawn& drawn, const Seen& seen, std::size_t least,
     const Scenario scenario = DrawSwarm(Scenario{}, seed, options);
     if (!drawn(scenario)) continue;
     ++count;
-    if (found || runs == kMostRuns) continue;
+    if (found || runs == kMaxRuns) continue;
     ++runs;
     RunOptions run;
     run.seed = seed;

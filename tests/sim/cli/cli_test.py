@@ -341,7 +341,7 @@ survives = false
 
 
 class Files(unittest.TestCase):
-    """Empty files, cut files and folders are never accepted as histories."""
+    """Empty files, cut files and directories are never accepted as histories."""
 
     def test_no_operation_is_no_success(self):
         with tempfile.NamedTemporaryFile("w", suffix=".txt") as file:
@@ -463,7 +463,7 @@ class Files(unittest.TestCase):
                      ["sweep", SMOKE, "--runs", "1", "--corpus", OUT.name]):
             done = wringer(*args)
             self.assertEqual(done.returncode, 2, (args, done.stderr))
-            self.assertIn("it is a folder", done.stderr)
+            self.assertIn("it is a directory", done.stderr)
 
 
 class Sweeps(unittest.TestCase):

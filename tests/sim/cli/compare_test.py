@@ -194,7 +194,7 @@ class Advice(unittest.TestCase):
 
     def test_what_a_power_loss_takes_is_not_recommended_without_a_power_loss(self):
         data = self.answer("group-commit", "--seeds", "6")
-        self.assertRegex(data["head"], "^Take group. It may lose .* after the loss of a disk. (The price.*)?Not tried: a crash")
+        self.assertRegex(data["head"], "^Take group. It may lose .* after the loss of a disk. (The cost.*)?Not tried: a crash")
         self.assertRegex(data["riskier"][0], "^interval may lose .* after a power loss")
         self.assertIn("a power loss", data["tested"][-1])
 
@@ -367,7 +367,7 @@ class Cases(house.InScratch):
         _, data = compare(self.tiny, "--seeds", "1", "--set", "replication.model=raft",
                           "--set", "run.length=1s", "--axis", "cluster.nodes=2,3")
         self.assertRegex(data["head"], "^Take nodes 3")
-        self.assertRegex(data["riskier"][0], "^nodes 2 may stay down for good")
+        self.assertRegex(data["riskier"][0], "^nodes 2 may stay down permanently")
 
     def test_a_design_that_no_fault_hit_does_not_win_without_a_remark(self):
         _, data = compare(self.tiny, "--seeds", "6", "--set", "run.length=600ms", "--best", "can_write",
@@ -523,7 +523,7 @@ class EngineersAdvice(unittest.TestCase):
 
     def test_downtime_outweighs_a_risk_that_needs_an_operator(self):
         _, data = compare("scenarios/questions/second-region.toml", "--seeds", "1", "--a-year", RATES)
-        self.assertRegex(data["head"], "^Take semi-sync.*an order of an operator.* h with sync")
+        self.assertRegex(data["head"], "^Take semi-sync.*an operator command.* h with sync")
 
     def test_a_witness_leaves_one_copy_only_while_a_node_is_down(self):
         _, data = compare("scenarios/questions/nines-a-year.toml", "--seeds", "1", "--a-year", RATES,

@@ -69,7 +69,7 @@ MISTAKES = {
         ["safety/non-linearizable", "power-loss on n1"]),
     "no sync": Mistake(
         5, "        os.fdatasync(self.file)", "", 0, ["safety/non-linearizable", "power-loss on n1"]),
-    "no sync of the folder": Mistake(
+    "no sync of the directory": Mistake(
         5, "        os.fsync(folder)", "        pass", 0, ["safety/non-linearizable", "power-loss on n1"]),
     "no checksum": Mistake(
         5, 'if not line.endswith(b"\\n") or line[:8] != checksum(line[8:-1]):', "if False:", 0,

@@ -47,7 +47,7 @@ def wringer(*args, env=None, cwd=None):
 
 
 class InScratch(unittest.TestCase):
-    """Each test has a folder of its own, and results go there."""
+    """Each test has a directory of its own, and results go there."""
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory()

@@ -191,7 +191,7 @@ class Maelstrom(house.InScratch):
         said = self.maelstrom(0, echo, "-w echo --nodes n1,n2 --time-limit 1 --seed 1 --log-net-send --log-net-recv")
         self.assertRegex(said, r'2 nodes.* send c1 -> n1 \{"type":"echo".* recv c1 -> n1')
         self.assertIn("3 runs", self.maelstrom(0, echo, "-w echo --node-count 1 --time-limit 1 --test-count 3 --nemesis kill"))
-        self.assertIn("no client asked", self.maelstrom(4, echo, "-w echo --node-count 1 --time-limit 1 --rate 0"))
+        self.assertIn("no client made a request", self.maelstrom(4, echo, "-w echo --node-count 1 --time-limit 1 --rate 0"))
         self.maelstrom(0, SOLUTIONS + "broadcast.py", f"{SMALL} -w broadcast --topology tree --recovery 1s")
         self.assertIn("2 runs", self.maelstrom(0, SOLUTIONS + "wal.py",
                                                "--node-count 1 --time-limit 9 --time-limit 1 --rate 50 --test-count 2 --log-stderr"))
@@ -254,7 +254,7 @@ class Maelstrom(house.InScratch):
         for dest, body, words in (
                 ("c1", '{"type":"echo_ok","echo":1}', '"in_reply_to" must be'),
                 ("c1", '{"type":"echo_ok","in_reply_to":1}', '"echo_ok" needs "echo"'),
-                ("n7", "{}", 'nobody is called "n7"')):
+                ("n7", "{}", 'unknown destination "n7"')):
             line = f'{{"src":"n0","dest":"{dest}","body":{body}}}'
             said = self.script(1, f"echo '{line}'")
             for part in ("safety/malformed-message", line, words):

@@ -147,7 +147,7 @@ class Streams(InScratch):
 
 class Help(unittest.TestCase):
     def test_every_command_has_examples_with_its_own_options(self):
-        top = wringer("--help").stdout.partition("To begin:")[0]
+        top = wringer("--help").stdout.partition("To get started:")[0]
         commands = re.findall(r"(?m)^  ([a-z]+) ", top)
         self.assertGreater(len(commands), 12)
         for command in commands:
@@ -252,7 +252,7 @@ class Parts(InScratch):
 
     def test_no_part_is_offered_that_is_silent(self):
         refusal = wringer("run", self.tiny, "--log", "nothing").stderr
-        parts = refusal.partition("parts are ")[2].strip().split(", ")
+        parts = refusal.partition("components are ")[2].strip().split(", ")
         self.assertIn("storage", parts)
         for part in parts:
             done = wringer("run", ASYNC, "--json", "--log", part)
@@ -388,7 +388,7 @@ class Labs(unittest.TestCase):
     def test_a_folder_is_no_scenario(self):
         done = wringer("run", "scenarios/gallery")
         self.assertEqual(done.returncode, 2)
-        self.assertIn("is a folder, not a scenario", done.stderr)
+        self.assertIn("is a directory, not a scenario", done.stderr)
 
     def test_the_playground_executes_nothing_from_the_current_folder(self):
         with tempfile.TemporaryDirectory() as folder:

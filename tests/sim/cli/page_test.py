@@ -150,7 +150,7 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
         self.assertEqual(done.returncode, 0, done.stderr)
         data = data_of(page)
         self.assertEqual(data["stories"], [])
-        self.assertIn("The run repeats.", [e["text"] for e in data["evidence"]])
+        self.assertIn("The run is deterministic.", [e["text"] for e in data["evidence"]])
         self.assertGreater(data["msgs"]["n"], 0)
 
     def test_the_headline_names_damage_that_is_allowed(self):

@@ -181,7 +181,7 @@ class Programs(house.InScratch):
         """All went well, except that the check cannot fail."""
         self.assertEqual(done.returncode, 4, text)
         self.assertEqual(text.count("no verdict"), 1, text)
-        self.assertIn("the check also passes on an empty folder", text)
+        self.assertIn("the check also passes on an empty directory", text)
 
     def check_save(self, how, *words):
         save, load = program_path("save.py"), program_path("load.py")
@@ -231,7 +231,7 @@ class Programs(house.InScratch):
         page, junit = self.path("page.html"), self.path("junit.xml")
         done, text = self.check_save("sync", "--html", page, "--junit", junit)
         self.assertEqual(done.returncode, 1, text)
-        self.assertRegex(done.stdout, r"fix: +sync the folder \$WRINGER_DIR "
+        self.assertRegex(done.stdout, r"fix: +sync the directory \$WRINGER_DIR "
                          r"after the rename .* 0 of \d+ fail")
         for path in (page, junit):
             with open(path, encoding="utf-8") as file:

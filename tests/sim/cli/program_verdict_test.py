@@ -80,7 +80,7 @@ class Verdicts(house.InScratch):
             with self.subTest(steps):
                 self.assert_cure(
                     self.finding("printf 0 > n", f"{server} {steps}", HAS_LAST),
-                    "sync n before the answer is sent: the answer was sent "
+                    "sync n before the response is sent: the response was sent "
                     "before fdatasync of n")
         for steps in ("sync answer", "answer sync answer", "sync"):
             with self.subTest(steps):
@@ -117,7 +117,7 @@ class Verdicts(house.InScratch):
     def test_a_blind_check_gives_no_pass(self):
         run = "echo new > t; sync t; mv t f; echo 1 >> $WRINGER_ACKS"
         for verify, why in (
-                ("grep -E 'old|new' f | head -1", "also passes on an empty folder"),
+                ("grep -E 'old|new' f | head -1", "also passes on an empty directory"),
                 ("test -s f", "never read $WRINGER_ACKS"),
                 ("cat $WRINGER_ACKS f", "ignores the acknowledgements")):
             with self.subTest(verify):
@@ -155,7 +155,7 @@ class Verdicts(house.InScratch):
     def test_a_timeout_does_not_prove_that_a_check_can_fail(self):
         doc = self.check("cut_short", "touch f", "touch g", "test -e f || sleep 600",
                          "--verify-limit", "1")
-        self.assertIn("empty or stale folder", doc["cut_short"][0])
+        self.assertIn("empty or stale directory", doc["cut_short"][0])
 
     def test_a_program_that_never_ends_gets_a_hint(self):
         doc = self.check("cut_short", "true", "sleep 600", "true", "--run-limit", "1")

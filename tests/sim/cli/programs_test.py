@@ -169,7 +169,7 @@ class Failures(WithPrograms):
         capsule = self.found("capsule.toml")
         self.assertIn("/usr/bin/redis-check-rdb", capsule.read_text().split("[host]")[1])
         self.assertNotIn("warning", self.call(1, "replay", capsule))
-        self.assertIn("system calls are equal", self.call(0, "verify", capsule))
+        self.assertIn("syscalls are identical", self.call(0, "verify", capsule))
         self.assertIn("power-loss on n1", self.call(0, "explain", capsule))
 
     def test_replay_names_a_file_that_has_changed(self):
@@ -185,7 +185,7 @@ class Failures(WithPrograms):
         os.write(pipe, b"abcdefgh")  # each run takes one letter
         text = SHELL + f'folders = ["{self.folder}"]\nrun = "echo WRINGER always false x: $(head -c1 {self.folder}/pipe); sleep 9"\n'
         self.assertRegex(self.call(3, "verify", self.write("s.toml", text)), r'first .* read\(.*"a".* second .* read\(.*"b"')
-        self.assertRegex(self.run_text(1, text, "--no-keep"), "NOT DETERMINISTIC.* differ in system call")
+        self.assertRegex(self.run_text(1, text, "--no-keep"), "NOT DETERMINISTIC.* differ in syscall")
 
     def test_an_unsupported_call_points_to_the_compatibility_page(self):
         said = self.run_text(2, SHELL + 'run = "ipcmk -Q; sleep 1000"\n', "--no-keep")

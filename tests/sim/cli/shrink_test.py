@@ -101,7 +101,7 @@ class Replay(Cli):
         self.assertIn(f"equal up to event {after:,}, different by event "
                       f"{last:,}", done.stdout)
         self.assertIn(f"last agreed  #{after}  ", done.stdout)
-        self.assertIn("the capsule is from another program", done.stdout)
+        self.assertIn("the capsule is from a different program", done.stdout)
         forced = self.wringer("replay", capsule, "--force")
         self.assertEqual(forced.returncode, 1, forced.stdout)
 
@@ -267,7 +267,7 @@ workload.script = [
                             "leads-until-replaced.toml")
         self.assertIn("Why it was slow", done.stdout)
         self.assertRegex(done.stdout, r"(3\.99|4\.)\d+ s  none of the writes was "
-                         r"answered for 1 s: the leader n1 was away")
+                         r"answered for 1 s: the leader n1 was down")
 
 
 class Shrink(Cli):

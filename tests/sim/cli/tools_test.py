@@ -206,7 +206,7 @@ class Corpus(InScratch):
 
     def test_an_empty_corpus_verifies_nothing(self):
         self.assertEqual(self.corpus("verify").returncode, 4)
-        # A mistyped folder does not succeed either, even if there are seeds.
+        # A mistyped directory does not succeed either, even if there are seeds.
         broken = self.write("bug.toml", BROKEN)
         self.corpus("add", broken, "--seed", "9")
         self.assertEqual(self.corpus("verify").returncode, 4)
@@ -371,7 +371,7 @@ class Bisect(History):
         self.assertIn("does not fail", done.stderr)
         done = self.bisect("--good", "nonsense")
         self.assertEqual(done.returncode, 2)
-        self.assertIn("no revision", done.stderr)
+        self.assertIn("unknown git revision", done.stderr)
 
     def test_a_fix_on_a_side_branch_is_no_good_end(self):
         self.git("checkout", "-q", "-b", "side", self.commits[6])

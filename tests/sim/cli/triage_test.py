@@ -278,7 +278,7 @@ class Properties(Triage):
         self.assertEqual(house.wringer("run", scenario, "--seed", seed, "--no-keep").returncode, 1)
         self.assertEqual(summary["coverage_over_time"]["failure buckets"], [int(seed, 16)])
         page = pathlib.Path(self.latest("report.html")).read_text(encoding="utf-8")
-        for words in "always: tails", "a node with a sound disk does not halt", "Coverage over time", 'class="curve"':
+        for words in "always: tails", "a node with a healthy disk does not halt", "Coverage over time", 'class="curve"':
             self.assertIn(words, page)
         self.assertIn("| failing | always: tails |", pathlib.Path(self.latest("summary.md")).read_text(encoding="utf-8"))
 

@@ -98,7 +98,7 @@ TEST(MissingSyncs, EarlierSyncsCoverWhatTheyCoveredBefore) {
   program.Add(Change::kSync, 1, "/b").covers = 4;
   ApplyCure(&program, 3, 4);
   const auto& all = program.recording.operations;
-  ASSERT_EQ(all.size(), 7u) << "a sync of the folder";
+  ASSERT_EQ(all.size(), 7u) << "a sync of the directory";
   EXPECT_EQ(all[4].kind, Change::kSyncFolder);
   EXPECT_EQ(all[4].path, "/");
   EXPECT_EQ(all.back().covers, all.size() - 2);

@@ -213,7 +213,7 @@ TEST(ProgramStates, TheMissingSyncIsFoundAndHelps) {
   loss.operation = script.recording().operations.size();
   const Cure cure = DeriveCure(script.recording(), loss);
   EXPECT_EQ(cure.sync,
-            "sync the folder $WRINGER_DIR after the rename of new to state, "
+            "sync the directory $WRINGER_DIR after the rename of new to state, "
             "before the acknowledgement");
   ApplyEdit(cure.syncs, &script.recording());
   EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/state"),

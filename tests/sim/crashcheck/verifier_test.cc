@@ -1,4 +1,5 @@
-// Real commands on states of the virtual disk, and the tracer on real folders.
+// Real commands on states of the virtual disk, and the tracer on real
+// directories.
 #include "sim/crashcheck/program/verifier.h"
 
 #include <fcntl.h>
@@ -149,7 +150,8 @@ std::string Failures(const std::string& what) {
                       what);
 }
 
-// As on a full XFS; ext4 lets programs make files until a folder has no room.
+// As on a full XFS; ext4 lets programs make files until a directory has no
+// room.
 TEST_F(RealCommands, AFullDiskHasNoRoomForNewNames) {
   std::ofstream(home_->folder() + "/f") << "f";
   std::ofstream(home_->folder() + "/g") << "g";

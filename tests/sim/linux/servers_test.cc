@@ -134,7 +134,7 @@ TEST(RedisAsGuest, PeersSeeEachFaultAsOnARealNetwork) {
   EXPECT_EQ(guests.ResetConnections(kN1), 1u);
   EXPECT_EQ(ping(false), "connection reset");
   guests.Pause(kN1);
-  EXPECT_EQ(ping(true), "no answer in time");
+  EXPECT_EQ(ping(true), "no response in time");
   EXPECT_TRUE(stream.connected());
   guests.Resume(kN1);
   EXPECT_EQ(ping(true), "+PONG");
@@ -142,7 +142,7 @@ TEST(RedisAsGuest, PeersSeeEachFaultAsOnARealNetwork) {
   EXPECT_EQ(ping(false), "connection closed by the peer");
   EXPECT_EQ(ping(true), "connection refused");
   guests.PowerLoss(kN1, {});
-  EXPECT_EQ(ping(true), "no answer in time");
+  EXPECT_EQ(ping(true), "no response in time");
   EXPECT_FALSE(stream.connected());
 }
 

@@ -173,7 +173,7 @@ TEST(Checks, TimeoutsMustAllowForTheLatency) {
   const ParseResult slow = Parse("[network]\nlatency = \"300ms\"\n");
   EXPECT_TRUE(slow.ok());
   EXPECT_EQ(OnlyMessage(slow),
-            "an answer takes 600ms or more, but nodes wait 500ms only: "
+            "a response takes 600ms or more, but nodes wait 500ms only: "
             "replication.primary_backup.failover_timeout; raise "
             "replication.primary_backup.failover_timeout above 600ms, or lower "
             "the latency");

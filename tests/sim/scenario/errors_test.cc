@@ -16,7 +16,7 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kFewest = 100;
+constexpr std::size_t kMin = 100;
 
 std::map<std::uint32_t, int> MarkedLines(const std::string& text) {
   std::map<std::uint32_t, int> out;
@@ -86,7 +86,7 @@ INSTANTIATE_TEST_SUITE_P(
 TEST(ScenarioErrorCases, AreManyEnough) {
   std::size_t cases = 0;
   for (const ErrorFile& file : ErrorFiles()) cases += file.cases.size();
-  EXPECT_GE(cases, kFewest);
+  EXPECT_GE(cases, kMin);
 }
 
 }  // namespace

@@ -108,8 +108,8 @@ TEST(ScenarioFile, AnUnreadableFileIsADiagnostic) {
   EXPECT_FALSE(result.diagnostics[0].help.empty());
   const ParseResult folder = LoadScenario(SourcePath("scenarios"));
   ASSERT_EQ(folder.diagnostics.size(), 1u);
-  EXPECT_TRUE(
-      folder.diagnostics[0].message.ends_with("is a folder, not a scenario"));
+  EXPECT_TRUE(folder.diagnostics[0].message.ends_with(
+      "is a directory, not a scenario"));
   EXPECT_NE(folder.diagnostics[0].help.find("sweep"), std::string::npos);
 }
 

@@ -204,11 +204,11 @@ TEST_F(ServiceLevelTest, ADeadPrimaryIsNotExplainedAsADeadBackup) {
   Kv(scenario_).replication.primary_backup.ack = replication::AckRule::kSync;
   Leads("n1", 0, 1);
   Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
-  EXPECT_EQ(Why(), "the leader n1 was away, and no other node took over");
+  EXPECT_EQ(Why(), "the leader n1 was down, and no other node took over");
   Leads("n2", 8500 * kMillisecond, 2);
-  EXPECT_EQ(Why(), "the leader n1 was away, and n2 took over at 8.5 s");
+  EXPECT_EQ(Why(), "the leader n1 was down, and n2 took over at 8.5 s");
   Leads("n3", 8600 * kMillisecond, 1, reports::NodeEventKind::kDown);
-  EXPECT_TRUE(Why().starts_with("n1, n3 were away, and writes wait for every"));
+  EXPECT_TRUE(Why().starts_with("n1, n3 were down, and writes wait for every"));
 }
 
 TEST_F(ServiceLevelTest, WritesToThreeCopiesNeedAllOfThreeReplicas) {
@@ -226,11 +226,11 @@ TEST_F(ServiceLevelTest, WritesToThreeCopiesNeedAllOfThreeReplicas) {
 TEST_F(ServiceLevelTest, APartitionOfAFollowerDoesNotHideOtherReasons) {
   Leads("n1", 0, 1);
   AddFault(FaultKind::kPartition, NodeId(3), "c1 -> n3");
-  EXPECT_EQ(Why(), "the network was split, c1 -> n3");
+  EXPECT_EQ(Why(), "the network was partitioned, c1 -> n3");
   result_.curves.nodes[0].disk_queue[8] = 50'000;
   EXPECT_TRUE(Why().starts_with("the disk of n1 was busy"));
   AddFault(FaultKind::kPartition, NodeId(1), "n1 | the rest");
-  EXPECT_EQ(Why(), "the network was split, n1 | the rest");
+  EXPECT_EQ(Why(), "the network was partitioned, n1 | the rest");
 }
 
 TEST_F(ServiceLevelTest, APartitionDoesNotHideTheCrashOfTheLeader) {
@@ -238,7 +238,7 @@ TEST_F(ServiceLevelTest, APartitionDoesNotHideTheCrashOfTheLeader) {
   Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
   Leads("n2", 9 * kSecond, 2);
   AddFault(FaultKind::kPartition, NodeId(3), "c1 -> n3");
-  EXPECT_EQ(Why(), "the leader n1 was away, and n2 took over at 9 s");
+  EXPECT_EQ(Why(), "the leader n1 was down, and n2 took over at 9 s");
 }
 
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByChangesOfTheLeader) {
@@ -263,7 +263,7 @@ TEST_F(ServiceLevelTest, ALargerDiskDoesNotHelpAgainstAFaultThatFillsIt) {
 TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheFaultsThatSlowNodesDown) {
   Leads("n1", 0, 1);
   AddFault(FaultKind::kSlowCpu, NodeId(9), "n9");
-  EXPECT_EQ(Why(), "no answer came in time");
+  EXPECT_EQ(Why(), "no response came in time");
   AddFault(FaultKind::kSlowDisk, NodeId(3), "n3");
   EXPECT_EQ(Why(), "the disk of n3 was slow");
   AddFault(FaultKind::kSlowCpu, NodeId(1), "n1");
@@ -280,7 +280,7 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheTimeoutOfTheClients) {
             "n1 went down, and clients waited for their timeout of 2 s "
             "(workload.timeout)");
   scenario_.workload.timeout = 100 * kMillisecond;
-  EXPECT_EQ(Why(), "no answer came in time");
+  EXPECT_EQ(Why(), "no response came in time");
 }
 
 TEST_F(ServiceLevelTest, AFastFailoverIsNotBlamedForTheTimeoutOfTheClients) {
@@ -293,14 +293,14 @@ TEST_F(ServiceLevelTest, AFastFailoverIsNotBlamedForTheTimeoutOfTheClients) {
                       "before they were served"))
       << Why();
   scenario_.workload.timeout = 100 * kMillisecond;
-  EXPECT_EQ(Why(), "the leader n1 was away, and n2 took over at 8.2 s");
+  EXPECT_EQ(Why(), "the leader n1 was down, and n2 took over at 8.2 s");
 }
 
 TEST_F(ServiceLevelTest, ClientsDoNotWaitForTheTimeoutOfAFollower) {
   Leads("n1", 0, 1);
   Leads("n2", 7990 * kMillisecond, 1, reports::NodeEventKind::kDown);
   scenario_.workload.timeout = 2 * kSecond;
-  EXPECT_EQ(Why(), "n2 was away");
+  EXPECT_EQ(Why(), "n2 was down");
 }
 
 TEST_F(ServiceLevelTest, ALongDeadNodeCountsOnlyForAMissingMajority) {
@@ -309,9 +309,9 @@ TEST_F(ServiceLevelTest, ALongDeadNodeCountsOnlyForAMissingMajority) {
   AddFault(FaultKind::kSlowDisk, NodeId(2), "n2");
   EXPECT_EQ(Why(), "the disk of n2 was slow");
   Leads("n1", 8 * kSecond, 1, reports::NodeEventKind::kDown);
-  EXPECT_EQ(Why(), "the leader n1 was away, and no other node took over");
+  EXPECT_EQ(Why(), "the leader n1 was down, and no other node took over");
   Leads("n1", 9900 * kMillisecond, 2);
-  EXPECT_EQ(Why(), "n1, n3 were away");
+  EXPECT_EQ(Why(), "n1, n3 were down");
 }
 
 TEST_F(ServiceLevelTest, ASymptomDoesNotHideTheFaults) {
@@ -325,7 +325,7 @@ TEST_F(ServiceLevelTest, AConfigServiceThatIsDownIsNamed) {
   for (const char* node : {"m1", "m2", "n3"}) {
     Leads(node, 8 * kSecond, 1, reports::NodeEventKind::kDown);
   }
-  EXPECT_EQ(Why(), "n3 was away; the config service was down");
+  EXPECT_EQ(Why(), "n3 was down; the config service was down");
 }
 
 TEST_F(ServiceLevelTest, ConflictsAndLostMessagesAreCausesToo) {
@@ -360,7 +360,7 @@ TEST_F(ServiceLevelTest, FailedCallsAndOneLongCallAreNotEvenService) {
       SlowSpells(scenario_, result_, Streams(result_));
   ASSERT_EQ(spells.size(), 2u);
   EXPECT_EQ(spells[0].what, "a client waited 2.5 s");
-  EXPECT_EQ(spells[1].what, "10 of 210 calls failed or got no answer");
+  EXPECT_EQ(spells[1].what, "10 of 210 calls failed or got no response");
 }
 
 TEST_F(ServiceLevelTest, NeighboursAreOneSpellAndTheRestIsCounted) {
@@ -422,7 +422,7 @@ TEST_F(ServiceLevelTest, AnOutageIsExplainedByTheWorkOfAStorageEngine) {
             "3,072 KiB and wrote 2 checkpoints");
   // Without a stall, the merge is a reason only if the disk was busy.
   curve.work[8].stalled = 0;
-  EXPECT_EQ(Why(), "no answer came in time");
+  EXPECT_EQ(Why(), "no response came in time");
   curve.disk_queue[8] = curve.disk_queue[9] = 50'000;
   EXPECT_EQ(Why(),
             "the disk of n1 was busy: up to 50 requests waited for it while n1 "

@@ -14,8 +14,8 @@ namespace wringer::daemon {
 namespace {
 
 constexpr Nanos kLookEvery = 250 * kMillisecond;
-constexpr std::size_t kMostListBytes = 512 << 10;
-constexpr int kMostRounds = 10;
+constexpr std::size_t kMaxListBytes = 512 << 10;
+constexpr int kMaxRounds = 10;
 constexpr Slice kListFile = "/users";
 constexpr Slice kAppliedFile = "/users-declared";
 
@@ -71,7 +71,7 @@ absl::Status UserStore::Start(gateway::Users declared) {
   list_ = list.value_or(UserList());
   applied_ = saved_applied_;
   // The file of a new node changes nothing in a list that exists already. But
-  // it does change a list that `deploy restore` has put into the folder.
+  // it does change a list that `deploy restore` has put into the directory.
   if (applied_.empty() && !list) applied_ = DeclaredText();
   world_->loop().Spawn("users", [this] { Run(); });
   return absl::OkStatus();
@@ -191,7 +191,7 @@ std::string UserStore::Change(
            "every node, and send SIGHUP";
   }
   // The leader of a new cluster raises the format within a second.
-  for (int i = 0; i < kMostRounds && !LogHasUsers(); ++i)
+  for (int i = 0; i < kMaxRounds && !LogHasUsers(); ++i)
     world_->loop().Sleep(kLookEvery);
   if (!LogHasUsers()) {
     return absl::StrCat(
@@ -199,11 +199,11 @@ std::string UserStore::Change(
         kFormatWithUsers, "; until then they are those of node.toml");
   }
   absl::Status done = absl::AbortedError("");
-  for (int i = 0; i < kMostRounds && absl::IsAborted(done); ++i) {
+  for (int i = 0; i < kMaxRounds && absl::IsAborted(done); ++i) {
     UserList next = Current();
     if (std::string error = edit(&next.users); !error.empty()) return error;
     const std::size_t bytes = UserListText(next).size();
-    if (bytes > kMostListBytes && bytes > UserListText(list_).size()) {
+    if (bytes > kMaxListBytes && bytes > UserListText(list_).size()) {
       return "ERR too many users: their rules may have 512 KiB together";
     }
     done = Commit(std::move(next));

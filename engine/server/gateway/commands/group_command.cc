@@ -4,9 +4,10 @@
 //                                          those that only copy the data
 //   GROUP LEADER [n2]                      transfers the leadership
 //   GROUP BACKUP [place]                   writes all data to files in the
-//                                          node's folder. With the log position
-//                                          of an earlier backup as `place`, it
-//                                          writes only the later changes
+//                                          node's directory. With the log
+//                                          position of an earlier backup as
+//                                          `place`, it writes only the later
+//                                          changes
 //   GROUP RELOAD                           reads the secret and the
 //                                          certificates again
 //
@@ -36,7 +37,7 @@ NodeId NodeOfName(Slice name) {
 void Connection::Group(resp::Writer& out) const {
   if (!is_operator_) {
     return out.Error(
-        "NOPERM GROUP needs a connection to admin.sock in the folder of the "
+        "NOPERM GROUP needs a connection to admin.sock in the directory of the "
         "node");
   }
   const std::string order = absl::AsciiStrToUpper(parser_[1]);

@@ -444,15 +444,15 @@ void Connection::NoteWords() {
     return;
   }
   const std::size_t size = parser_.size();
-  const bool cut = size > SlowLog::kMostWords;
-  const std::size_t kept = cut ? SlowLog::kMostWords - 1 : size;
+  const bool cut = size > SlowLog::kMaxWords;
+  const std::size_t kept = cut ? SlowLog::kMaxWords - 1 : size;
   words_.resize(kept);  // the strings keep their memory
   for (std::size_t i = 0; i < kept; ++i) {
     const Slice word = parser_[i];
-    const Slice part = word.substr(0, SlowLog::kMostBytes);
+    const Slice part = word.substr(0, SlowLog::kMaxBytes);
     words_[i].assign(part.data(), part.size());
-    if (word.size() <= SlowLog::kMostBytes) continue;
-    absl::StrAppend(&words_[i], "... (", word.size() - SlowLog::kMostBytes,
+    if (word.size() <= SlowLog::kMaxBytes) continue;
+    absl::StrAppend(&words_[i], "... (", word.size() - SlowLog::kMaxBytes,
                     " more bytes)");
   }
   if (cut) {

@@ -15,10 +15,10 @@ using wire::OpKind;
 
 namespace {
 
-constexpr std::size_t kMostParts = 256;
-constexpr std::size_t kMostJointBytes = 256 << 10;
+constexpr std::size_t kMaxParts = 256;
+constexpr std::size_t kMaxJointBytes = 256 << 10;
 // Longer values are sent alone: joining them saves little.
-constexpr std::size_t kMostValueBytes = 16 << 10;
+constexpr std::size_t kMaxValueBytes = 16 << 10;
 // The longest time that puts wait for an earlier batch. A sync rarely takes
 // longer.
 constexpr Nanos kWaitMost = 5 * kMillisecond;
@@ -42,7 +42,7 @@ class Shortcuts::Joint final : public OperationSink {
 
   bool Takes(const Operation& operation) const {
     const Operation& first = parts_.front().operation;
-    return parts_.size() < kMostParts && bytes_ < kMostJointBytes &&
+    return parts_.size() < kMaxParts && bytes_ < kMaxJointBytes &&
            operation.write_level == first.write_level &&
            operation.read_level == first.read_level;
   }
@@ -153,7 +153,7 @@ Shortcuts::~Shortcuts() {
 
 std::unique_ptr<Shortcuts::Joint>* Shortcuts::JointFor(
     const Operation& operation, std::size_t* puts) {
-  if (!joins_ || operation.value.size() > kMostValueBytes) return nullptr;
+  if (!joins_ || operation.value.size() > kMaxValueBytes) return nullptr;
   switch (operation.kind) {
     case OpKind::kGet:
       return &gets_;

@@ -22,7 +22,7 @@ struct Denial {
 };
 
 struct Denials {
-  static constexpr std::size_t kMost = 128;
+  static constexpr std::size_t kMax = 128;
 
   // Equal denials share an entry, so that one client cannot displace all
   // others.
@@ -40,7 +40,7 @@ struct Denials {
       break;
     }
     newest.push_front(std::move(denial));
-    if (newest.size() > kMost) newest.pop_back();
+    if (newest.size() > kMax) newest.pop_back();
   }
 
   std::deque<Denial> newest;  // the newest first

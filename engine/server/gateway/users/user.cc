@@ -18,7 +18,7 @@ namespace {
 constexpr Slice kScheme = "pbkdf2-sha256";
 constexpr std::size_t kDigestDigits = 64;
 // More iterations would let one login occupy a thread for many seconds.
-constexpr std::uint32_t kMostIterations = 10'000'000;
+constexpr std::uint32_t kMaxIterations = 10'000'000;
 constexpr Slice kWildcards = "*?[\\";
 
 bool IsHex(Slice text) {
@@ -95,7 +95,7 @@ std::optional<PasswordHash> ReadHash(Slice text) {
   if (parts.size() == 1) return hash;
   if (parts.size() != 4 || parts[0] != kScheme || !IsHex(parts[2]) ||
       !absl::SimpleAtoi(parts[1], &hash.iterations) || hash.iterations == 0 ||
-      hash.iterations > kMostIterations) {
+      hash.iterations > kMaxIterations) {
     return {};
   }
   hash.salt = FromHex(parts[2]);

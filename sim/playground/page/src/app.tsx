@@ -24,7 +24,7 @@ import { type Others, Plot, scale } from './timeline.tsx';
 const kFirstView = 640;  // ms: a moment at which much happens
 const kFirstLab = 4;     // the first one with a cluster
 const kMoments = Array.from({ length: 17 }, (_, i) => 600 + 100 * i);
-const kSlow = 100;  // ms without an answer after which the old picture is dimmed
+const kSlow = 100;  // ms without a response after which the old picture is dimmed
 
 // Parses the URL fragment: the design, the time ("t1500") and the lab ("lab2").
 function readAddress() {

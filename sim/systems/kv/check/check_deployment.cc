@@ -158,7 +158,7 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (!Kv(s).deployment) return;
   if (!absl::StartsWith(Kv(s).deployment->folder, "/")) {
     diagnostics->Error("deployment.folder",
-                       "the folder of the nodes must be an absolute path",
+                       "the directory of the nodes must be an absolute path",
                        "write, for example, \"/var/lib/wringer/orders\"");
   }
   if (!Kv(s).deployment->users.empty() && Kv(s).deployment->password.empty()) {
@@ -191,7 +191,7 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
          std::all_of(port + 1, host.end(), absl::ascii_isdigit));
     if (valid) continue;
     diagnostics->Error("deployment.hosts",
-                       absl::StrCat("\"", host, "\" is no name of a machine"),
+                       absl::StrCat("\"", host, "\" is not a valid host name"),
                        "write, for example, \"10.0.0.1 ann@10.0.0.2\"");
   }
   const std::size_t hosts = HostsOf(*Kv(s).deployment).size();

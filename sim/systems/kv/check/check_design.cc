@@ -47,7 +47,8 @@ void CheckStorage(const Scenario& s, DiagnosticsByPath* diagnostics) {
       SyncsItsStore(Kv(s).storage)
           ? "a power loss may undo the last commits of this database, and with "
             "them acknowledged writes"
-          : "a power loss may damage a database that is never synced: the node "
+          : "a power loss may corrupt a database that is never synced: the "
+            "node "
             "then refuses to serve it",
       "use \"full\" unless that is what you want to see");
 }
@@ -139,7 +140,7 @@ void CheckGroups(const Scenario& s, DiagnosticsByPath* diagnostics) {
     }
     if (Kv(cluster).balancer.replace_after > 0) {
       needs_groups("cluster.balancer.replace_after",
-                   "node that could take the place of another");
+                   "node that could replace another");
     }
     if (Kv(cluster).shards > 1) needs_groups("cluster.shards", "shards");
     if (Kv(cluster).placement != shard::Placement::kRange) {

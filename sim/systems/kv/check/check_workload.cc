@@ -224,7 +224,7 @@ void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const MixSpec& mix = w.mix;
   CheckDefaultWeights(mix, diagnostics);
   if (mix.total() == 0) {
-    diagnostics->Error("workload.mix", "this mix draws no operation",
+    diagnostics->Error("workload.mix", "this mix generates no operation",
                        "give at least one weight above 0");
   }
   if (!DesignOf(s).facts().compare_and_set && mix.cas > 0) {

@@ -22,8 +22,8 @@ namespace {
 
 constexpr Slice kCell = "/log/meta";
 
-// Adds the "restored" marker file to each log folder, as wringerd does when it
-// starts in a copied folder.
+// Adds the "restored" marker file to each log directory, as wringerd does when
+// it starts in a copied directory.
 void MarkRestored(DurableImage* image) {
   for (const std::string& path : image->Files()) {
     if (!absl::EndsWith(path, kCell)) continue;

@@ -222,7 +222,7 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
   options.sessions.max_sessions = Kv(scenario.cluster).sessions;
   options.config_heartbeat = Kv(scenario).replication.primary_backup.heartbeat;
   if (scenario.workload.through == ClientPath::kResp) {
-    options.limits.value_bytes = gateway::kMostBatchBytes;
+    options.limits.value_bytes = gateway::kMaxBatchBytes;
   }
   options.cpu.per_message = scenario.cpu.message;
   options.cpu.per_kib = scenario.cpu.kib;

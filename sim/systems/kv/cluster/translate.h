@@ -25,8 +25,8 @@
 
 namespace wringer::sim {
 
-// Where a node keeps its files. If there are several groups, these folders are
-// below one folder per group: "/g2/log".
+// Where a node keeps its files. If there are several groups, these directories
+// are below one directory per group: "/g2/log".
 inline constexpr char kLogDirectory[] = "/log";
 inline constexpr char kDataDirectory[] = "/data";
 

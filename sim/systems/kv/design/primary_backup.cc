@@ -436,7 +436,7 @@ class PrimaryBackup final : public Design {
   InputError NeedsEveryNode(const Scenario& s) const override {
     if (IsFenced(s)) return {};
     return {
-        "without a fenced failover a primary that failed for good is never "
+        "without a fenced failover a primary that failed permanently is never "
         "replaced",
         "set replication.primary_backup.failover = \"fenced\", or core = "
         "\"all\""};

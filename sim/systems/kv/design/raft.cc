@@ -263,7 +263,7 @@ class Raft final : public Design {
 
   Nanos RepairTime(const Scenario& s) const override {
     // A leader that applies no entries steps down after ten timeouts
-    // (kMostIdleChecks). Split votes may then require several elections.
+    // (kMaxIdleChecks). Split votes may then require several elections.
     return 14 * Kv(s).replication.raft.election.high;
   }
 

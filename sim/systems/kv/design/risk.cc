@@ -158,7 +158,7 @@ std::vector<Weakness> WeaknessesOf(const Scenario& s, const Risk& risk) {
       // no majority.
       WeakIf(design.facts().votes && design.CopiesOfAKey(s) == 2 &&
                  design.WitnessOf(s) == kNoNode,
-             "may stay down for good if one node loses its disk"),
+             "may stay down permanently if one node loses its disk"),
       WeakIf(risk.one_stops, ""),  // RiskText has the text
   };
 }

@@ -91,7 +91,8 @@ std::string Above(std::filesystem::path place) {
 }
 
 // Finds the source checkout, which has scripts and stored digests. Searches the
-// current folder and its parents, then the parents of the executable. Returns
+// current directory and its parents, then the parents of the executable.
+// Returns
 // "" if there is no checkout.
 std::string FindTree() {
   std::error_code error;

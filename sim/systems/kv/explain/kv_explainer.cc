@@ -92,7 +92,7 @@ std::string KvExplainer::Describe(const JudgedRun& run,
   const WriteConflicts& conflicts = *Kv(run.result).conflicts;
   std::string text = absl::StrCat(
       conflicts.lost, " of ", conflicts.answered,
-      " acknowledged writes gave way to writes that did not know them");
+      " acknowledged writes were overwritten by concurrent writes");
   if (conflicts.changes > 0) {
     absl::StrAppend(&text, "; ", conflicts.changes_missing, " of ",
                     conflicts.changes,
@@ -105,7 +105,7 @@ std::string KvExplainer::Describe(const JudgedRun& run,
   if (conflicts.dropped > 0) {
     absl::StrAppend(&text, "; stores dropped ",
                     Counted(conflicts.dropped, "value"),
-                    " for others that did not know them");
+                    " in favor of concurrent versions");
   }
   if (conflicts.revived > 0) {
     absl::StrAppend(&text, "; ", Counted(conflicts.revived, "value"),

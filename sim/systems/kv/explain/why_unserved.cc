@@ -145,7 +145,7 @@ std::vector<NodeId> MembersOf(const Scenario& scenario, const RunResult& result,
   return members;
 }
 
-// The last time in which a node was down or paused, if it was away for more
+// The last time in which a node was down or paused, if it was down for more
 // than half of `time`.
 std::optional<Interval> AbsenceOf(const RunResult& result, NodeId node,
                                   const Interval& time) {
@@ -171,14 +171,14 @@ std::optional<Interval> AbsenceOf(const RunResult& result, NodeId node,
   return covered.more_than_half() ? std::optional(last) : std::nullopt;
 }
 
-// The absent members that may explain a wait. `text` is like "n3 was away";
+// The absent members that may explain a wait. `text` is like "n3 was down";
 // empty if there are none.
 struct Away {
   std::vector<std::string> nodes;
   std::string text;
 };
 
-// Finds the `members` that were away during `time`. Leaves out a node if the
+// Finds the `members` that were down during `time`. Leaves out a node if the
 // cluster has already served well without it: the node may have been removed or
 // replaced. Exception: lists all absent nodes if the group lost its leader
 // (`led` is false) and never served well while all of them were absent. The
@@ -204,7 +204,7 @@ Away AwayOf(const RunResult& result, const std::vector<NodeId>& members,
   if (!away.nodes.empty()) {
     away.text =
         absl::StrCat(absl::StrJoin(away.nodes, ", "),
-                     away.nodes.size() == 1 ? " was away" : " were away");
+                     away.nodes.size() == 1 ? " was down" : " were down");
   }
   return away;
 }
@@ -229,11 +229,11 @@ bool HitOthers(const LedgerEntry& entry, const std::vector<NodeId>& members) {
 }
 
 std::string SplitText(const LedgerEntry& partition) {
-  return absl::StrCat("the network was split, ", partition.target);
+  return absl::StrCat("the network was partitioned, ", partition.target);
 }
 
 // The partitions that stopped messages for more than half of an interval. Both
-// texts are like "the network was split, n1 | n2 | n3", or empty.
+// texts are like "the network was partitioned, n1 | n2 | n3", or empty.
 struct Splits {
   // A partition that hit the leader or at least half of the members, or that
   // has the shape kBridge.
@@ -421,12 +421,12 @@ Leaders LeadersIn(const RunResult& result, std::uint32_t group,
   return leaders;
 }
 
-// Returns "the leader n1 was away, and n3 took over at 3.4 s"; empty if the
+// Returns "the leader n1 was down, and n3 took over at 3.4 s"; empty if the
 // leader was not away.
 std::string FailoverText(const Away& away, const Leaders& leaders) {
   if (!absl::c_linear_search(away.nodes, leaders.first)) return "";
   const std::string text =
-      absl::StrCat("the leader ", leaders.first, " was away, and ");
+      absl::StrCat("the leader ", leaders.first, " was down, and ");
   for (const reports::ReportLeader& next : leaders.next) {
     if (next.node == leaders.first) continue;
     return absl::StrCat(text, next.node, " took over at ",

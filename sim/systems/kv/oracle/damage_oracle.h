@@ -3,7 +3,7 @@
 //   damage    a replica discards its data, or halts, because of damage only
 //             after a fault
 //   snapshot  a replica snapshot arrives damaged only after a fault
-//   scrub     a scrub reports the damage that it reads
+//   scrub     a scrub reports the corruption that it reads
 //
 // After damage, a replica restores its data from other replicas, or requests
 // the snapshot again. So clients do not notice a node that damages its own
@@ -75,7 +75,7 @@ class DamageOracle final : public Oracle {
       return;
     }
     log_->Add(node, "snapshot",
-              absl::StrCat("no fault had damaged a disk, but it refused a "
+              absl::StrCat("no fault had corrupted a disk, but it refused a "
                            "replica snapshot: ",
                            why.message()));
   }
@@ -92,7 +92,7 @@ class DamageOracle final : public Oracle {
     scrub->second.now = false;
     if (++scrub->second.missed != kMissedMost) return;
     log_->Add(node, "scrub",
-              absl::StrCat("its scrub has read damaged data ", kMissedMost,
+              absl::StrCat("its scrub has read corrupt data ", kMissedMost,
                            " times and reported nothing"));
   }
 
@@ -109,9 +109,9 @@ class DamageOracle final : public Oracle {
     if (damaged_.contains(node) || write_failed_.contains(node)) return;
     if (hides_losses_(node)) return;
     log_->Add(node, "damage",
-              absl::StrCat("no fault had damaged its disk, but its data is "
-                           "damaged: ",
-                           damage.message()));
+              absl::StrCat(
+                  "no fault had corrupted its disk, but its data is corrupt: ",
+                  damage.message()));
   }
   void NoteDamage(NodeId node) {
     damaged_.insert(node);

@@ -238,7 +238,7 @@ void PromiseOracle::OnServing(const replica::ReplicaView& view) {
   if (ledger.damaged && promises_.synced && !reports_loss && found < owed) {
     log_->Add(view.id, "promise",
               absl::StrCat("promised the log up to ", PositionText(owed),
-                           ", came back from a damaged disk with ",
+                           ", restarted from a corrupted disk with ",
                            PositionText(found), " and did not report the loss"),
               owed.index);
   }

@@ -1,7 +1,7 @@
 // The StoryRecorder of our database. It follows the log entry of the question
 // itself, and leaves keys, transactions, shard moves, elections and the storage
-// engine to the other stories of this folder. The context is made of restarts,
-// snapshots, shard moves and coverage probes.
+// engine to the other stories of this directory. The context is made of
+// restarts, snapshots, shard moves and coverage probes.
 #ifndef WR_SIM_SYSTEMS_KV_RECORD_CLUSTER_STORY_H_
 #define WR_SIM_SYSTEMS_KV_RECORD_CLUSTER_STORY_H_
 

@@ -88,7 +88,7 @@ void EntryPath::Reports::OnPromise(
     path->Add(promise.node,
               absl::StrCat("promises ", EntryText(index), " to ",
                            NodeName(promise.to)),
-              promise.is_reply ? "an answer to a client" : "");
+              promise.is_reply ? "a response to a client" : "");
   }
 }
 

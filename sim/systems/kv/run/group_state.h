@@ -71,7 +71,7 @@ class ClusterWithout final : public GroupState {
 
   bool IsLost(NodeId node) const override { return lost_.contains(node); }
   bool Refuses(NodeId) const override { return false; }
-  const char* HowLost() const override { return " failed for good"; }
+  const char* HowLost() const override { return " failed permanently"; }
 
  private:
   const std::set<NodeId>& lost_;

@@ -459,7 +459,7 @@ void KvDeployment::AwaitBackgroundWork() {
     const std::uint64_t work = WorkDone(*cluster_);
     const Backlog before = BacklogOf(*core_, *cluster_);
     if (loop_.RunFor(PatienceOf(scenario_), done)) return;
-    const bool worked = WorkDone(*cluster_) != work && periods < kMostSettles;
+    const bool worked = WorkDone(*cluster_) != work && periods < kMaxSettles;
     if (over() ||
         !(worked || MayGoOn(periods, before, BacklogOf(*core_, *cluster_)))) {
       return;
@@ -704,7 +704,7 @@ absl::flat_hash_map<OpId, bool> KvDeployment::KeptByLogs(
 
 void KvDeployment::CollectMetrics() {
   RunMetrics& metrics = result_.metrics;
-  // The run is over, so operations without an answer have an unknown outcome.
+  // The run is over, so operations without a response have an unknown outcome.
   metrics.operations.unknown += cluster_->recorder().open();
   for (const auto& oracles : oracles_) {
     Kv(result_).promises_checked += oracles->promises().checked();

@@ -30,7 +30,7 @@ class ProbeClient {
         recorder_(world, &history_, nullptr) {}
 
   // Sends a request of the stream to each shard of its group. Returns the first
-  // one that got no answer, without a waiver.
+  // one that got no response, without a waiver.
   std::optional<Unanswered> Ask(Cluster* cluster, const Stream& stream);
 
   struct Situation {

@@ -51,7 +51,7 @@ bool Recoverability::Group::IsLost(NodeId id) const {
 
 const char* Recoverability::Group::HowLost() const {
   return owner_.lost_.empty() ? " lost stored data"
-                              : " failed for good or lost stored data";
+                              : " failed permanently or lost stored data";
 }
 
 bool Recoverability::IsWaived(const SimNode& node) const {
@@ -188,7 +188,7 @@ std::optional<Waived> Recoverability::WhyNoAnswer(GroupId id,
   if (auto why = WhyGroupCannotAnswer(*scenario_, group, reads)) return why;
   if (!OnlyCopyIsDamaged()) return std::nullopt;
   return Waive(Waiver::kDamagedDisk,
-               "a fault has damaged the disk with the only copy");
+               "a fault has corrupted the disk with the only copy");
 }
 
 }  // namespace wringer::sim

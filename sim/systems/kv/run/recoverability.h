@@ -72,7 +72,7 @@ class Recoverability {
   std::optional<Waived> WhyNoRecovery() const;
   // Why the core of `group` need not answer reads (if `reads`) or writes.
   std::optional<Waived> WhyNoAnswer(GroupId group, bool reads) const;
-  // True if a fault has damaged the disk of a cluster of one node.
+  // True if a fault has corrupted the disk of a cluster of one node.
   bool OnlyCopyIsDamaged() const {
     return cluster_->nodes().size() == 1 && !damaged_.empty();
   }

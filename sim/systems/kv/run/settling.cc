@@ -97,9 +97,9 @@ Nanos RepairTimeOf(const Scenario& scenario) {
 
 Nanos RecoveryTimeOf(const Scenario& scenario, std::size_t silent,
                      bool stalls) {
-  constexpr Nanos kLeast = 2 * kSecond;  // to reconnect and open sessions
+  constexpr Nanos kMin = 2 * kSecond;  // to reconnect and open sessions
   const WorkloadSpec& workload = scenario.workload;
-  return std::max(kLeast, DesignOf(scenario).FailoverTime(scenario, stalls)) +
+  return std::max(kMin, DesignOf(scenario).FailoverTime(scenario, stalls)) +
          static_cast<Nanos>(silent + 1) *
              (workload.timeout + workload.backoff.high);
 }
@@ -147,7 +147,7 @@ bool MadeProgress(const Backlog& before, const Backlog& now) {
 
 bool MayGoOn(int periods, const Backlog& before, const Backlog& now) {
   const int most =
-      DisksWereBusy(before, now) ? kMostSettlesOfBusyDisks : kMostSettles;
+      DisksWereBusy(before, now) ? kMaxSettlesOfBusyDisks : kMaxSettles;
   return periods < most && MadeProgress(before, now);
 }
 
@@ -185,7 +185,8 @@ std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster) {
                           : "replicas differ");
   }
   if (backlog.open > 0) {
-    add(absl::StrCat(Counted(backlog.open, "operation"), " without an answer"));
+    add(absl::StrCat(Counted(backlog.open, "operation"),
+                     " without a response"));
   }
   if (backlog.finishing) {
     add("a client still ends a transaction or creates an index");

@@ -22,14 +22,14 @@ namespace wringer::sim {
 Nanos RepairTimeOf(const Scenario& scenario);
 
 // The runner waits for a healed cluster in periods of this length. While the
-// cluster makes progress, it waits for at most kMostSettles of them.
+// cluster makes progress, it waits for at most kMaxSettles of them.
 inline Nanos PatienceOf(const Scenario& scenario) {
   return std::max(scenario.run.settle, RepairTimeOf(scenario));
 }
-inline constexpr int kMostSettles = 10;
+inline constexpr int kMaxSettles = 10;
 // It waits for this many while the disks are busy all the time. A repair may
 // have to read all data several times, which no timer of the design bounds.
-inline constexpr int kMostSettlesOfBusyDisks = 30;
+inline constexpr int kMaxSettlesOfBusyDisks = 30;
 
 // How long operations may fail although the design has the nodes that it needs:
 // its failover time, and the client's timeout for one attempt at each of the
@@ -51,7 +51,7 @@ struct Backlog {
   std::uint64_t returned = 0;  // operations that ended, even by a timeout
   std::uint64_t waiting = 0;   // messages that wait for a busy node
   Nanos cpu_time = 0;          // work that the CPUs of all nodes have yet to do
-  std::uint64_t open = 0;      // operations without an answer
+  std::uint64_t open = 0;      // operations without a response
   // All operations have ended, but a client is still finishing a transaction or
   // creating an index. The client may pause for seconds between its attempts.
   bool finishing = false;
@@ -75,7 +75,7 @@ bool MayGoOn(int periods, const Backlog& before, const Backlog& now);
 bool IsBusy(const Backlog& before, const Backlog& now);
 
 // Describes why the cluster has not settled, for example "replicas differ: n1
-// executed 154 entries, n3 120; 2 operations without an answer".
+// executed 154 entries, n3 120; 2 operations without a response".
 std::string WhatIsMissing(const Recoverability& core, const Cluster& cluster);
 
 }  // namespace wringer::sim

@@ -24,19 +24,19 @@ const Table& BalancerTable() {
        Value<DurationCodec, &S::every>("every",
                                        "how often it looks at the groups")
            .AtLeast(1),
-       Value<DurationCodec, &S::rest>(
-           "rest", "a shard that it moved is left alone so long"),
+       Value<DurationCodec, &S::rest>("rest",
+                                      "min time between two moves of a shard"),
        Value<SizeCodec, &S::split_above>("split_above",
                                          "a larger shard is split")
            .AtLeast(1 << 10),
        Value<Count32, &S::hot>(
            "hot",
-           "requests a second by which the load of two groups may "
+           "requests per second by which the load of two groups may "
            "differ")
            .AtLeast(1),
        Value<DurationCodec, &S::replace_after>(
            "replace_after",
-           "a node that is silent so long is replaced by another one in "
+           "a node that is silent for this long is replaced by another one in "
            "all its groups, even if `on` is false; 0s: never",
            "\"30s\"")});
   return kTable;
@@ -58,8 +58,8 @@ const Table& KvClusterTable() {
            .Between(1, 9),
        Value<Count32, &S::own, kAs<KvCluster>, &KvCluster::shards>(
            "shards",
-           "parts of the keys at the beginning, dealt out to the groups "
-           "in turn; 0: one for each group")
+           "initial number of shards, assigned to the groups round-robin; 0: "
+           "one for each group")
            .Between(0, 100'000),
        Value<ChoiceCodec<shard::Placement>, &S::own, kAs<KvCluster>,
              &KvCluster::placement>("placement",
@@ -102,7 +102,7 @@ const Table& DeploymentTable() {
   static const Table kTable = Section<S>(
       "Where the nodes run as real processes, for `wringer deploy`. It "
       "does not change the simulated run.",
-      {Value<TextCodec, &S::folder>("folder", "n1 .. nN are folders in it",
+      {Value<TextCodec, &S::folder>("folder", "n1 .. nN are directories in it",
                                     "\"/var/lib/wringer/orders\"")
            .Required(),
        Value<TextCodec, &S::clients>(
@@ -130,7 +130,8 @@ const Table& DeploymentTable() {
            "\"10.0.0.1 ann@10.0.0.2 10.0.0.3\""),
        Value<TextCodec, &S::certificates>(
            "certificates",
-           "folder on each of the `hosts` with node.pem, node.key and ca.pem; "
+           "directory on each of the `hosts` with node.pem, node.key and "
+           "ca.pem; "
            "\"\": `wringer deploy` makes them if there are hosts"),
        Value<FlagCodec, &S::systemd>(
            "systemd",
@@ -143,8 +144,8 @@ const Table& DeploymentTable() {
        Value<Count32, &S::format>(
            "format",
            "the newest format of the log that the nodes may use; 0: all "
-           "that they know. Write the present one before an upgrade, to "
-           "be able to return")});
+           "that they know. Set the current one before an upgrade to allow a "
+           "rollback")});
   return kTable;
 }
 

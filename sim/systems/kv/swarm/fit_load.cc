@@ -15,7 +15,7 @@
 namespace wringer::sim::swarm {
 namespace {
 
-constexpr std::uint64_t kLeastRate = 20;  // operations a second
+constexpr std::uint64_t kMinRate = 20;  // operations a second
 
 // The typical duration of a sync (sim/world/disk/README.md).
 Nanos SyncTime(const DiskSpec& disk) {
@@ -132,7 +132,7 @@ void LimitCost(Scenario* s) {
   PaceSpec& pace = s->workload.pace;
   if (pace.kind == PaceSpec::Kind::kOpen) {
     pace.per_second = std::min(
-        pace.per_second, std::max(kLeastRate, std::uint64_t(kSecond / gap)));
+        pace.per_second, std::max(kMinRate, std::uint64_t(kSecond / gap)));
     return;
   }
   // Only the upper bound rises, so that some operations still come together.
@@ -150,8 +150,7 @@ void FitLoad(Scenario* s) {
       std::max(workload.timeout, 2 * slowest / kMillisecond * kMillisecond);
   LimitCost(s);
   if (workload.pace.kind != PaceSpec::Kind::kOpen) return;
-  const Nanos conflicts =
-      std::min(ConflictTime(*s), kSecond / Nanos{kLeastRate});
+  const Nanos conflicts = std::min(ConflictTime(*s), kSecond / Nanos{kMinRate});
   const auto capacity =
       std::uint64_t(kSecond / std::max({service, ConnectionTime(*s), conflicts,
                                         kMicrosecond}));
@@ -174,7 +173,7 @@ void Lengthen(Nanos length, Scenario* s) {
   PaceSpec& pace = s->workload.pace;
   if (pace.kind == PaceSpec::Kind::kOpen) {
     pace.per_second =
-        std::max(kLeastRate, pace.per_second / std::uint64_t(factor));
+        std::max(kMinRate, pace.per_second / std::uint64_t(factor));
   } else {
     pace.think.low *= factor;
     pace.think.high = (pace.think.high + 5 * kMillisecond) * factor;

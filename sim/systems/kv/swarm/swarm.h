@@ -29,7 +29,7 @@ namespace wringer::sim {
 struct Feature;
 
 struct SwarmOptions {
-  // Also draw faults that the design need not survive: a majority
+  // Also generate faults that the design need not survive: a majority
   // down, clocks beyond the assumed drift, damage on several nodes.
   bool beyond = false;
   std::optional<ReplicationModel> model;  // if set, always use this model

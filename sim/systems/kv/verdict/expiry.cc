@@ -241,7 +241,7 @@ class ExpiryChecker {
   }
 
   // After the load, the run has waited for all values to expire (ExpiryTimeOf).
-  // A write without an answer may have been executed during that time, and a
+  // A write without a response may have been executed during that time, and a
   // clock that was moved may need longer. Such values are not checked.
   void CheckAtEnd(const Version& version) {
     const Nanos end = run_.ended - run_.load_began;

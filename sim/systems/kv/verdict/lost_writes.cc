@@ -100,7 +100,7 @@ reports::Finding LostFinding(const reports::History& history,
                        : "At the end no replica has that entry: the log "
                          "continued without it. ",
                    "Perhaps no client has noticed this."),
-      "Rule broken: what was acknowledged stays, until it is overwritten."};
+      "Rule broken: an acknowledged write stays until it is overwritten."};
   return finding;
 }
 

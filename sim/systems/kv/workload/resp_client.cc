@@ -18,7 +18,7 @@ namespace {
 constexpr std::uint32_t kDisconnect = 10'000;    // ppm, each time bytes arrive
 constexpr std::uint32_t kTransaction = 250'000;  // ppm: send as MULTI/EXEC
 constexpr std::uint32_t kWhole = 500'000;  // ppm: all bytes arrive at once
-constexpr Nanos kMostBetweenPieces = 300 * kMicrosecond;
+constexpr Nanos kMaxBetweenPieces = 300 * kMicrosecond;
 // The client disconnects if a command has waited this long. The gateway
 // executes commands one after the other, so without this limit a command behind
 // hundreds of others could wait for minutes.
@@ -176,7 +176,7 @@ void RespClient::OnTimer(std::uint64_t) {
   }
   SendFresh();
   DeliverPiece();
-  if (!requests_.empty()) ContinueLater(draws_.Between(0, kMostBetweenPieces));
+  if (!requests_.empty()) ContinueLater(draws_.Between(0, kMaxBetweenPieces));
 }
 
 void RespClient::SendFresh() {
@@ -184,7 +184,7 @@ void RespClient::SendFresh() {
   std::size_t bytes = 0;
   for (const client::Operation& op : fresh_) bytes += op.value.size();
   const bool transaction = fresh_.size() > 1 && !gateway_.options.leaderless &&
-                           bytes < gateway::Run::kMostBytes &&
+                           bytes < gateway::Run::kMaxBytes &&
                            draws_.Chance(kTransaction);
   if (transaction) {
     resp::AppendCommand({"MULTI"}, &requests_);

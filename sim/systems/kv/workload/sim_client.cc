@@ -216,14 +216,14 @@ void SimClient::StartQuery(const query::Query& query, OpId op,
 void SimClient::Ask(const query::Query& query, OpId op,
                     client::QueryRunner::Done done) {
   if (!query.explain || !client_.sharded()) {
-    return StartQuery(query, op, query::kMostExamined, std::move(done));
+    return StartQuery(query, op, query::kMaxExamined, std::move(done));
   }
   // Refresh the shard table first: EXPLAIN contacts no group, so it would not
   // detect an outdated table.
   client_.directory().Refresh(
       /*called=*/0,
       [this, query, op, done = std::move(done)](const absl::Status&) mutable {
-        StartQuery(query, op, query::kMostExamined, std::move(done));
+        StartQuery(query, op, query::kMaxExamined, std::move(done));
       });
 }
 
@@ -357,7 +357,7 @@ void SimClient::CallAudit(const PlannedOp& op) {
   query::Query all;
   all.snapshot = true;
   StartQuery(
-      all, op.id, query::kMostExamined,
+      all, op.id, query::kMaxExamined,
       [this, op](const absl::StatusOr<query::Answer>& answer, wire::ReadLevel) {
         client::UpdateResult result{.fate = client::Fate::kFailed,
                                     .reason = wire::Outcome::kUnavailable,

@@ -16,7 +16,7 @@ constexpr std::int64_t kFirstDeposit = 100;
 constexpr std::uint64_t kMultiKeys = 32;
 constexpr std::uint64_t kPairs = 8;
 constexpr std::uint64_t kLocks = 3;
-constexpr std::uint64_t kMostQueried = 1000;
+constexpr std::uint64_t kMaxQueried = 1000;
 constexpr Nanos kLease = 20 * kMillisecond;
 
 // A lock is stored as "7 1200": token 7, held until 1200 ns. The token counts
@@ -83,7 +83,7 @@ PlannedTxn TxnSource::Make(ScriptKind kind, OpId id, bool after_load) const {
     PlannedTxn audit = MakeAudit();
     // The query returns all keys, so it is used only if they fit into one
     // answer.
-    audit.by_query = draw.Below(2) == 0 && spec_.keys.count <= kMostQueried;
+    audit.by_query = draw.Below(2) == 0 && spec_.keys.count <= kMaxQueried;
     return audit;
   }
   const bool transfer = kind == ScriptKind::kTransfer;

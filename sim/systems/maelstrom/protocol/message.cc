@@ -21,7 +21,7 @@ absl::StatusOr<Envelope> ParseEnvelope(Slice line) {
   }
   if (json->type != Json::Type::kObject) {
     return absl::InvalidArgumentError(
-        "it is no JSON object; write logs to stderr");
+        "it is not a JSON object; write logs to stderr");
   }
   for (const char* name : {"src", "dest"}) {
     if (Member(*json, name).type == Json::Type::kString) continue;

@@ -59,7 +59,7 @@ Services::Outcome Services::Apply(const Json& body, const std::string* value) {
   }
   if (type == "read") return {R"("type":"read_ok","value":)" + *value};
   if (value != nullptr && *value != CanonicalText(Member(body, "from"))) {
-    return {ErrorMembers(kPreconditionFailed, "the key has another value")};
+    return {ErrorMembers(kPreconditionFailed, "the key has a different value")};
   }
   return {R"("type":"cas_ok")", CanonicalText(Member(body, "to"))};
 }

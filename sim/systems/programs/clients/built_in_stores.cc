@@ -192,7 +192,7 @@ class RedisStore final : public TcpStore {
         copies >= wanted) {
       return absl::OkStatus();
     }
-    return UnknownEffect("too few replicas have it");
+    return UnknownEffect("too few replicas acknowledged it");
   }
 
   guest::RedisClient redis_;

@@ -63,7 +63,7 @@ bool ClientProgram::TakeAnswer(const guest::OutputLine& line) {
   if (line.is_stderr || !absl::StartsWith(line.text, "{")) return false;
   if (!IsCurrent(line.command) || !broken_.empty()) return true;
   if (!waiter_ || answer_) {
-    Mistake("printed an answer without a request: " + line.text).IgnoreError();
+    Mistake("printed a response without a request: " + line.text).IgnoreError();
     return true;
   }
   answer_ = line.text;
@@ -82,7 +82,7 @@ absl::Status ClientProgram::Mistake(Slice what) {
       "the client ", NodeName(runtime_.id()), " ", what,
       "\n  Each request needs one line such as {\"type\": \"ok\", \"value\": "
       "\"v7\"}; \"type\" is \"ok\", \"fail\" or \"unknown\"")));
-  return UnknownEffect("a wrong answer");
+  return UnknownEffect("an invalid response");
 }
 
 // Processes cannot be started on a fiber.
@@ -114,7 +114,7 @@ absl::StatusOr<std::string> ClientProgram::Exchange(
   if (answer_) return *std::exchange(answer_, std::nullopt);
   if (broken_.empty()) {
     broken_ =
-        "the client printed no answer in time (does it flush its output?)";
+        "the client printed no response in time (does it flush its output?)";
   }
   return UnknownEffect(broken_);
 }

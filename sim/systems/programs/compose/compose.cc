@@ -133,7 +133,7 @@ class ComposeConverter {
         "# Written by `wringer init --from`. The guide is "
         "docs/how-to/containers.md.\n";
     if (!result_.unsupported.empty())
-      toml += "#\n# Not taken over from the Compose file:\n";
+      toml += "#\n# Not imported from the Compose file:\n";
     for (const std::string& line : result_.unsupported)
       absl::StrAppend(&toml, "#   ", line, "\n");
     absl::StrAppend(&toml, "format = 1\nsystem = \"programs\"\nname   = ",
@@ -230,7 +230,7 @@ class ComposeConverter {
       }
       Unsupported(name,
                   key + (key == "secrets" || key == "configs"
-                             ? ": not supported; show the files with `mounts`"
+                             ? ": not supported; mount the files with `mounts`"
                              : ": not supported"));
     }
     for (const std::string& key : deploy.names) {

@@ -66,7 +66,8 @@ const Table& OptionTable() {
       {Value<TextCodec, &S::name>("name", "its name", "\"snapshot_count\"")
            .Required(),
        Value<StringListCodec, &S::values>(
-           "values", "to choose from; without --swarm, the first is used",
+           "values",
+           "the values to choose from; without --swarm, the first is used",
            "[\"10000\", \"10\"]")
            .Required(),
        Value<Maybe<TextCodec>, &S::value>(
@@ -78,8 +79,8 @@ const Table& OptionTable() {
 const Table& ReadyTable() {
   using S = ReadySpec;
   static const Table kTable = InlineTable<S>(
-      "When a node has started. Later rows of `guests`, and then the load, "
-      "wait for it.",
+      "When a node counts as ready. Each `[[guests]]` group starts once all "
+      "earlier groups are ready, and the load once all groups are.",
       {Value<Count32, &S::port>(
            "port", "it listens on this TCP port; 0: not needed", "2379")
            .Between(0, 65535),
@@ -99,7 +100,7 @@ const Table& GuestTable() {
            "nodes", "their host names, such as db or n1", "[\"n1\", \"n2\"]")
            .Required(),
        Value<TextListCodec, &S::aliases>(
-           "aliases", "further names that resolve to these nodes",
+           "aliases", "additional host names that resolve to these nodes",
            "[\"postgres\"]"),
        Value<Maybe<ChoiceCodec<NodeRole>>, &S::role>(
            "role",
@@ -112,7 +113,8 @@ const Table& GuestTable() {
            "\"on-failure\""),
        Value<OptionalTextCodec, &S::image>(
            "image",
-           "their root: a `docker save` archive, an OCI layout or a directory, "
+           "root file system: a `docker save` archive, an OCI layout or a "
+           "directory, "
            "as PATH or "
            "PATH:TAG; unset: this machine's files",
            "\"images/postgres.tar\""),
@@ -135,7 +137,7 @@ const Table& GuestTable() {
            "\"/var/lib/redis\""),
        Value<StringListCodec, &S::mounts>(
            "mounts",
-           "SOURCE:TARGET shows a file or directory in the image, read-only",
+           "SOURCE:TARGET mounts a file or directory in the image, read-only",
            "[\"app:/app\"]"),
        Value<BlockTextCodec, &S::setup>(
            "setup", "shell command that prepares an empty disk"),
@@ -146,7 +148,7 @@ const Table& GuestTable() {
                                                "[\"LANG=C\"]"),
        Value<StringListCodec, &S::folders>(
            "folders",
-           "further directories of this machine to show, read-only; {here} is "
+           "additional host directories to mount read-only; {here} is "
            "/project",
            "[\"{here}/build\"]"),
        Value<TextCodec, &S::leader_says>(
@@ -213,14 +215,17 @@ const Table& ClientTable() {
        Value<TextCodec, &S::sentinel>(
            "sentinel", "redis: ask Sentinels for the primary of this name"),
        Value<Count32, &S::wait_for_replicas>(
-           "wait_for_replicas", "redis: a write counts after WAIT for so many"),
+           "wait_for_replicas",
+           "redis: number of replicas that must acknowledge each write (WAIT)"),
        Value<TextCodec, &S::user>("user", "postgres"),
        Value<TextCodec, &S::database>("database", "postgres"),
-       Value<BlockTextCodec, &S::run>(
-           "run", "command: shell command that reads and answers operations",
-           "\"python3 /files/client.py {servers}\""),
+       Value<BlockTextCodec, &S::run>("run",
+                                      "command: shell command that reads "
+                                      "operations and writes their results",
+                                      "\"python3 /files/client.py {servers}\""),
        Value<StringListCodec, &S::folders>(
-           "folders", "command: further folders of this machine to show")});
+           "folders",
+           "command: additional host directories to mount read-only")});
   return kTable;
 }
 
@@ -275,10 +280,11 @@ const Table& ProgramsTable() {
     fields.erase(place("cluster"));
     place("run")->table = GuestRunTable;
     place("workload")->table = StoreWorkloadTable;
-    fields.insert(place("run"),
-                  Value<TextCodec, kOwn, kAs<S>, &S::variant>(
-                      "variant", "replaces {variant} in commands and folders",
-                      "\"everysec\""));
+    fields.insert(
+        place("run"),
+        Value<TextCodec, kOwn, kAs<S>, &S::variant>(
+            "variant", "replaces {variant} in commands and directories",
+            "\"everysec\""));
     fields.insert(place("run"),
                   Value<FlagCodec, kOwn, kAs<S>, &S::sync_before_load>(
                       "sync_before_load",
@@ -287,11 +293,12 @@ const Table& ProgramsTable() {
     fields.insert(
         place("workload"),
         {Rows<kOwn, kAs<S>, &S::guests>("guests", GuestTable, "the programs"),
-         Rows<kOwn, kAs<S>, &S::options>(
-             "options", OptionTable, "their settings that the swarm varies"),
+         Rows<kOwn, kAs<S>, &S::options>("options", OptionTable,
+                                         "settings that the swarm varies"),
          Rows<kOwn, kAs<S>, &S::files>("files", FileTable, "their files"),
-         Rows<kOwn, kAs<S>, &S::commands>("commands", CommandTable,
-                                          "what an operator does"),
+         Rows<kOwn, kAs<S>, &S::commands>(
+             "commands", CommandTable,
+             "commands of an operator or a test driver"),
          SubTable<kOwn, kAs<S>, &S::client>("client", ClientTable)});
     fields.insert(place("capsule"),
                   {*CommonTable().Find("matrix"),

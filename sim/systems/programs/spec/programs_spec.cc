@@ -160,14 +160,14 @@ guest::HostView HostViewOf(const Scenario& scenario) {
 
 std::string GuestPathOf(const Scenario& scenario, Slice path) {
   std::string full = (std::filesystem::path(HerePath(scenario)) /
-                      Filled(scenario, NodeId(1), path))
+                      ExpandPlaceholders(scenario, NodeId(1), path))
                          .lexically_normal();
   if (full.size() > 1 && full.ends_with('/')) full.pop_back();
   return full;
 }
 
-std::string Filled(const Scenario& scenario, NodeId party, Slice text,
-                   const std::vector<NodeId>& servers) {
+std::string ExpandPlaceholders(const Scenario& scenario, NodeId party,
+                               Slice text, const std::vector<NodeId>& servers) {
   std::vector<std::string> names;
   for (const NodeId server :
        servers.empty() ? ServersFor(scenario, party) : servers) {

@@ -158,8 +158,9 @@ inline constexpr const char* kPlaceholders[] = {
 // Also replaces {node}, {number}, {ip}, {servers}, {variant} and {here}, except
 // after a dollar sign, where the shell means a variable. Empty `servers`: those
 // of ServersFor.
-std::string Filled(const Scenario& scenario, NodeId party, Slice text,
-                   const std::vector<NodeId>& servers = {});
+std::string ExpandPlaceholders(const Scenario& scenario, NodeId party,
+                               Slice text,
+                               const std::vector<NodeId>& servers = {});
 
 }  // namespace wringer::sim
 

@@ -66,7 +66,8 @@ absl::StatusOr<PostgresClient::Message> PostgresClient::Receive(
   WR_ASSIGN_OR_RETURN(const std::string head, stream_.Read(5, deadline));
   Slice rest = Slice(head).substr(1);
   const std::uint32_t length = TakeBigEndian(&rest, 4);
-  if (length < 4) return absl::DataLossError("the reply is not of PostgreSQL");
+  if (length < 4)
+    return absl::DataLossError("the reply is not in the PostgreSQL protocol");
   WR_ASSIGN_OR_RETURN(std::string body, stream_.Read(length - 4, deadline));
   return Message{head[0], std::move(body)};
 }
@@ -148,7 +149,7 @@ absl::StatusOr<PostgresClient::Rows> PostgresClient::Continue(Slice sql) {
     return Exchange(sql, runtime_.Monotonic() + options_.timeout);
   }
   stream_.Close();
-  return NoEffect("the connection has ended");
+  return NoEffect("the connection was closed");
 }
 
 }  // namespace wringer::sim::guest

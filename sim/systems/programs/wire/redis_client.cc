@@ -11,7 +11,7 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr int kMostRedirections = 5;
+constexpr int kMaxRedirections = 5;
 constexpr int kDeepestReply = 16;
 
 // Redis sends these errors before it executes anything.
@@ -132,8 +132,8 @@ absl::StatusOr<RedisReply> RedisClient::Call(
     const Slice error = reply->text;
     const Slice code = error.substr(0, error.find(' '));
     if (code == "MOVED" || code == "ASK") {
-      ready = redirections < kMostRedirections ? Redirect(error, deadline)
-                                               : NoEffect(error);
+      ready = redirections < kMaxRedirections ? Redirect(error, deadline)
+                                              : NoEffect(error);
     } else if (IsRefusal(code)) {
       ready = NoEffect(error);
     } else {
@@ -148,7 +148,7 @@ absl::StatusOr<RedisReply> RedisClient::Continue(
     const std::vector<std::string>& command) {
   if (!stream_.idle()) {
     stream_.Close();
-    return NoEffect("the connection has ended");
+    return NoEffect("the connection was closed");
   }
   absl::StatusOr<RedisReply> reply =
       Exchange(command, runtime_.Monotonic() + options_.timeout);

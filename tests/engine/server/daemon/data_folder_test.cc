@@ -1,4 +1,4 @@
-// The folders of nodes, and the options in them.
+// The directories of nodes, and the options in them.
 #include "engine/server/daemon/data_folder.h"
 
 #include <gtest/gtest.h>
@@ -78,7 +78,8 @@ TEST(DataFolder, AFolderWithANodeIsNotFormattedAgain) {
   const std::string path = folder.path() + "/n2";
   ASSERT_TRUE(DataFolder::Format(path, SomeNode()).ok());
   const absl::Status refused = DataFolder::Format(path, SomeNode());
-  EXPECT_TRUE(absl::StrContains(refused.message(), "already the folder of n2"))
+  EXPECT_TRUE(
+      absl::StrContains(refused.message(), "already the directory of n2"))
       << refused;
 }
 
@@ -117,7 +118,7 @@ TEST(DataFolder, NoticesThatItWasCopied) {
   fs::create_directory(path + "/g2/log");
   EXPECT_FALSE(NoticesCopy(path));
   EXPECT_FALSE(NoticesCopy(path));
-  // A folder that is only renamed is the same one.
+  // A directory that is only renamed is the same one.
   fs::rename(path, path + ".moved");
   fs::rename(path + ".moved", path);
   EXPECT_FALSE(NoticesCopy(path));

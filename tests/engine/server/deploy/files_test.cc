@@ -43,7 +43,7 @@ TEST(TextFile, IsReplacedAsAWholeAndOnlyItsOwnerReadsIt) {
 TEST(TextFile, BelongsToTheOwnerOfItsFolderAndFollowsNoLink) {
   const TemporaryFolder folder;
   const std::string path = folder.path() + "/node.toml";
-  // Only root can give a folder away.
+  // Only root can give a directory away.
   const uid_t owner = ::geteuid() == 0 ? 65534 : ::geteuid();
   ASSERT_EQ(::chown(folder.path().c_str(), owner, ::getegid()), 0);
   ASSERT_EQ(::symlink("other", (path + ".tmp").c_str()), 0);

@@ -85,7 +85,7 @@ TEST_F(DeployPlan, ANewClusterIsCreatedAndALostNodeIsRestored) {
   states[2].pid = 0;
   EXPECT_EQ(MakePlan(nodes, states, 1).steps,
             (Steps{Step::kNothing, Step::kRestore, Step::kStart}));
-  // An interrupted `up`: the folders exist, and nothing was ever promised.
+  // An interrupted `up`: the directories exist, and nothing was ever promised.
   states[0].served = false;
   states[2].served = false;
   EXPECT_EQ(MakePlan(nodes, states, 1).steps[1], Step::kCreate);

@@ -108,7 +108,7 @@ TEST(Run, AWriteBeforeResetKeepsItsLevel) {
 TEST(Flush, SaysIfItHasDeletedOnlySomeKeys) {
   FakeClient client;
   client.Ask({"MSET", "a", "1", "b", "2"});
-  client.cluster.most_items = 1;
+  client.cluster.max_items = 1;
   for (const int steps : {1, 2}) {  // the second step deletes a key
     client.replies.clear();
     client.connection.Feed(Encode({"FLUSHALL"}));
@@ -193,7 +193,7 @@ TEST(Run, ATransactionDoesNothingAfterAFailedWatch) {
 }
 
 TEST(Run, ATransactionDoesNothingAfterARefusedWatch) {
-  std::vector<std::string> many(Connection::kMostQueued + 2, "a");
+  std::vector<std::string> many(Connection::kMaxQueued + 2, "a");
   many.front() = "WATCH";
   const std::vector<std::pair<bool, std::vector<std::string>>> cases = {
       {true, {"WATCH", "a"}},
@@ -251,7 +251,7 @@ class LongReply : public testing::Test {
       keys_.push_back(key);
     }
     keys_.push_back("gone");
-    client_.cluster.most_items = 2;
+    client_.cluster.max_items = 2;
     client_.reads = false;
   }
   std::string Command(const std::string& name) const {
@@ -298,7 +298,7 @@ TEST_F(LongReply, StopsWithItsClient) {
   EXPECT_FALSE(client_.cluster.Step());
 
   FakeClient other;
-  other.cluster.most_items = 2;
+  other.cluster.max_items = 2;
   other.connection.Feed(Command("MGET"));
   other.connection.Kill();  // while the cluster reads
   EXPECT_TRUE(other.cluster.Step());
@@ -424,7 +424,7 @@ TEST(Run, ACommandThatIsTooLargeDoesNotEndTheConnection) {
 
 TEST(Run, ManyKeysAreReadInSteps) {
   FakeClient client;
-  client.cluster.most_items = 1 << 20;
+  client.cluster.max_items = 1 << 20;
   std::vector<std::string> words = {"MGET"};
   for (int i = 0; i < 40'000; ++i) words.push_back(absl::StrCat("k", i));
   client.Ask({"SET", "k39999", "last"});

@@ -79,7 +79,7 @@ void FakeCluster::Execute(const client::Operation& operation,
 txn::MultiReadResult FakeCluster::Read(const txn::MultiRead& read) const {
   txn::MultiReadResult result;
   for (const std::string& key : read.keys) {
-    if (result.items.size() == most_items) return result;
+    if (result.items.size() == max_items) return result;
     const auto it = data.find(key);
     const bool found = it != data.end() && it->second.value.has_value();
     result.items.push_back({.found = found,
@@ -92,7 +92,7 @@ txn::MultiReadResult FakeCluster::Read(const txn::MultiRead& read) const {
   for (auto it = data.lower_bound(read.begin); it != data.end(); ++it) {
     if (!read.end.empty() && it->first >= read.end) break;
     if (!it->second.value.has_value()) continue;
-    if (result.items.size() == std::min<std::size_t>(read.limit, most_items)) {
+    if (result.items.size() == std::min<std::size_t>(read.limit, max_items)) {
       result.more = true;
       result.next = it->first;
       break;

@@ -31,7 +31,7 @@ class FakeCluster final : public Cluster {
   std::map<std::string, txn::Version> data;
   std::vector<wire::OpKind> executed;
   std::vector<std::string> others;  // beside every value that is read
-  std::size_t most_items = 1000;    // of one answer to kRead
+  std::size_t max_items = 1000;     // of one answer to kRead
   // Asked for by the newest operation.
   wire::ReadLevel read_level;
   wire::WriteLevel write_level;

@@ -101,8 +101,7 @@ TEST(Scan, OneClientDoesNotBreakTheScanOfAnother) {
   const std::string key(4000, 'k');
   const std::uint64_t first = cursors.Keep(2, key);
   std::uint64_t last = 0;
-  for (std::size_t bytes = 0; bytes < Cursors::kMostBytes;
-       bytes += key.size()) {
+  for (std::size_t bytes = 0; bytes < Cursors::kMaxBytes; bytes += key.size()) {
     last = cursors.Keep(2, key);
   }
   const std::uint64_t late = cursors.Keep(3, key);

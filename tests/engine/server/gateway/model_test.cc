@@ -174,7 +174,7 @@ TEST(Gateway, AnswersPipelinesLikeAMap) {
   RandomStream random(20261219);
   Model model;
   FakeClient client;
-  client.cluster.most_items = 3;
+  client.cluster.max_items = 3;
   for (int round = 0; round < 3000; ++round) {
     std::string bytes;
     std::string wanted;

@@ -178,7 +178,7 @@ TEST_F(ShortcutsTest, EachOperationLearnsTheSameFate) {
 }
 
 TEST_F(ShortcutsTest, ReadsThatDoNotFitIntoOneAnswerAreSentAgain) {
-  cluster_.most_items = 2;
+  cluster_.max_items = 2;
   for (const char* key : {"a", "b", "c"}) cluster_.data[key] = {OpId{1}, key};
   std::vector<Result> gets(3);
   Start(OpKind::kGet, "a", "", &gets[0]);

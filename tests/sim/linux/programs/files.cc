@@ -1,4 +1,4 @@
-// Files in the working folder, and processes that share them.
+// Files in the working directory, and processes that share them.
 #include <dirent.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -83,7 +83,7 @@ void Names() {
   char bytes[8] = {};
   Show("read removed", pread(removed, bytes, 7, 0));
   std::puts(bytes);
-  Show("sync folder", fsync(open("d", O_RDONLY)));
+  Show("sync directory", fsync(open("d", O_RDONLY)));
   ShowFile("a");
   ShowFile("s");
   const timespec times[2] = {{1000, 0}, {2000, 0}};

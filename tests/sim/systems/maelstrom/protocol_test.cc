@@ -93,7 +93,7 @@ TEST(MaelstromProtocol, AnIdIsAddedWithoutChangingTheMessage) {
 TEST(MaelstromProtocol, AnErrorSaysWhatALineLacks) {
   const std::pair<Slice, Slice> kLines[] = {
       {"starting up", "not JSON"},
-      {"17", "no JSON object"},
+      {"17", "not a JSON object"},
       {R"({"src":"n1","body":{}})", "\"dest\" must be"},
       {R"({"src":null,"dest":"c1","body":{}})", "\"src\" must be"},
       {R"({"src":"n1","dest":"c1","body":[]})", "\"body\" must be"}};

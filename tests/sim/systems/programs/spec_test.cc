@@ -32,8 +32,9 @@ TEST(HostNames, NumberedNodesKeepTheirNumbers) {
   EXPECT_EQ(scenario.cluster.nodes, 5u);
   EXPECT_EQ(GuestOf(scenario, NodeNamed(scenario, "api")).run, "b");
   EXPECT_EQ(NodeNamed(scenario, "n2"), kNoNode);
-  EXPECT_EQ(Filled(scenario, NodeId(4), "{node} {number} {ip} ${node}"),
-            "api 4 10.0.0.4 ${node}");
+  EXPECT_EQ(
+      ExpandPlaceholders(scenario, NodeId(4), "{node} {number} {ip} ${node}"),
+      "api 4 10.0.0.4 ${node}");
 }
 
 TEST(HostNames, FaultsMayComeBeforeTheGroupsOrFromASetting) {
@@ -140,7 +141,7 @@ TEST(ProjectPath, IsFixedIfTheScenarioShowsAPartOfTheProject) {
     const Scenario scenario = Valid(absl::StrCat(
         "variant = '/opt/etcd'\n[[guests]]\nnodes = ['db']\nimage = 'a'\n",
         keys));
-    return Filled(scenario, NodeId(1), "{here}");
+    return ExpandPlaceholders(scenario, NodeId(1), "{here}");
   };
   EXPECT_EQ(here("folders = ['{here}/app', '/opt/tools']"), "/project");
   EXPECT_EQ(here("folders = ['app']"), "/project");

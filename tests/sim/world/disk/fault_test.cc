@@ -114,7 +114,7 @@ TEST(Space, AllocatedSpaceCannotRunOut) {
   EXPECT_FALSE(file->WriteAt(110'000, "x").ok());
 }
 
-// As ext4 and XFS: a new inode needs space, and so does a folder that has no
+// As ext4 and XFS: a new inode needs space, and so does a directory that has no
 // room for one more name.
 TEST(Space, AFullDiskHasNoRoomForNewNames) {
   TestDisk d;

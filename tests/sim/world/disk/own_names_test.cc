@@ -1,5 +1,5 @@
-// The profile btrfs: a sync saves one file with its names, or one folder with
-// the names in it, and nothing else.
+// The profile btrfs: a sync saves one file with its names, or one directory
+// with the names in it, and nothing else.
 #include "tests/sim/world/disk/disk_fixture.h"
 
 namespace wringer::sim {

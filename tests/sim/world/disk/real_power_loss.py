@@ -112,7 +112,7 @@ def run(*command):
 
 
 class Device:
-    """A file system in a file. The folder `mounted` leads to it."""
+    """A file system in a file. The directory `mounted` leads to it."""
 
     def __init__(self, scratch, name):
         self.make, self.megabytes = FILE_SYSTEMS[name]

@@ -94,7 +94,7 @@ TEST(Effects, ReadAsAPersonWouldWriteThem) {
   EXPECT_EQ(EffectOf(FaultKind::kWipe),
             "7 files erased, 3 unsynced log entries lost");
   EXPECT_EQ(EffectOf(FaultKind::kPause),
-            "stood still for 10 ms while 5 messages waited");
+            "was paused for 10 ms while 5 messages waited");
   EXPECT_EQ(EffectOf(FaultKind::kClockStep), "wall clock behind by 400 ms");
   EXPECT_EQ(EffectOf(FaultKind::kClockDrift), "wall clock ahead by 5 us");
   EXPECT_EQ(EffectOf(FaultKind::kClockFreeze), "wall clock behind by 10 ms");

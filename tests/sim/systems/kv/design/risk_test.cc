@@ -199,8 +199,8 @@ std::vector<Row> PrimaryBackups() {
          Kv(*s).replication.primary_backup.degrade = DegradeRule::kShrink;
          s->workload.levels.write.kind = WriteLevelSpec::Kind::kAll;
        },
-       "may lose acknowledged writes after the loss of a disk or an order of "
-       "an operator"},
+       "may lose acknowledged writes after the loss of a disk or an operator "
+       "command"},
       {"copies in the page cache",
        [](Scenario* s) {
          Kv(*s).replication.primary_backup.acked_by = AckedBy::kRemoteWrite;

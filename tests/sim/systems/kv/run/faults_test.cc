@@ -314,7 +314,7 @@ TEST(ClusterFaults, ACrashEndsAPause) {
   const RunResult result = RunHealthy(
       {Sample(FaultKind::kPause), crash,
        OnN2("again", FaultKind::kPause, kFaultAt + 100 * kMillisecond)});
-  EXPECT_EQ(result.ledger.Find("f")->effect.text, "stood still for 50 ms");
+  EXPECT_EQ(result.ledger.Find("f")->effect.text, "was paused for 50 ms");
   for (const reports::NodeEvent& event : result.history.node_events()) {
     if (event.kind != reports::NodeEventKind::kResumed) continue;
     EXPECT_EQ(event.ns, result.ledger.Find("again")->ended_at);

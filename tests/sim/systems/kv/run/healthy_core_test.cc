@@ -1,5 +1,5 @@
 // Tests runs in which only a core of the nodes stays healthy and the others
-// fail for good: the size of the core, how the others fail, and that a core
+// fail permanently: the size of the core, how the others fail, and that a core
 // that does not serve is reported.
 #include <algorithm>
 #include <set>
@@ -98,8 +98,8 @@ TEST(HealthyCoreTest, NoNodeFailsForGoodIfTheDesignNeedsAllNodes) {
 }
 
 // A node that is down when the load ends stays down.
-// It reads its data back from nearly all other nodes, so it may fail for good
-// itself, but no other node.
+// It reads its data back from nearly all other nodes, so it may fail
+// permanently itself, but no other node.
 TEST(HealthyCoreTest, ANodeGetsItsBackupWhenTheLoadEnds) {
   Scenario scenario = WithSmallCore(ReplicationModel::kQuorum, 5);
   scenario.workload.mix.cas = 0;

@@ -21,7 +21,7 @@ struct Recorded {
 };
 
 Recorded SceneJson(const Scenario& scenario, SceneRecorder::Options options = {
-                                                 .most_messages = 1'000'000}) {
+                                                 .max_messages = 1'000'000}) {
   ClusterScene recorder(scenario, options);
   RunOptions run;
   run.run_observers.push_back(&recorder);
@@ -165,7 +165,7 @@ TEST(SceneRecorder, ASceneThatBeginsLaterKnowsTheLogsOfThen) {
 
 TEST(SceneRecorder, SaysThatMessagesWereLeftOut) {
   const Scene scene =
-      SceneJson(With(ReplicationModel::kRaft), {.most_messages = 10}).scene;
+      SceneJson(With(ReplicationModel::kRaft), {.max_messages = 10}).scene;
   EXPECT_EQ(scene.messages.size(), 10u);
   EXPECT_TRUE(scene.cut);
 }

@@ -157,7 +157,7 @@ TEST_F(ConflictOracleTest, AValueMayComeBackAfterItsDeletionWasRemoved) {
   EXPECT_EQ(Count({{OpId(2), 5}}).revived, 1u);
   Holds(kN2, deletion);
   Removes(kN2);
-  Holds(kN2, a);  // from a node that was away
+  Holds(kN2, a);  // from a node that was down
   EXPECT_EQ(Count({{OpId(2), 5}}).revived, 0u);
 }
 
