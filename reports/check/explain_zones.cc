@@ -257,7 +257,7 @@ class Explainer {
     if (c.b_first != c.b_late) {
       Tell(c.b_first);
     }
-    Tell(c.a_late, "Yet after that ");
+    Tell(c.a_late, "Later, ");
     const Tag a = Version(c.a_late);
     const Tag b = Version(c.b_late);
     finding_.Say(a == kInitialTag
@@ -273,7 +273,7 @@ class Explainer {
                  " on to ", VersionText(Version(c.b_first)),
                  ", so the former was replaced before the latter was written.");
     Tell(c.b_first);
-    Tell(c.a_late, "Yet after that ");
+    Tell(c.a_late, "Later, ");
   }
 
   const HistoryIndex& index_;

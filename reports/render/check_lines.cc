@@ -1,5 +1,6 @@
 #include "reports/render/check_lines.h"
 
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -9,6 +10,36 @@ namespace wringer::reports {
 namespace {
 
 constexpr std::size_t kNameColumns = 28;
+constexpr Slice kNotGuaranteed = "not guaranteed";
+
+// The name of a check says what must hold. Beside a failure, most such names
+// would state the opposite of what happened.
+Slice FailureName(Slice name) {
+  constexpr std::pair<Slice, Slice> kFailures[] = {
+      {"linearizable", "not linearizable"},
+      {"no acknowledged write lost", "acknowledged writes lost"},
+      {"no phantom value", "phantom values"},
+      {"each request at most once", "request applied twice"},
+      {"converges", "does not converge"},
+      {"scans see one point in time", "inconsistent scans"},
+      {"no money appears or disappears", "account sum changed"},
+      {"a lock has one user at a time", "a lock had two users"},
+      {"values expire on time", "wrong expiry"},
+      {"survives", "does not survive"},
+      {"becomes idle", "does not become idle"},
+      {"serves requests", "does not serve"},
+      {"recovers after faults", "does not recover"},
+      {"nodes recover", "a node did not recover"},
+      {"ready in time", "ready too late"},
+      {"recovers in time", "slow recovery"},
+      {"available", "unavailable"},
+      {"detectors agree", "detectors disagree"},
+      {"no unexpected halt", "unexpected halt"}};
+  for (const auto& [holds, fails] : kFailures) {
+    if (holds == name) return fails;
+  }
+  return name;
+}
 
 std::string Line(const CheckResult& result, const Style& style) {
   switch (result.status) {
@@ -21,7 +52,7 @@ std::string Line(const CheckResult& result, const Style& style) {
                          result.is_limit ? "EXPECTATION" : "SAFETY", style);
       }
       return CheckLine(LineSign::kNeutral, result.name, result.summary,
-                       "not guaranteed", style);
+                       kNotGuaranteed, style);
     case CheckStatus::kInconclusive:
       return CheckLine(
           result.guaranteed ? LineSign::kWarning : LineSign::kNeutral,
@@ -51,6 +82,9 @@ std::string CheckLine(LineSign sign, Slice name, Slice text, Slice verdict,
     look = {style.Sign("\u2717", "x"), Color::kBad};
   }
   if (sign == LineSign::kWarning) look = {"!", Color::kWarn};
+  if (sign == LineSign::kViolated || verdict == kNotGuaranteed) {
+    name = FailureName(name);
+  }
   const std::size_t room = style.Columns() - kNameColumns - 5 - verdict.size();
   std::string line = absl::StrCat("  ", style.Paint(look.color, look.sign), " ",
                                   PadRight(name, kNameColumns), " ");

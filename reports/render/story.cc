@@ -107,8 +107,8 @@ class Story {
       std::string what = absl::StrCat(fault.kind, " on ", fault.target);
       std::string then = "effective";
       if (!fault.effect.empty()) absl::StrAppend(&then, ": ", fault.effect);
-      rows_.push_back({fault.start_ns, 1, absl::StrCat("fault ", fault.id),
-                       std::move(what), std::move(then)});
+      rows_.push_back(
+          {fault.start_ns, 1, "fault", std::move(what), std::move(then)});
     }
   }
 

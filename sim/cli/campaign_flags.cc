@@ -97,7 +97,7 @@ void AddSweep(CommandLine* line) {
   AddCount(app, "--runs", &sweep->runs,
            "Number of runs; 0: only create the results directory, for --part");
   AddCount(app, "-j,--jobs", &sweep->workers,
-           "Number of workers (one per core)");
+           "Number of workers (default: one per core)");
   AddQuantity(
       app, "--worker-memory", settings::Dimension::kSize, &sweep->worker_bytes,
       "Memory limit of a worker, such as 2GiB; exceeding it is a finding");
@@ -124,7 +124,7 @@ void AddSweep(CommandLine* line) {
       "A file of seeds to run first; failing seeds are added to it");
   AddCount(app, "--keep-runs", &sweep->keep_runs,
            "Number of sweeps whose run records are kept; findings are never "
-           "removed (20)");
+           "removed (default: 20)");
   line->AddCommon(app);
 }
 
@@ -155,7 +155,8 @@ void AddMutants(CLI::App* app, std::vector<std::string>* settings) {
         absl::StrCat("mutants=[\"", absl::StrJoin(names, "\",\""), "\"]"));
   };
   app->add_option_function<std::vector<std::string>>(
-         "--mutant", add, "Enable a planted bug; `mutants` lists them")
+         "--mutant", add,
+         "Built-in database: enable a planted bug; `mutants` lists them")
       ->take_all()
       ->expected(1)
       ->allow_extra_args(false);
@@ -180,15 +181,14 @@ void AddParts(CLI::App* app, sim::PartFlags* flags) {
 
 void AddSwarm(CLI::App* app, sim::SwarmFlags* flags) {
   CLI::Option* swarm = app->add_flag(
-      "--swarm", flags->on,
-      "Generate the design, the load and the faults from the seed");
+      "--swarm", flags->on, "Generate faults and settings from the seed");
   app->add_flag("--beyond", flags->beyond,
                 "Also generate faults that the design need not survive")
       ->needs(swarm);
   const sim::SwarmNames names = sim::DefaultSystem().swarm_names();
   if (names.models.empty()) return;
   app->add_option("--replication", flags->model,
-                  "Use only this replication model")
+                  "Built-in database: use only this replication model")
       ->transform([](std::string name) {
         return absl::StrReplaceAll(name, {{"-", "_"}});
       })
@@ -201,9 +201,10 @@ CLI::Option* AddFeature(CLI::App* app, std::string* feature) {
   const std::vector<std::string> names =
       sim::DefaultSystem().swarm_names().features;
   return app
-      ->add_option("--feature", *feature,
-                   absl::StrCat("Focus all runs of the swarm on one feature: ",
-                                absl::StrJoin(names, ", ")))
+      ->add_option(
+          "--feature", *feature,
+          absl::StrCat("Built-in database: focus all runs on one feature: ",
+                       absl::StrJoin(names, ", ")))
       ->check(CLI::IsMember(names).description(""));
 }
 

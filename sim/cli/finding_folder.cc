@@ -97,6 +97,12 @@ std::set<fs::path> FindingsIn(const fs::path& results) {
   return folders;
 }
 
+std::string FindingNames(const std::set<fs::path>& findings) {
+  std::vector<std::string> names;
+  for (const fs::path& one : findings) names.push_back(one.filename().string());
+  return absl::StrJoin(names, ", ");
+}
+
 }  // namespace
 
 std::optional<std::string> CapsuleNamed(const CommonOptions& common,
@@ -109,11 +115,8 @@ std::optional<std::string> CapsuleNamed(const CommonOptions& common,
     const std::set<fs::path> folders = FindingsIn(path);
     if (folders.empty()) return name;
     if (folders.size() == 1) return (*folders.begin() / kCapsule).string();
-    std::vector<std::string> names;
-    for (const fs::path& one : folders)
-      names.push_back(one.filename().string());
     Complain(absl::StrCat(name, " has ", folders.size(), " findings"),
-             absl::StrCat("name one of them: ", absl::StrJoin(names, ", ")));
+             "name one of them: " + FindingNames(folders));
     return std::nullopt;
   }
   for (const std::string& results : sim::ListResults(common.out)) {
@@ -124,7 +127,13 @@ std::optional<std::string> CapsuleNamed(const CommonOptions& common,
       }
     }
   }
-  return name;
+  // Only the name of a bucket has neither a directory nor an extension.
+  const std::set<fs::path> latest = FindingsIn(fs::path(common.out) / "latest");
+  if (latest.empty() || name.find_first_of("./") != std::string::npos)
+    return name;
+  Complain(absl::StrCat("there is no file or failure bucket ", name),
+           "the latest results have: " + FindingNames(latest));
+  return std::nullopt;
 }
 
 absl::StatusOr<SavedFinding> SaveFindingIn(const std::string& folder,

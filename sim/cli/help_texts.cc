@@ -51,8 +51,8 @@ constexpr std::pair<Slice, Slice> kGroups[] = {
     {"Test other programs and databases", "maelstrom crashcheck check"},
     {"Compare designs and learn", "compare playground query"},
     {"Deploy the database", "deploy"},
-    {"Help", "help"},
-    {"For the maintainers of Wringer", "doctor score"},
+    {"Help", "help doctor"},
+    {"For the maintainers of Wringer", "score"},
 };
 
 class GroupingFormatter final : public CLI::Formatter {

@@ -58,7 +58,7 @@ auto OfFinding(const Extras& extras, Function run) {
 
 void AddCauseRuns(CLI::App* app, RunOptionsCli* options) {
   AddCount(app, "--cause-runs", &options->cause_runs,
-           "Max reruns to find the causes of a failure (30)");
+           "Max reruns to find the causes of a failure (default: 30)");
 }
 
 // The options of `run` and `replay` about the trace and the output.
@@ -163,10 +163,11 @@ void AddShrink(CommandLine* line, const Extras& extras) {
       "shrink", "Shrink a failure to the smallest scenario that still shows it",
       OfFinding<ShrinkOptionsCli>(extras, ShrinkScenario), options);
   AddChosenRun(app, options.get(), "A finding, a capsule or a scenario");
-  AddDuration(app, "--for", &options->real_ns,
-              "Real time for shrinking (5min); probing takes up to 30s more");
+  AddDuration(
+      app, "--for", &options->real_ns,
+      "Real time for shrinking (default: 5min); probing takes up to 30s more");
   AddCount(app, "-j,--jobs", &options->workers,
-           "Number of workers (one per core)");
+           "Number of workers (default: one per core)");
   app->add_option("-o", options->output, "Where to write the result");
   AddOff(app, "--no-probe", &options->probe,
          "Do not test which times and values matter");

@@ -30,9 +30,9 @@ void AddInit(CommandLine* line) {
                   "programs; a supported system, such as consul or mongodb; "
                   "gallery: all scenarios that the documents name")
       ->option_text("kv|programs|SYSTEM|gallery");
-  app->add_option(
-      "-o", options->output,
-      "The file to write (first.toml); for gallery, the directory (.)");
+  app->add_option("-o", options->output,
+                  "The file to write (default: first.toml); for gallery, the "
+                  "directory (.)");
   CLI::Option* from =
       app->add_option(
              "--from", compose->from,
@@ -71,14 +71,16 @@ void AddScore(CommandLine* line) {
   CLI::App* app =
       line->Add("score", "Test how many planted bugs the swarm finds",
                 ScoreMutants, score);
-  AddRepeated(app, "--mutant", &score->mutants, "A planted bug to score (all)");
+  AddRepeated(app, "--mutant", &score->mutants,
+              "A planted bug to score (default: all)");
   AddRepeated(app, "--may-miss", &score->may_miss,
               "A planted bug that may stay undetected");
-  AddCount(app, "--runs", &score->runs, "Max runs per planted bug (100)");
-  app->add_option("--first-seed", score->first_seed, "First seed (1)");
+  AddCount(app, "--runs", &score->runs,
+           "Max runs per planted bug (default: 100)");
+  app->add_option("--first-seed", score->first_seed, "First seed (default: 1)");
   AddDuration(app, "--for", &score->real_ns, "Wall-clock time budget");
   AddCount(app, "-j,--jobs", &score->workers,
-           "Number of workers (one per core)");
+           "Number of workers (default: one per core)");
   AddFeature(app, &score->feature);
   AddSettings(app, &score->settings);
   line->AddCommon(app);
@@ -121,7 +123,8 @@ void AddBisect(CommandLine* line) {
   app->add_option("scenario", bisect->scenario, "A capsule or a scenario")
       ->required();
   app->add_option("--good", bisect->good, "A revision in which it passed");
-  app->add_option("--bad", bisect->bad, "A revision in which it fails (HEAD)");
+  app->add_option("--bad", bisect->bad,
+                  "A revision in which it fails (default: HEAD)");
   AddSeed(app, &bisect->seed);
   AddSettings(app, &bisect->settings);
   app->add_option(
@@ -170,8 +173,9 @@ void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
       "Also cut the power on real file systems, as root: ext4,xfs,btrfs");
   app->add_option("--open", options->open,
                   "Start a shell in the crash state of a finding");
-  app->add_option("--for", options->seconds,
-                  "Seconds for the whole test of a program; 0: no limit (60)")
+  app->add_option(
+         "--for", options->seconds,
+         "Seconds for the whole test of a program; 0: no limit (default: 60)")
       ->check(CLI::Range(0, 1'000'000).description(""));
   app->add_option("--run-limit", options->run_seconds,
                   "Seconds after which --run is killed (two thirds of --for, "
@@ -183,9 +187,9 @@ void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
                 "After a pass, drop or delay each sync in turn, and count the "
                 "harmful changes that are found");
   app->add_option("--verify-limit", options->verify_seconds,
-                  "Seconds for one check of a program (30)");
+                  "Seconds for one check of a program (default: 30)");
   app->add_option("--tear", options->tear_bytes,
-                  "Size of an atomic write, 512 or 4096 (4096)")
+                  "Size of an atomic write, 512 or 4096 (default: 4096)")
       ->check(CLI::IsMember({512, 4096}));
   app->add_flag("--network", options->host_network,
                 "Let the commands use the network of this machine");
@@ -221,17 +225,20 @@ void AddCrashcheck(CommandLine* line) {
   app->add_option("scenario", options->scenario, "A TOML scenario");
   AddProgram(app, program.get());
   AddSettings(app, &options->settings);
-  AddCount(app, "--runs", &options->runs, "Max runs of the scenario (500)");
+  AddCount(app, "--runs", &options->runs,
+           "Max runs of the scenario (default: 500)");
   app->add_option("--engine", options->engine, "lsm, btree, sqlite or memory");
-  AddCount(app, "--ops", &options->operations, "Operations (24)");
+  AddCount(app, "--ops", &options->operations, "Operations (default: 24)");
   app->add_option("--journal", options->journal, "on, or off as in a replica");
   app->add_option("--file-system", options->file_system,
                   "posix-strict, ext4-ordered, xfs-like, ...; for a program "
                   "also several, such as ext4,xfs,btrfs");
-  app->add_option("--depth", options->depth,
-                  "Successive power losses, each during the last recovery (1)");
+  app->add_option(
+      "--depth", options->depth,
+      "Successive power losses, each during the last recovery (default: 1)");
   AddCount(app, "--states", &options->states,
-           "States to try per crash point, a sample if there are more (64)");
+           "States to try per crash point, a sample if there are more "
+           "(default: 64)");
   AddSeed(app, &options->seed);
   AddRepeated(app, "--mutant", &options->mutants, "Enable a planted bug");
   app->add_option("--case", options->only, "Run a single case, such as 17.5");
@@ -258,7 +265,8 @@ void AddCompare(CommandLine* line) {
   app->add_option("--seeds", options->seeds, "Number of runs per design")
       ->check(CheckCount)
       ->check(CLI::Range(0, 1'000'000).description(""));
-  app->add_option("--first-seed", options->first_seed, "First seed (1)");
+  app->add_option("--first-seed", options->first_seed,
+                  "First seed (default: 1)");
   AddRepeated(app, "--where", &options->needs,
               "Conditions that a design must meet in every run: lost_acks==0, "
               "write_p99<5ms, linearizable");
@@ -268,7 +276,7 @@ void AddCompare(CommandLine* line) {
                   "Estimate yearly downtime and data loss from failure rates: "
                   "failures=4,repair=1h,disks=1.57%,rebuild=6h");
   AddCount(app, "-j,--jobs", &options->workers,
-           "Number of workers (one per core)");
+           "Number of workers (default: one per core)");
   app->add_option("--format", options->format, "text, json, csv or md")
       ->check(CLI::IsMember({"text", "json", "csv", "md"}));
   app->add_option("--html", options->html, "Write an HTML report to this file");
@@ -332,7 +340,8 @@ void AddPlayground(CommandLine* line) {
                             "Watch a cluster and inject faults in the browser",
                             run, options);
   app->add_option("--dir", options->folder, "The directory to serve");
-  app->add_option("--port", options->port, "Port on this machine (8931)")
+  app->add_option("--port", options->port,
+                  "Port on this machine (default: 8931)")
       ->check(CLI::Range(1, 65535));
   AddOff(app, "--no-open", &options->open, "Do not open a browser");
 }
@@ -379,8 +388,15 @@ void AddCheck(CommandLine* line) {
 }
 
 void AddExamples(CLI::App* top) {
-  top->footer(absl::StrCat("To get started:\n  ", sim::ProgramName(),
-                           " init\n  ", sim::ProgramName(), " first.toml"));
+  top->footer(
+      absl::StrCat("To get started:\n  ", sim::ProgramName(), " init\n  ",
+                   sim::ProgramName(),
+                   " first.toml\n\n"
+                   "A sweep groups failures with one cause into a bucket, and "
+                   "saves an example as a\n"
+                   "finding. Its capsule is the file that replays the run.\n"
+                   "Exit codes: 0 pass, 1 failure, 2 invalid input, 4 "
+                   "inconclusive; `help --man` has all."));
   for (CLI::App* app : top->get_subcommands({})) {
     const std::string more = app->get_footer();
     app->footer(absl::StrCat(more, more.empty() ? "" : "\n\n",

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -63,22 +64,56 @@ bool FromCheck(const Verdict& verdict, const reports::CheckResult& check) {
 
 // ---- messages ----
 
-// The top frames among the lines "  at FUNCTION", without those that every
-// abort has.
+// The top frames among the lines "  at FUNCTION", without those that only
+// report an error. All callers of such a function would share a bucket.
 std::string TopFrames(Slice text) {
   constexpr std::size_t kFrames = 3;
-  constexpr Slice kAbortFrames[] = {"raise", "abort", "pthread_kill",
-                                    "assert_fail", "??"};
+  constexpr Slice kAbortFrames[] = {"raise",     "abort", "pthread_kill",
+                                    "assert",    "panic", "fatal",
+                                    "terminate", "throw", "??"};
   std::vector<Slice> frames;
   for (Slice line : absl::StrSplit(text, '\n')) {
     if (!absl::ConsumePrefix(&line, "  at ")) continue;
     const auto names = [line](Slice part) {
-      return absl::StrContains(line, part);
+      return absl::StrContains(absl::AsciiStrToLower(line), part);
     };
     if (absl::c_any_of(kAbortFrames, names)) continue;
     if (frames.size() < kFrames) frames.push_back(line);
   }
   return absl::StrJoin(frames, " < ");
+}
+
+// "db.c:120" if `text` has a file name with a line number; otherwise empty.
+Slice SourceLocation(Slice text) {
+  for (const Slice word : absl::StrSplit(text, absl::ByAnyChar(" /("))) {
+    const std::size_t colon = word.find(':');
+    const std::size_t end = word.find_first_not_of("0123456789", colon + 1);
+    if (colon != Slice::npos && word.find('.') < colon &&
+        absl::ascii_isalpha(static_cast<unsigned char>(word[colon - 1])) &&
+        std::min(end, word.size()) > colon + 1) {
+      return word.substr(0, end);
+    }
+  }
+  return {};
+}
+
+std::string CrashTemplate(Slice message) {
+  std::string pattern = LogTemplate(message);
+  // Line numbers change with unrelated edits. So they count only if the message
+  // is the same for every place: it has no text, or it is Rust's.
+  const Slice location = SourceLocation(message);
+  if (!location.empty() && (absl::EndsWith(message, location) ||
+                            absl::StrContains(message, " panicked at "))) {
+    absl::StrAppend(&pattern, " at ", location);
+  }
+  // In "KeyError: 'alice' (in get)", the whole text is data.
+  const std::size_t open = pattern.find("Error: '");
+  const std::size_t close = pattern.find("' (in ");
+  if (open != std::string::npos && close != std::string::npos &&
+      pattern.find('\'', open + 8) == close) {
+    pattern.replace(open + 7, close - open - 6, "#");
+  }
+  return pattern;
 }
 
 std::string HaltMessage(const Halt& halt) {
@@ -89,13 +124,19 @@ std::string HaltMessage(const Halt& halt) {
   // What follows a semicolon is advice, which depends on the design.
   const std::string how = LogTemplate(death.substr(0, death.find(';')));
   const std::string frames = TopFrames(halt.why);
-  if (!frames.empty()) return absl::StrCat(how, " in ", frames);
+  if (!frames.empty()) {
+    // One function may have several assertions.
+    const bool says_why =
+        !halt.faulted && LevelOf(last_words) == LogLevel::kError;
+    return absl::StrCat(how, " in ", frames, says_why ? ": " : "",
+                        says_why ? CrashTemplate(last_words) : "");
+  }
   if (last_words.empty()) {
     return absl::StrContains(death, "exited") ? std::string(death) : how;
   }
   // A signal comes unannounced, so the last line may be about anything.
   if (halt.faulted && LevelOf(last_words) != LogLevel::kError) return how;
-  return LogTemplate(last_words);
+  return CrashTemplate(last_words);
 }
 
 // ---- circumstances ----
@@ -113,8 +154,9 @@ Nanos LastStart(const RunResult& result, NodeId node) {
 }
 
 // The first and worst complaint that no node made before the faults, and that
-// a node has made since its last start.
-std::string NewLogError(const RunResult& result) {
+// a node has made since its last start. Complaints about connections and
+// timeouts count only with `any_topic`.
+std::string NewLogError(const RunResult& result, bool any_topic = false) {
   Nanos first_fault = kNever;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.fired) first_fault = std::min(first_fault, entry.fired_at);
@@ -128,7 +170,8 @@ std::string NewLogError(const RunResult& result) {
     if (entry.first_at < since) usual.insert(entry.pattern);
     const LogLevel level = LevelOf(entry.text);
     if (level <= worst_level || usual.contains(entry.pattern) ||
-        IsClient(entry.node) || IsAboutConnectivity(entry.text) ||
+        IsClient(entry.node) ||
+        (!any_topic && IsAboutConnectivity(entry.text)) ||
         entry.last_at < LastStart(result, entry.node)) {
       continue;
     }
@@ -259,8 +302,12 @@ std::string CircumstanceOf(const Scenario& scenario, const RunResult& result,
   const std::string error = SpecificError(result.liveness);
   if (!error.empty()) return error;
   // Many consecutive calls of a first start leave the same incomplete state.
-  return result.liveness.start_failure.empty() ? StruckFile(result.ledger)
-                                               : "during the first start";
+  if (!result.liveness.start_failure.empty()) return "during the first start";
+  // A single server has no peers about which it would complain.
+  const std::string line = scenario.cluster.nodes == 1
+                               ? NewLogError(result, /*any_topic=*/true)
+                               : "";
+  return line.empty() ? StruckFile(result.ledger) : "log: " + line;
 }
 
 std::uint64_t Digits(std::uint64_t number) {

@@ -27,15 +27,15 @@ TEST(Render, CheckLines) {
   results[4].notes = {"the budget of steps was used up"};
   EXPECT_EQ(
       CheckLines(results, {.ascii = true}),
-      R"(  x linearizable                 key "k17" at 7.412 s                                         SAFETY
-  . no acknowledged write lost   1 of 2 acknowledged writes                           not guaranteed
+      R"(  x not linearizable             key "k17" at 7.412 s                                         SAFETY
+  . acknowledged writes lost     1 of 2 acknowledged writes                           not guaranteed
   + no phantom value             3 values seen
   + converges                    2.1 s after the load ended   (limit 5 s)
   ! each request at most once    undecided: the budget of steps was used up             INCONCLUSIVE
 )");
   EXPECT_EQ(CheckLines({results[2], results[0]}, {}),
             R"(  ✓ no phantom value             3 values seen
-  ✗ linearizable                 key "k17" at 7.412 s                                         SAFETY
+  ✗ not linearizable             key "k17" at 7.412 s                                         SAFETY
 )");
 }
 
@@ -62,7 +62,7 @@ TEST(Render, Story) {
      7.051 s  client 2   put k17 = v871               acknowledged by n2 (leader, term 4)
      7.108 s  client 3   put k17 = v902               acknowledged by n2 (leader, term 4)
      7.233 s  n2         goes down
-     7.233 s  fault lose power-loss on n2             effective: 3 unsynced WAL records gone
+     7.233 s  fault      power-loss on n2             effective: 3 unsynced WAL records gone
      7.396 s  n4         becomes leader, term 5       its log ends 1 entry before v902
      7.412 s  client 6   get k17 -> v871              answered by n4 (leader, term 5)
 Why that is wrong
@@ -70,7 +70,7 @@ Why that is wrong
      7.051 s.
   2. After that client 3 called put k17 = v902 at 7.095 s; it was acknowledged by n2 (leader, term
      4) at 7.108 s.
-  3. Yet after that client 6 called get k17 -> v871 at 7.404 s; it was answered by n4 (leader, term
+  3. Later, client 6 called get k17 -> v871 at 7.404 s; it was answered by n4 (leader, term
      5) at 7.412 s.
   4. v871 was written once and cannot come back; so v902, in between, should have been seen.
   5. No client ever saw v902 again: an acknowledged write was lost.

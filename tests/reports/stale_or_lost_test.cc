@@ -67,7 +67,20 @@ TEST_F(StaleOrLost, TheWriteIsOverwrittenBeforeAnybodyCanTell) {
   EXPECT_EQ(KindsFound(), Kinds{"stale-read"});
 }
 
+// A read cache explains this as well as a loss does.
+TEST_F(StaleOrLost, OneNodeReturnsTheOldValueWithoutAFault) {
+  Read("n1", old_, 5);
+  On("n1", sketch_.Put("k", 7, 8));
+  EXPECT_EQ(KindsFound(), Kinds{"stale-read"});
+}
+
+TEST_F(StaleOrLost, NobodyOverwritesItSoTheLossIsProven) {
+  Read("n1", old_, 5);
+  EXPECT_EQ(KindsFound(), Kinds{"lost-ack"});
+}
+
 TEST_F(StaleOrLost, TheNodeThatAcknowledgedItHasForgottenIt) {
+  CutUntil(5);
   Read("n1", old_, 5);
   On("n1", sketch_.Put("k", 7, 8));
   EXPECT_EQ(KindsFound(), Kinds{"lost-ack"});

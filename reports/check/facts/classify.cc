@@ -10,6 +10,9 @@
 namespace wringer::reports {
 namespace {
 
+// A write that stays invisible for longer, without being overwritten, is lost.
+constexpr std::int64_t kMaxStaleness = 1'000'000'000;
+
 // Finds another operation that saw or replaced version `tag`, and did not
 // return before `reader`. Returns kNoOp if there is none.
 OpIndex SeenLater(const HistoryIndex& index, OpIndex reader, Tag tag) {
@@ -170,6 +173,30 @@ bool WriterLooksIntact(const HistoryIndex& index, const Operation& write,
                      });
 }
 
+// True if the same node served both operations without a fault or restart in
+// between, and another write replaced the value before it could show up.
+bool IsOverwrittenWithoutFault(const HistoryIndex& index,
+                               const Operation& write, const Operation& read) {
+  const History& history = index.history();
+  const auto during = [&](const FaultWindow& fault) {
+    return fault.effective && fault.start_ns <= read.return_ns &&
+           fault.stop_ns >= write.call_ns;
+  };
+  const auto restarts = [&](const NodeEvent& event) {
+    return event.kind == NodeEventKind::kDown && event.ns >= write.call_ns &&
+           event.ns <= read.return_ns;
+  };
+  const auto overwrites = [&](OpIndex i) {
+    const Operation& op = history.op(i);
+    return op.WriteAcknowledged() && op.return_seq > read.call_seq &&
+           op.call_ns <= read.return_ns + kMaxStaleness;
+  };
+  return write.node == read.node && write.WriteAcknowledged() &&
+         absl::c_none_of(history.faults(), during) &&
+         absl::c_none_of(history.node_events(), restarts) &&
+         absl::c_any_of(index.OnKey(read.key), overwrites);
+}
+
 }  // namespace
 
 std::optional<StaleReplica> FindStaleReplica(const HistoryIndex& index,
@@ -178,6 +205,12 @@ std::optional<StaleReplica> FindStaleReplica(const HistoryIndex& index,
   const Operation& read = history.op(reader);
   const Operation& write = history.op(victim);
   if (history.final_state().recorded || read.node == 0) return {};
+  if (IsOverwrittenWithoutFault(index, write, read)) {
+    return StaleReplica{absl::StrCat(
+        history.name(read.node), " served an old version. Nothing proves that ",
+        VersionText(write.op_id),
+        " was lost: no fault occurred, and another write replaced it.")};
+  }
   const NodeEvent* role = RoleAt(history, read.node, read.return_ns);
   if (role != nullptr && role->kind == NodeEventKind::kLeader) return {};
   const auto led = [&read](const NodeEvent& event) {

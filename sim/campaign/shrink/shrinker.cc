@@ -388,7 +388,7 @@ void Shrinker::Round() {
     SimplifyOperations();
     MergeClients();
   });
-  Pass("times", length, [this] {
+  Pass("length", length, [this] {
     CloseGaps();
     ShrinkLength();
     RoundTimes();

@@ -331,11 +331,14 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
   for (const Verified& one : all) {
     if (!one.held() || !common.quiet) Out(VerifiedLine(one, style));
   }
-  Out(absl::StrCat(sim::Plural(all.size(), "regression"), ", ", failed,
-                   " failed",
-                   open > 0 ? absl::StrCat(", ", open, " inconclusive") : "",
-                   "; ", showing, " of ", corpus->seeds.size(),
-                   " seeds still show their recorded violation\n"));
+  Out(absl::StrCat(
+      sim::Plural(all.size(), "regression"), ", ", failed, " failed",
+      open > 0 ? absl::StrCat(", ", open, " inconclusive") : "",
+      corpus->seeds.empty()
+          ? ""
+          : absl::StrCat("; ", showing, " of ", corpus->seeds.size(),
+                         " seeds still show their recorded violation"),
+      "\n"));
   return code;
 }
 

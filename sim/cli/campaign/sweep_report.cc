@@ -85,8 +85,8 @@ std::string SitesLine(const sim::SweepOutcome& o) {
   for (const auto& [site, faults] : sites) {
     if (faults == 0) missed.push_back(site);
   }
-  return absl::StrCat(" sites    ", sites.size(), " aimed at, ",
-                      sites.size() - missed.size(), " struck",
+  return absl::StrCat(" sites    ", "faults injected at ",
+                      sites.size() - missed.size(), " of ", sites.size(),
                       missed.empty() ? "" : "   not reached: " + SomeOf(missed),
                       "\n");
 }
@@ -460,7 +460,7 @@ std::vector<std::string> BucketTraits(const sim::FailureKind& kind) {
   std::ranges::stable_sort(sites, std::greater<>(),
                            [](const auto& one) { return one.second; });
   if (!sites.empty())
-    lines.push_back("runs by struck site: " + CountsText(sites));
+    lines.push_back("runs by fault site: " + CountsText(sites));
   return lines;
 }
 

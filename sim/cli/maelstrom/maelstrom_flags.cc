@@ -24,31 +24,34 @@ void AddExerciseKey(CLI::App* app, MaelstromOptions* options, const char* flag,
 }
 
 void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
-  app->add_option("-w,--workload", options->workload,
-                  "echo, unique-ids, broadcast, g-set, g-counter, pn-counter, "
-                  "kafka, lin-kv, txn-rw-register or txn-list-append (lin-kv)");
+  app->add_option(
+      "-w,--workload", options->workload,
+      "echo, unique-ids, broadcast, g-set, g-counter, pn-counter, "
+      "kafka, lin-kv, txn-rw-register or txn-list-append (default: lin-kv)");
   app->add_option("--time-limit", options->time_limit,
-                  "Simulated seconds of load and faults (20)")
+                  "Simulated seconds of load and faults (default: 20)")
       ->check(CLI::Range(0.001, 1e5).description(""));
   app->add_option("--rate", options->rate,
-                  "Requests per second, of all clients together (5)")
+                  "Requests per second, of all clients together (default: 5)")
       ->check(CLI::Range(0.0, 1e5).description(""));
-  app->add_option("--concurrency", options->concurrency,
-                  "Clients: a number, or 2n for two for each node (1n)");
-  AddParsed(
-      app, "--topology",
-      "broadcast: grid, line, total, tree (or tree2), tree3 or tree4 (grid)",
-      [options](const std::string& name) {
-        options->exercise.push_back("maelstrom.topology=" +
-                                    (name == "tree" ? "tree2" : name));
-        return std::string();
-      });
+  app->add_option(
+      "--concurrency", options->concurrency,
+      "Clients: a number, or 2n for two for each node (default: 1n)");
+  AddParsed(app, "--topology",
+            "broadcast: grid, line, total, tree (or tree2), tree3 or tree4 "
+            "(default: grid)",
+            [options](const std::string& name) {
+              options->exercise.push_back("maelstrom.topology=" +
+                                          (name == "tree" ? "tree2" : name));
+              return std::string();
+            });
   AddCount(app, "--key-count", &options->key_count,
            "Number of active keys (lin-kv: 3; others: 8)");
   AddExerciseKey(app, options, "--max-txn-length", "max_txn_length",
-                 "Max operations per transaction (4)");
-  AddExerciseKey(app, options, "--max-writes-per-key", "writes_per_key",
-                 "Approximate number of writes before a key is replaced (16)");
+                 "Max operations per transaction (default: 4)");
+  AddExerciseKey(
+      app, options, "--max-writes-per-key", "writes_per_key",
+      "Approximate number of writes before a key is replaced (default: 16)");
 }
 
 // Returns what is wrong, or "".
@@ -64,19 +67,19 @@ std::string SetNodes(Slice list, MaelstromOptions* options) {
 }
 
 void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
-  app->add_option("--node-count", options->nodes, "Nodes (5)")
+  app->add_option("--node-count", options->nodes, "Nodes (default: 5)")
       ->check(CLI::Range(1, 200).description(""));
   AddParsed(
       app, "--nodes", "The nodes by name: n0,n1,n2 or n1,n2,n3",
       [options](const std::string& names) { return SetNodes(names, options); });
   app->add_option("--first-node", options->first_node,
-                  "Name the nodes from n0, or from n1 (0)")
+                  "Name the nodes from n0, or from n1 (default: 0)")
       ->check(CLI::Range(0, 1).description(""));
   app->add_option("--latency", options->latency,
                   "Mean milliseconds between two nodes (0: a LAN)")
       ->check(CLI::Range(0.0, 1e6).description(""));
   app->add_option("--latency-dist", options->latency_dist,
-                  "Distribution of the latency (constant)")
+                  "Distribution of the latency (default: constant)")
       ->check(CLI::IsMember({"constant", "uniform", "exponential"}));
   AddRepeated(app, "--nemesis", &options->nemesis, "Comma-separated faults")
       ->delimiter(',')
@@ -89,8 +92,9 @@ void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
 }
 
 void AddLimitFlags(CLI::App* app, MaelstromOptions* options) {
-  AddExerciseKey(app, options, "--consistency-models", "consistency",
-                 "Comma-separated consistency models (strict-serializable)");
+  AddExerciseKey(
+      app, options, "--consistency-models", "consistency",
+      "Comma-separated consistency models (default: strict-serializable)");
   app->add_option(
       "--availability", options->availability,
       "Requests that must be served: total, or a share such as 0.9");
@@ -116,14 +120,14 @@ void AddSeedFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_flag("--log-net-send,--log-net-recv", options->log_messages,
                 "Print each message when it is sent and received");
   AddCount(app, "--cause-runs", &options->run.cause_runs,
-           "Max reruns to find the causes of a failure (30)");
+           "Max reruns to find the causes of a failure (default: 30)");
   AddOff(app, "--no-keep", &options->run.keep, "Do not save findings");
   app->add_option("--seeds,--test-count", options->sweep.last_seed,
                   "Sweep the first N seeds, instead of one run")
       ->check(CLI::Range(1, 1'000'000'000).description(""))
       ->excludes("--seed", "--html", "--history", "--no-keep");
   AddCount(app, "-j,--jobs", &options->sweep.workers,
-           "Number of workers (one per core)");
+           "Number of workers (default: one per core)");
 }
 
 }  // namespace

@@ -123,9 +123,12 @@ class NodesStory {
     if (line.at > until_ || line.at + kShown < until_) return;
     if (!events_.empty() && events_.back().what == line.word &&
         events_.back().more == line.detail) {
-      absl::StrAppend(&events_.back().node, " ", NodeName(line.node));
+      if (merged_.insert(line.node).second) {
+        absl::StrAppend(&events_.back().node, " ", NodeName(line.node));
+      }
       return;
     }
+    merged_ = {line.node};
     if (events_.size() == kEventsMost) events_.erase(events_.begin());
     events_.push_back({line.at, NodeName(line.node), std::string(line.word),
                        std::string(line.detail)});
@@ -159,6 +162,7 @@ class NodesStory {
   const Nanos until_;
   std::set<NodeId> first_life_;  // nodes that have not restarted
   std::set<NodeId> leading_;
+  std::set<NodeId> merged_;  // the nodes of the last event
   std::vector<ExplainedStep> events_;
 };
 
@@ -333,6 +337,10 @@ Question Describe(const sim::Scenario& scenario, const sim::RunResult& result,
   }
   question.of_end = absl::StartsWith(failure.id, "liveness/") &&
                     sim::TraitsOf(scenario).transparent;
+  if (!question.of_end && failure.id == sim::Info(sim::Rule::kNoHalt).id &&
+      !result.halts.empty()) {
+    question.until = result.halts.front().at;
+  }
   if (question.of_end || result.findings.empty()) return question;
   if (failure.missed_limit()) return question;
   const auto named = absl::c_find_if(result.findings, [&](const auto& one) {

@@ -119,13 +119,15 @@ int CompareWithCapsule(const sim::Scenario& scenario,
   const auto own = again.ok()
                        ? sim::FirstDifference(TrailOf(*again), result, partial)
                        : std::nullopt;
-  say(absl::StrCat("FAIL   the run differs from that of the capsule\n",
-                   CapsuleDivergenceReport(scenario, result.seed, *window)));
+  say("FAIL   the run differs from that of the capsule\n");
+  // If files have changed, the first different event explains nothing.
+  if (!other_host) say(CapsuleDivergenceReport(scenario, result.seed, *window));
   if (own) {
     say(absl::StrCat("  Two runs of this build differ as well:\n",
                      DivergenceReport(scenario, result.seed, *own)));
   } else if (other_host) {
-    say("  Two runs here agree, so the warnings above name the cause.\n");
+    say("  The run is deterministic here, so the warnings above name the "
+        "cause.\n");
   } else if (sim::HostSystemOf(scenario) != nullptr &&
              scenario.capsule->build == sim::BuildLine()) {
     say("  Two runs here agree, and no file that the capsule lists has "
@@ -212,7 +214,13 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
                       /*in_debugger=*/StopsForDebugging(options));
   if (debugger_failed) return sim::kUsage;
   if (!result.ok()) {
-    return Complain(result.status().message(), "change the scenario's design");
+    return Complain(result.status().message(),
+                    "correct the scenario or the options");
+  }
+  if (has_guests && !options.stop_at.empty() &&
+      result->end != sim::RunEnd::kStopped) {
+    Err(absl::StrCat("warning: the run ended before --stop-at ",
+                     options.stop_at, "\n"));
   }
   const std::int64_t real_ns = sim::HostNanos() - began;
   if (checked) {

@@ -14,6 +14,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/settings/shell_quoted.h"
 #include "sim/cli/load.h"
 #include "sim/cli/run/stop_at.h"
@@ -104,6 +105,12 @@ bool RunShell(const sim::StoppedNode& node) {
   return false;
 }
 
+// Guests see the current directory under another name.
+std::string HostPath(Slice path) {
+  return absl::ConsumePrefix(&path, "/project/") ? absl::StrCat("./", path)
+                                                 : std::string(path);
+}
+
 std::string StopText(const sim::StoppedRun& run) {
   std::string text = absl::StrCat("Stopped ", run.moment,
                                   run.halt.empty() ? "" : ": ", run.halt, "\n");
@@ -112,7 +119,7 @@ std::string StopText(const sim::StoppedRun& run) {
       absl::StrAppend(&text, "  ", NodeName(node.id), " ", process.program,
                       " (process ", process.pid, ")\n    stacks  ",
                       process.stacks_file, "\n    core    gdb ",
-                      ShellQuoted(process.executable), " ",
+                      ShellQuoted(HostPath(process.executable)), " ",
                       ShellQuoted(process.core_file), "\n");
     }
   }

@@ -21,10 +21,11 @@ namespace {
 // 65,536 characters.
 constexpr std::size_t kMaxInlineScenario = 40'000;
 
-// One line of prose. What programs print must not become markup or a mention.
+// One line of prose, without a stack trace, which the logs show. What programs
+// print must not become markup or a mention.
 std::string Prose(Slice text) {
   std::string out;
-  for (const char c : text) {
+  for (const char c : text.substr(0, text.find("\n  at "))) {
     if (absl::StrContains("\\`*_[]<@#|~$", c)) out += '\\';
     out += c == '\n' ? ' ' : c;
   }
@@ -140,9 +141,10 @@ std::string LogsSection(const reports::RunReport& report) {
   for (const reports::ReportLogLine& line : report.log) {
     if (line.kind != reports::ReportLogLine::kOutput || line.at_ns > until)
       continue;
-    // Of a line that repeats, only the last one stays.
+    // Of a line that repeats, only the last one stays. A stack stays whole.
     if (const std::string pattern = line.node + LogTemplate(line.text);
-        std::exchange(last_pattern, pattern) == pattern) {
+        std::exchange(last_pattern, pattern) == pattern &&
+        !absl::StrContains(line.text, "  at ")) {
       lines.pop_back();
     }
     if (lines.size() == kExcerptLines) lines.erase(lines.begin());

@@ -30,6 +30,7 @@ constexpr std::size_t kMaxObservedBytes = 400;
 // The verdict shows the stack of a crash.
 constexpr Slice kStackFrame = "[wringer]   at ";
 constexpr Slice kCommandLine = "[wringer] \"";
+constexpr Nanos kRecent = 100 * kMillisecond;
 constexpr Slice kRenameDone = "rename to ";
 
 std::string TimedLine(Nanos at, NodeId node, Slice text) {
@@ -231,7 +232,8 @@ reports::ReportObservation ObservationRecorder::Describe(
   if (fault.interrupted.empty() && strike.file_calls.size() == 1) {
     std::string rename;
     for (const FileCall& call : strike.file_calls.begin()->second) {
-      if (absl::StartsWith(call.text, kRenameDone))
+      if (absl::StartsWith(call.text, kRenameDone) &&
+          strike.at - call.at < kRecent)
         rename = " after the " + call.text;
     }
     out.title += rename;

@@ -99,7 +99,8 @@ void CrashMessage::Add(Nanos at, Slice line) {
   } else if (continues_) {
     continues_ = false;
     Begin(at, absl::StrCat(message_, " ", absl::StripAsciiWhitespace(line)));
-  } else if (IsFatalLine(line) || IsUncaughtException(line)) {
+  } else if (IsFatalLine(line) || IsUncaughtException(line) ||
+             (!message_.empty() && absl::StartsWith(line, "Caused by: "))) {
     function_.clear();
     continues_ = HasSecondLine(line);
     Begin(at, line);

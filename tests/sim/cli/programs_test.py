@@ -216,7 +216,7 @@ class Clients(WithPrograms):
         self.assertIn("✓ no money appears", self.call(0, "run", TRANSACTIONS))
         said = self.call(1, "run", TRANSACTIONS, "--set", "variant=open", "--no-keep")
         self.assertIn("✗ isolation level", said)
-        self.assertIn("✗ no money appears", said)
+        self.assertIn("✗ account sum changed", said)
         self.assertIn("✗ appends keep the earlier value", self.call(1, "run", TRANSACTIONS, "--set", "variant=forgets", "--no-keep"))
 
     def test_redis_cluster_redirects(self):

@@ -86,6 +86,23 @@ class Buckets(Triage):
         self.assertEqual(sorted(kind["message"] for kind in kinds),
                          ["ValueError: entry # is missing (in compact)", "ValueError: entry # is missing (in replay)"])
 
+    def test_places_and_causes_split_a_bucket_and_data_does_not(self):
+        def buckets(first, second):
+            scenarios = [self.shell(f"sleep 1; printf '%b\\n' \"{text}\"; exit 1", name=f"{i}.toml")
+                         for i, text in enumerate((first, second))]
+            return len(self.sweep_json(*scenarios, "--seeds", "1..1")[1]["kinds"])
+        for template, first, second, expected in (
+                ("thread main panicked at src/raft.rs:{}:5:\\ncalled unwrap() on None", 10, 733, 2),
+                ("Assertion failed at db.c:{}", 120, 877, 2),
+                ("Assertion failed at db.c:{}: the log has a gap", 120, 121, 1),
+                ("Exception in thread main: no start\\nCaused by: java.{}", "io.EOFException", "lang.Error", 2),
+                ("Traceback (most recent call last):\\n  File a, in get\\nKeyError: '{}'", "alice", "bob", 1)):
+            self.assertEqual(buckets(template.format(first), template.format(second)), expected, template)
+
+    def test_the_assertion_splits_aborts_with_one_stack(self):
+        scenario = self.shell("sleep 1; if coin; then echo Assertion term failed; else echo Assertion vote failed; fi; kill -ABRT $$")
+        self.assertEqual(len(self.sweep_json(scenario, "--seeds", "1..6")[1]["kinds"]), 2)
+
     def test_the_last_line_before_a_signal_does_not_split_a_bucket(self):
         scenario = self.shell("if coin; then echo heads; else echo tails; fi; sleep 1; kill -SEGV $$")
         kinds = self.sweep_json(scenario, "--seeds", "1..6")[1]["kinds"]

@@ -228,7 +228,8 @@ Diagnosis CheckStoredDigests() {
   const std::string tree = FindTree();
   const auto text = ReadFile(tree + "/tests/golden/digests.txt");
   if (tree.empty() || !text.ok()) {
-    return {Health::kUnknown, "digests", "not in a checkout of wringer"};
+    return {Health::kUnknown, "digests",
+            "skipped: this check needs a checkout of Wringer"};
   }
   std::vector<std::string> wrong;
   std::size_t checked = 0;

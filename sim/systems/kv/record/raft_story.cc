@@ -67,6 +67,7 @@ void RaftStory::OnLeader(Nanos now, NodeId node, Term term) {
 }
 
 void RaftStory::OnSent(Nanos now, const MessageSent& message) {
+  incoming_.erase(message.id);
   wire::FrameHeader header;
   Slice body;
   raft::Message decoded;
@@ -85,6 +86,8 @@ void RaftStory::OnSent(Nanos now, const MessageSent& message) {
     if (message.from == question_.node) {
       NoteMessage(now, "to " + to, text);
     } else {
+      // If the network duplicates a message, the copy gets the next id.
+      incoming_[message.id + 1] = {message.from, text + " (a duplicate)"};
       incoming_[message.id] = {message.from, std::move(text)};
     }
   }
@@ -126,11 +129,10 @@ void RaftStory::NoteMessage(Nanos now, const std::string& way,
 }
 
 void RaftStory::OnArrived(Nanos now, std::uint64_t id) {
-  if (const auto found = incoming_.find(id);
-      found != incoming_.end() && now <= question_.first_wrong) {
-    auto& [from, text, arrived] = found->second;
-    NoteMessage(now, "from " + NodeName(from),
-                std::exchange(arrived, true) ? text + " (a duplicate)" : text);
+  if (const auto found = incoming_.extract(id);
+      !found.empty() && now <= question_.first_wrong) {
+    NoteMessage(now, "from " + NodeName(found.mapped().from),
+                found.mapped().text);
   }
   const auto message = commits_.extract(id);
   if (message.empty() || !commit_.empty() || now > question_.first_wrong)

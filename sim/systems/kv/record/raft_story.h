@@ -40,7 +40,6 @@ class RaftStory {
   struct Incoming {
     NodeId from;
     std::string text;
-    bool arrived = false;
   };
 
   void NoteMessage(Nanos now, const std::string& way, const std::string& text);
