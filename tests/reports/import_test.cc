@@ -430,8 +430,8 @@ TEST(Unpack, NamesWhatItDoesNotRead) {
             std::string::npos);
   EXPECT_NE(error(std::string("{\0:\0p\0", 6)).find("UTF-16"),
             std::string::npos);
-  EXPECT_NE(error("\x1f\x8b rubbish").find("damaged"), std::string::npos);
-  EXPECT_NE(error("\x28\xb5\x2f\xfd rubbish").find("damaged"),
+  EXPECT_NE(error("\x1f\x8b rubbish").find("corrupt"), std::string::npos);
+  EXPECT_NE(error("\x28\xb5\x2f\xfd rubbish").find("corrupt"),
             std::string::npos);
 }
 

@@ -103,7 +103,7 @@ class ExitCodes(unittest.TestCase):
     def test_an_expected_violation_that_appears_is_green(self):
         done = wringer("run", ASYNC)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("shows safety/lost-ack", done.stdout)
+        self.assertIn("EXPECTED VIOLATION   safety/lost-ack", done.stdout)
         self.assertIn("What happened to", done.stdout)
         self.assertIn(f"run {ASYNC} --seed 0x7", done.stdout)
 
@@ -176,7 +176,7 @@ class ExitCodes(unittest.TestCase):
                        # So that no later transaction replaces the lost values.
                        "--set", "workload.keys.count=2000",
                        "--set", "workload.accounts=500")
-        self.assertRegex(done.stdout, r"write lost +[1-9]\d* of \d+ ack")
+        self.assertRegex(done.stdout, r"writes lost +[1-9]\d* of \d+ ack")
 
     def test_short_lags_do_not_add_up_in_a_long_run(self):
         slow = ["run.length=120s", "workload.clients=1",

@@ -358,7 +358,7 @@ class Cases(house.InScratch):
         # The printed command shows these losses.
         command = re.search(r" (run .* --seed 1)\n", house.wringer("compare", *args).stdout)
         shown = house.wringer(*shlex.split(command[1]), "--no-keep").stdout
-        self.assertRegex(shown, rf"write lost +{data['cells'][0]['values']['lost_acks'][0]} of ")
+        self.assertRegex(shown, rf"writes lost +{data['cells'][0]['values']['lost_acks'][0]} of ")
         # So does a guarantee of [expect] that is broken only after the load.
         _, data = compare(*args, "--set", "expect.consistency=linearizable", "--where", "can_write>0")
         self.assertEqual([bool(cell["unmet"]) for cell in data["cells"]], [True, False])

@@ -133,7 +133,7 @@ class Maelstrom(house.InScratch):
         for nemesis, kind, effect in (
                 ("partition", "partition", "stopped"), ("one-way", "partition", "stopped"),
                 ("loss", "link", "lost"), ("duplicate", "link", "doubled"), ("delay", "link", "delayed"),
-                ("stragglers", "link", "delayed"), ("pause", "pause", "stood still")):
+                ("stragglers", "link", "delayed"), ("pause", "pause", "was paused")):
             with self.subTest(nemesis):
                 said = self.maelstrom(0, SOLUTIONS + "counter.py", "-w pn-counter --node-count 2 --time-limit 8 "
                                       f"--recovery 1s --seed 1 --json --nemesis {nemesis}")

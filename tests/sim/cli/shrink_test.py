@@ -282,7 +282,7 @@ class Shrink(Cli):
         self.assertLess(doc["after"]["length_ns"], doc["before"]["length_ns"])
         again = self.wringer("run", small)
         self.assertEqual(again.returncode, 0, again.stdout + again.stderr)
-        self.assertIn(f"shows {doc['violation']}", again.stdout)
+        self.assertIn(f"EXPECTED VIOLATION   {doc['violation']}", again.stdout)
         # Without the mutant the violation must not appear, because the file is
         # about the mutant.
         fixed = self.wringer("run", small, "--set", "mutants=[]")

@@ -110,7 +110,7 @@ class NotTested(InScratch):
         self.assertNotIn("`--set run.length", done.stdout)
         self.assertEqual(self.sweep("--resume", self.latest()).returncode, 4)
         done = house.wringer("run", *words, "--seed", "1", "--no-keep")
-        self.assertIn("`--set cluster.groups=3` does not hold", done.stderr)
+        self.assertIn("`--set cluster.groups=3` does not apply", done.stderr)
 
     def test_runs_that_test_nothing_together_are_no_pass(self):
         path = self.write("reads.toml", house.READ_ONLY)

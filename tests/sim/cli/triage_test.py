@@ -90,7 +90,7 @@ class Buckets(Triage):
         def buckets(first, second):
             scenarios = [self.shell(f"sleep 1; printf '%b\\n' \"{text}\"; exit 1", name=f"{i}.toml")
                          for i, text in enumerate((first, second))]
-            return len(self.sweep_json(*scenarios, "--seeds", "1..1")[1]["kinds"])
+            return sum(kind["count"] > 0 for kind in self.sweep_json(*scenarios, "--seeds", "1..1")[1]["kinds"])
         for template, first, second, expected in (
                 ("thread main panicked at src/raft.rs:{}:5:\\ncalled unwrap() on None", 10, 733, 2),
                 ("Assertion failed at db.c:{}", 120, 877, 2),
@@ -213,8 +213,9 @@ class LogErrors(Triage):
         self.assertEqual(self.circumstance("true", "echo WARN torn tail; echo ERROR bad header; echo ERROR giving up"),
                          "log: ERROR bad header")
 
-    def test_connection_errors_are_ignored(self):
-        self.assertEqual(self.circumstance("true", "echo ERROR connection refused"), "")
+    def test_any_other_error_outranks_a_connection_error(self):
+        self.assertEqual(self.circumstance("true", "echo ERROR connection refused; echo ERROR bad header"),
+                         "log: ERROR bad header")
 
     def test_an_error_of_an_earlier_start_is_ignored(self):
         self.assertEqual(self.circumstance("true", "echo ERROR stale lock", "echo ERROR bad header"),
@@ -376,7 +377,7 @@ class Reports(Triage):
 
     def test_the_messages_of_a_raft_node_lead_to_its_wrong_step(self):
         for bug, shown in (("raft_counts_vote_replies", r"vote granted\n.*vote granted \(a duplicate\)"),
-                           ("raft_forgets_vote", r"(?s)to n1 +term 1: vote granted.*to n2 +term 1: vote granted"),
+                           ("raft_forgets_vote", r"(?s)to n1 +term 1: vote granted.*from n2 +term 1: RequestVote"),
                            ("raft_follower_reads_early", r"(?s)ReadIndex request.*read index is \d+")):
             found = self.observations(f"scenarios/mutants/{bug}.toml", "--cause-runs", "0")
             self.assertRegex("".join(lines for title, lines in found.items() if "last Raft messages" in title), shown)
