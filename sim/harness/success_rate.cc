@@ -78,6 +78,21 @@ bool FailsMoreOften(const Tally& ours, const Tally& usual) {
          IsSignificant(ours, usual);
 }
 
+// The calls of the worst window that is as long as `last` and ends no later.
+// The first quarter of the run is warm-up.
+Tally WorstWindow(const StreamCalls& calls, const Interval& last) {
+  Tally worst = calls.Completed(last);
+  const Nanos step = std::max(last.length(), kMinWindow) / 4;
+  for (Nanos from = last.from_ns - step; from >= last.to_ns / 4; from -= step) {
+    const Tally tally = calls.Completed({from, from + last.length()});
+    if (tally.all >= kWindowCalls &&
+        tally.OkPerMillion() < worst.OkPerMillion()) {
+      worst = tally;
+    }
+  }
+  return worst;
+}
+
 }  // namespace
 
 SuccessRate::SuccessRate(const CallsByStream& calls, Nanos first_fault,
@@ -208,7 +223,11 @@ bool IsWorseThanControl(const CallsByStream& control, Outage* suspect) {
   const auto calls = control.find(suspect->stream);
   if (calls == control.end()) return false;
   usual = calls->second.Completed(suspect->time);
-  return FailsMoreOften(ours, usual);
+  if (!FailsMoreOften(ours, usual)) return false;
+  // If calls fail even without faults, they may do so in episodes, such as lock
+  // convoys. One window of the control run is then no fair comparison.
+  return usual.OkPerMillion() >= kCleanRate ||
+         FailsMoreOften(ours, WorstWindow(calls->second, suspect->time));
 }
 
 // The median of a control run is hardly below `fastest`, so a system that is

@@ -57,6 +57,32 @@ TEST(SuccessRate, AQuarterOfTheCallsFailingAlwaysFails) {
   EXPECT_EQ(Failures({}, {250'000}), 200);
 }
 
+// Of the calls in `episode`, 70 % fail; of the others, `failures`.
+CallsByStream WithEpisode(reports::Interval episode, Ppm failures) {
+  RandomStream random(1, Purpose("test"));
+  CallsByStream streams;
+  for (Nanos at = 0; at < kJudged.to_ns; at += 20 * kMillisecond) {
+    const bool inside = at >= episode.from_ns && at < episode.to_ns;
+    streams[{}].Add(at, at + kMillisecond,
+                    !random.Chance(inside ? 700'000 : failures));
+  }
+  streams[{}].Sort();
+  return streams;
+}
+
+TEST(SuccessRate, AnEpisodeThatAlsoOccursWithoutFaultsDoesNotFail) {
+  const CallsByStream run = WithEpisode({10 * kSecond, 20 * kSecond}, 50'000);
+  std::vector<Outage> suspects =
+      SuccessRate(run, kFault, 10 * kSecond, true).Suspects(run, kJudged);
+  ASSERT_FALSE(suspects.empty());
+  const auto fails = [&](reports::Interval episode, Ppm failures) {
+    return IsWorseThanControl(WithEpisode(episode, failures), &suspects[0]);
+  };
+  EXPECT_FALSE(fails({6 * kSecond, 12 * kSecond}, 50'000));
+  EXPECT_TRUE(fails({0, 5 * kSecond}, 50'000)) << "only a slow warm-up";
+  EXPECT_TRUE(fails({6 * kSecond, 12 * kSecond}, 0)) << "clean at that time";
+}
+
 TEST(SuccessRate, AThirdOfTheThroughputAlwaysFails) {
   EXPECT_EQ(Failures({}, {0, 60 * kMillisecond}), 200);
   EXPECT_EQ(Failures({}, {0, 30 * kMillisecond}), 0);
