@@ -46,6 +46,7 @@ nav:
       - reference/platforms.md
       - reference/supported-systems.md
       - reference/compatibility.md
+      - reference/bugs-found.md
       - reference/glossary.md
   - The built-in database:
       - database/server.md
