@@ -91,7 +91,7 @@ void AddSetFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
   if (anomaly.kind == AnomalyKind::kStale) {
     return Prove(calls, "stale-read",
                  absl::StrCat("a read from ", server, " lacks ", element))
-        .Show(calls[anomaly.witness])
+        .Show(calls[anomaly.evidence])
         .Show(read)
         .Breaks("a read has every element that was in the set when it began",
                 result);
@@ -99,7 +99,7 @@ void AddSetFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
   Proof proof =
       Prove(calls, "lost-ack", absl::StrCat(server, " ends without ", element));
   proof.Show(add);
-  if (!add.ok()) proof.Show(calls[anomaly.witness]);
+  if (!add.ok()) proof.Show(calls[anomaly.evidence]);
   proof.Show(read).Say("That was a final read, and it lacks ", element, ".");
   proof.Breaks(
       "after the faults, every node has every value that was acknowledged or "
@@ -161,7 +161,7 @@ void AddQueueFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
   } else if (anomaly.kind == AnomalyKind::kDuplicate &&
              calls.history().requirements().fresh_reads) {
     Prove(calls, "duplicate-apply", "an element was dequeued twice")
-        .Show(calls[anomaly.witness])
+        .Show(calls[anomaly.evidence])
         .Show(dequeue)
         .Say(
             "If the queue delivers at least once, set expect.consistency = "
@@ -190,13 +190,13 @@ CheckResult CheckSet(const CallsOfType& calls,
                      std::vector<std::int64_t>* stable_latencies_ns) {
   CheckResult result{.name = "final sets", .id = "workload"};
   const SetFacts facts = FactsOfSet(calls);
-  for (const auto& [add, witness, last_absent] : facts.present) {
+  for (const auto& [add, evidence, last_absent] : facts.present) {
     result.coverage += calls[add].phase != Phase::kFinal;
     if (calls[add].phase != Phase::kLoad) continue;
     const std::int64_t absent =
         last_absent == kNoCall ? 0 : calls[last_absent].call_ns;
     stable_latencies_ns->push_back(
-        std::max<std::int64_t>(0, absent - calls[witness].return_ns));
+        std::max<std::int64_t>(0, absent - calls[evidence].return_ns));
   }
   absl::c_sort(*stable_latencies_ns);
   if (!facts.anomalies.empty() &&

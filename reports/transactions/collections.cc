@@ -353,18 +353,18 @@ class CollectionChecker {
             "the set has only what was added");
         continue;
       }
-      const ForeignCall& witness = calls_[anomaly.witness];
+      const ForeignCall& evidence = calls_[anomaly.evidence];
       if (anomaly.kind == AnomalyKind::kLost) {
-        Add("lost-ack", &witness,
-            witness.f == "add"
+        Add("lost-ack", &evidence,
+            evidence.f == "add"
                 ? "The last read of the set does not have it."
                 : "The last read of the set no longer has " + element + ".",
             "an element that was added stays");
         continue;
       }
       const std::string lack =
-          absl::StrCat("lacks ", element, ", although the ", witness.f,
-                       " of line ", witness.line, " had returned");
+          absl::StrCat("lacks ", element, ", although the ", evidence.f,
+                       " of line ", evidence.line, " had returned");
       if (collection_ == Collection::kLinearizableSet) {
         Add("stale-read", &read, absl::StrCat("It ", lack, " before."),
             "a read has every element that was in the set when it began");

@@ -70,8 +70,8 @@ Why that is wrong
      7.051 s.
   2. After that client 3 called put k17 = v902 at 7.095 s; it was acknowledged by n2 (leader, term
      4) at 7.108 s.
-  3. Later, client 6 called get k17 -> v871 at 7.404 s; it was answered by n4 (leader, term
-     5) at 7.412 s.
+  3. Later, client 6 called get k17 -> v871 at 7.404 s; it was answered by n4 (leader, term 5) at
+     7.412 s.
   4. v871 was written once and cannot come back; so v902, in between, should have been seen.
   5. No client ever saw v902 again: an acknowledged write was lost.
   6. Rule broken: every operation takes effect at one moment between its call and its response

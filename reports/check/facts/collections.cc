@@ -16,7 +16,7 @@ using CallKind = CollectionCall::Kind;
 struct Element {
   Slice text;
   std::vector<CallIndex> adds{};
-  CallIndex witness = kNoCall;
+  CallIndex evidence = kNoCall;
   CallIndex last_seen = kNoCall;
   CallIndex last_absent = kNoCall;
   std::size_t dequeued = 0;
@@ -51,10 +51,10 @@ class Elements {
     return nullptr;
   }
 
-  void NoteWitness(Element* element, CallIndex index) const {
-    if (element->witness == kNoCall ||
-        calls_[index].ret < calls_[element->witness].ret) {
-      element->witness = index;
+  void NoteEvidence(Element* element, CallIndex index) const {
+    if (element->evidence == kNoCall ||
+        calls_[index].ret < calls_[element->evidence].ret) {
+      element->evidence = index;
     }
   }
 
@@ -71,7 +71,7 @@ class Elements {
 
   void Report(AnomalyKind kind, const Element& element, CallIndex call) {
     anomalies_.push_back({kind, std::string(element.text), call, AddOf(element),
-                          element.witness});
+                          element.evidence});
   }
   void ReportOnce(AnomalyKind kind, Element* element, CallIndex call) {
     if (!std::exchange(element->reported, true)) Report(kind, *element, call);
@@ -102,7 +102,7 @@ class SetModel {
       if (calls_[i].kind == CallKind::kRead) reads.push_back(i);
       for (const std::string& text : calls_[i].elements) {
         if (Element* const element = elements_.Observe(i, text)) {
-          elements_.NoteWitness(element, i);
+          elements_.NoteEvidence(element, i);
         }
       }
     }
@@ -112,9 +112,9 @@ class SetModel {
     }
     for (const CallIndex read : reads) FindStale(read);
     for (const Element& element : elements_.all()) {
-      if (element.witness == kNoCall) continue;
+      if (element.evidence == kNoCall) continue;
       facts_.present.push_back(
-          {elements_.AddOf(element), element.witness, element.last_absent});
+          {elements_.AddOf(element), element.evidence, element.last_absent});
     }
     return std::move(facts_);
   }
@@ -128,7 +128,7 @@ class SetModel {
     }
     std::vector<Element*> absent;
     for (Element& element : elements_.all()) {
-      if (element.witness != kNoCall && element.last_seen != read) {
+      if (element.evidence != kNoCall && element.last_seen != read) {
         absent.push_back(&element);
       }
     }
@@ -136,7 +136,7 @@ class SetModel {
   }
 
   bool KnownBefore(const Element& element, CallIndex read) const {
-    return calls_[element.witness].ret < calls_[read].call;
+    return calls_[element.evidence].ret < calls_[read].call;
   }
 
   void FindLost(CallIndex read) {
@@ -158,7 +158,7 @@ class SetModel {
       }
       if (element->reported || !KnownBefore(*element, read)) continue;
       if (oldest == nullptr ||
-          calls_[element->witness].ret < calls_[oldest->witness].ret) {
+          calls_[element->evidence].ret < calls_[oldest->evidence].ret) {
         oldest = element;
       }
     }
@@ -226,7 +226,7 @@ QueueFacts AnalyzeQueue(CollectionCalls calls) {
       ++facts.dequeued;
       Element* const element = elements.Observe(i, text);
       if (element == nullptr) continue;
-      if (element->witness == kNoCall) element->witness = i;
+      if (element->evidence == kNoCall) element->evidence = i;
       if (++element->dequeued > count_adds(*element, [](const auto& add) {
             return add.outcome != Outcome::kFail;
           })) {

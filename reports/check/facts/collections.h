@@ -52,20 +52,20 @@ struct ElementAnomaly {
     kDirty,      // ... whose `add` was refused
     kDuplicate,  // ... that had come out as often as it went in
     kLost,       // the final `call` lacks it
-    kStale,      // another read lacks it, but `witness` had returned before
+    kStale,      // another read lacks it, but `evidence` had returned before
   };
   Kind kind;
   std::string element;
   CallIndex call = kNoCall;
   CallIndex add = kNoCall;
   // The first response that showed the element. For a set, that may be `add`.
-  CallIndex witness = kNoCall;
+  CallIndex evidence = kNoCall;
 };
 
 struct SetFacts {
   struct Element {
     CallIndex add;
-    CallIndex witness;
+    CallIndex evidence;
     CallIndex last_absent;  // the last timed read without it, or kNoCall
   };
   std::vector<Element> present;  // acknowledged or read

@@ -90,7 +90,7 @@ class Buckets(Triage):
         def buckets(first, second):
             scenarios = [self.shell(f"sleep 1; printf '%b\\n' \"{text}\"; exit 1", name=f"{i}.toml")
                          for i, text in enumerate((first, second))]
-            return sum(kind["count"] > 0 for kind in self.sweep_json(*scenarios, "--seeds", "1..1")[1]["kinds"])
+            return sum(kind["status"] != "gone" for kind in self.sweep_json(*scenarios, "--seeds", "1..1")[1]["kinds"])
         for template, first, second, expected in (
                 ("thread main panicked at src/raft.rs:{}:5:\\ncalled unwrap() on None", 10, 733, 2),
                 ("Assertion failed at db.c:{}", 120, 877, 2),

@@ -71,9 +71,10 @@ CallsByStream WithEpisode(reports::Interval episode, Ppm failures) {
 }
 
 TEST(SuccessRate, AnEpisodeThatAlsoOccursWithoutFaultsDoesNotFail) {
-  const CallsByStream run = WithEpisode({10 * kSecond, 20 * kSecond}, 50'000);
+  const reports::Interval end{15 * kSecond, 20 * kSecond};
+  const CallsByStream run = WithEpisode(end, 50'000);
   std::vector<Outage> suspects =
-      SuccessRate(run, kFault, 10 * kSecond, true).Suspects(run, kJudged);
+      SuccessRate(run, kFault, 10 * kSecond, true).Suspects(run, end);
   ASSERT_FALSE(suspects.empty());
   const auto fails = [&](reports::Interval episode, Ppm failures) {
     return IsWorseThanControl(WithEpisode(episode, failures), &suspects[0]);
