@@ -178,12 +178,19 @@ std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
   for (Place at = line.last; at != 0; at = entries_[at].parent) {
     by_index[IndexOf(at)] = at;
   }
+  // Replicas that are tuned like the server keep no digest. Any of their
+  // entries may have changed the data.
+  const bool has_digests = std::ranges::any_of(
+      entries_, [](const Entry& entry) { return entry.state_digest != 0; });
+  const auto may_change = [&](Place place) {
+    return !has_digests || ChangedData(place);
+  };
   absl::flat_hash_set<OpId> done;
   absl::flat_hash_map<OpId, std::uint32_t> effects;  // index of the first one
   for (const auto& [place, op] : ops_) {
     if (!line.kept[place]) continue;
     done.insert(op);
-    if (ChangedData(place)) effects.try_emplace(op, IndexOf(place));
+    if (may_change(place)) effects.try_emplace(op, IndexOf(place));
   }
   const std::vector<Place> forks = ForksOf(line);
   for (const auto& [place, op] : ops_) {
@@ -197,7 +204,7 @@ std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
         {.op = op,
          .entry = {Term(entry.term), LogIndex(entry.index)},
          .instead = Term(entries_[other].term),
-         .repeated = done.contains(op) && !ChangedData(place),
+         .repeated = done.contains(op) && !may_change(place),
          .takes_effect = effect != effects.end() && effect->second >= next});
   }
   return result;
