@@ -37,7 +37,7 @@ constexpr std::uint32_t kConflictsAtOnce = 2;
 // Limit of the first pause before an unanswered request is sent again. It
 // doubles each time, so that retries do not add load to an overloaded group.
 constexpr Nanos kAskAgain = 20 * kMillisecond;
-constexpr Nanos kAskAgainMost = 5 * kSecond;
+constexpr Nanos kMaxAskAgainPause = 5 * kSecond;
 
 Coordinator::Fate FateOf(const Completion& completion) {
   switch (completion.fate) {
@@ -226,7 +226,7 @@ void TxnClient::OnStep(std::uint64_t id, Run& run, GroupId group,
   }
   if (!asks_again) return Ask(id, run);
   if (run.timer.value() != 0) return;
-  const Nanos bound = Doubled(kAskAgain, run.unanswered++, kAskAgainMost);
+  const Nanos bound = Doubled(kAskAgain, run.unanswered++, kMaxAskAgainPause);
   run.timer =
       env_->fibers->ArmTimer(pauses_.Between(bound / 2, bound), this, id);
 }

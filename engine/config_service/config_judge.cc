@@ -257,9 +257,9 @@ bool ConfigJudge::PrimarySilent(Nanos now) const {
   // If the network delay is longer than failover_after, no primary could ever
   // begin its epoch in time. So each newly appointed primary gets twice the
   // time of the previous one that failed to begin, up to a limit.
-  constexpr int kDoublingsMost = 6;
+  constexpr int kMaxDoublings = 6;
   const Nanos grace = options_.failover_after
-                      << std::min(unbegun_, kDoublingsMost);
+                      << std::min(unbegun_, kMaxDoublings);
   if (!begun_ && unbegun_ > 0 && now - led_at_ < grace) return false;
   return Silent(now, led_at_, claims_);
 }

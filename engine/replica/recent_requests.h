@@ -27,16 +27,16 @@ namespace wringer::replica {
 
 class RecentRequests {
  public:
-  explicit RecentRequests(std::size_t most) : most_(most) {}
+  explicit RecentRequests(std::size_t capacity) : capacity_(capacity) {}
 
   // Records this attempt. Returns false if it is a duplicate of one of the last
-  // `most` attempts.
+  // `capacity` attempts.
   bool Note(const wire::ClientRequest& request) {
     const Key key{request.command.client.value(), request.command.seq.value(),
                   request.attempt};
     if (!seen_.insert(key).second) return false;
     order_.push_back(key);
-    if (order_.size() > most_) {
+    if (order_.size() > capacity_) {
       seen_.erase(order_.front());
       order_.pop_front();
     }
@@ -46,7 +46,7 @@ class RecentRequests {
  private:
   using Key = std::tuple<std::uint64_t, std::uint64_t, std::uint32_t>;
 
-  const std::size_t most_;
+  const std::size_t capacity_;
   absl::flat_hash_set<Key> seen_;  // never iterated
   std::deque<Key> order_;
 };

@@ -141,9 +141,9 @@ bool IsSet(absl::string_view value) {
 }
 
 Kind KindOf(const std::string& value) {
-  constexpr std::size_t kDigitsMost = 18;
+  constexpr std::size_t kMaxDigits = 18;
   std::int64_t number = 0;
-  if (value.size() <= kDigitsMost && absl::SimpleAtoi(value, &number) &&
+  if (value.size() <= kMaxDigits && absl::SimpleAtoi(value, &number) &&
       absl::StrCat(number) == value) {
     return Kind::kCounter;
   }

@@ -436,7 +436,7 @@ class ForeignChecker {
   }
 
   void Add(Finding finding) {
-    if (result_.findings.size() < CheckResult::kFindingsMost) {
+    if (result_.findings.size() < CheckResult::kMaxFindings) {
       BlameFailedWrite(history_, &finding);
     }
     const ForeignOp& failed = history_.ops[finding.proof_op];

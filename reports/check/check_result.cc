@@ -77,8 +77,8 @@ void Finish(CheckResult* result) {
   std::vector<Finding>& findings = result->findings;
   SortBy(findings,
          [](const Finding& a) { return std::tie(a.at_ns, a.key, a.ops); });
-  if (findings.size() > CheckResult::kFindingsMost) {
-    findings.resize(CheckResult::kFindingsMost);
+  if (findings.size() > CheckResult::kMaxFindings) {
+    findings.resize(CheckResult::kMaxFindings);
   }
 }
 

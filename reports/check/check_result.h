@@ -111,7 +111,7 @@ struct LevelResult {
 };
 
 struct CheckResult {
-  static constexpr std::size_t kFindingsMost = 16;
+  static constexpr std::size_t kMaxFindings = 16;
 
   std::string name{};  // "linearizable", "no acknowledged write lost", ...
   std::string id{};    // stable: "linearizable", "lost-acks", ...
@@ -133,7 +133,7 @@ struct CheckResult {
   std::uint64_t steps = 0;
   std::string method{};   // "log order", "log order + zones", ...
   std::string summary{};  // shown beside the result: "64 keys"
-  // At most kFindingsMost. The earliest is first; for foreign transactions,
+  // At most kMaxFindings. The earliest is first; for foreign transactions,
   // the simplest.
   std::vector<Finding> findings{};
   std::vector<std::string> notes{};   // why it stopped, figures, ...
@@ -148,7 +148,7 @@ struct CheckResult {
   // Like Add, but if there are many findings already, counts this one without
   // storing it.
   void AddOfMany(Finding finding) {
-    if (findings.size() < 4 * kFindingsMost) return Add(std::move(finding));
+    if (findings.size() < 4 * kMaxFindings) return Add(std::move(finding));
     ++violations;
   }
   // Like Add, but keeps only the first finding of each kind, and counts the
@@ -171,7 +171,7 @@ void SetUntested(std::string why, CheckResult* result);
 // test. Only a key that is both written and read can show a wrong order.
 Slice UntestedOrder(bool any_written, bool any_read);
 
-// Sorts findings by when they became visible, and keeps at most kFindingsMost.
+// Sorts findings by when they became visible, and keeps at most kMaxFindings.
 void Finish(CheckResult* result);
 
 // Sorts `ops` and fills in key_text, at_ns (of `proof_op` if any) and

@@ -304,7 +304,7 @@ class LostAckChecker {
   void Report() {
     for (const Loss& loss : losses_) {
       if (loss.noticed) ++result_.noticed;
-      if (result_.findings.size() >= 4 * CheckResult::kFindingsMost) continue;
+      if (result_.findings.size() >= 4 * CheckResult::kMaxFindings) continue;
       result_.findings.push_back(Explain(loss.write->op, loss.proof));
     }
     losses_.clear();

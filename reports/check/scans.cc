@@ -423,7 +423,7 @@ class ScanChecker {
 
   void Add(const Scan& scan, const ScanPart& part, const std::vector<Fit>& fits,
            bool stale) {
-    if (result_.findings.size() >= 4 * CheckResult::kFindingsMost) {
+    if (result_.findings.size() >= 4 * CheckResult::kMaxFindings) {
       ++result_.violations;
       return;
     }

@@ -330,7 +330,7 @@ class SessionChecker {
     // One read may violate a guarantee with respect to several sessions. Count
     // it once.
     if (std::exchange(last_violation_[g], read) == read) return;
-    if (result.findings.size() >= CheckResult::kFindingsMost) {
+    if (result.findings.size() >= CheckResult::kMaxFindings) {
       ++result.violations;
       return;
     }

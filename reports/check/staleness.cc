@@ -225,7 +225,7 @@ void AddFinding(const HistoryIndex& index, const ReadAge& age,
                 const std::string& rule, CheckResult* result) {
   result->status = CheckStatus::kViolated;
   ++result->violations;
-  if (result->findings.size() < CheckResult::kFindingsMost) {
+  if (result->findings.size() < CheckResult::kMaxFindings) {
     result->findings.push_back(Explain(index, age, rule));
   }
 }

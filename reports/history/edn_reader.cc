@@ -18,9 +18,9 @@
 namespace wringer::reports {
 namespace {
 
-constexpr int kEdnDepthMost = 100;
+constexpr int kMaxEdnDepth = 100;
 // The limit for one event. The tree takes some 80 bytes for each value.
-constexpr std::size_t kEdnValuesMost = 1'000'000;
+constexpr std::size_t kMaxEdnValues = 1'000'000;
 
 // Kinds of characters. A table gives the kind for each byte of a file.
 enum CharClass : std::uint8_t { kPlainChar, kSpaceChar, kEndingChar };
@@ -134,7 +134,7 @@ class EdnStream::Parser {
 
   // Skips blanks, comments and discarded forms.
   bool SkipBlank(int depth) {
-    if (depth > kEdnDepthMost) return Fail("nested too deeply");
+    if (depth > kMaxEdnDepth) return Fail("nested too deeply");
     while (!AtEnd()) {
       if (IsSpace(Peek()) && !(json_ && Peek() == ',')) {
         Next();
@@ -154,9 +154,9 @@ class EdnStream::Parser {
   }
 
   bool Form(Edn* out, int depth) {
-    if (depth > kEdnDepthMost) return Fail("nested too deeply");
+    if (depth > kMaxEdnDepth) return Fail("nested too deeply");
     if (AtEnd()) return Fail("the text ends inside a form");
-    if (++values_ > kEdnValuesMost) {
+    if (++values_ > kMaxEdnValues) {
       return Fail("one event of more than a million values");
     }
     out->line = line_;

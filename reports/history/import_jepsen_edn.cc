@@ -132,11 +132,11 @@ class EdnImporter {
 
  private:
   void Nemesis(const JepsenEvent& event) {
-    constexpr std::size_t kDetailMost = 200;
+    constexpr std::size_t kMaxDetail = 200;
     NemesisEvent added{.line = event.line};
     if (event.f != nullptr) added.name = event.f->text;
     if (event.value != nullptr) {
-      added.detail = EdnText(*event.value).substr(0, kDetailMost);
+      added.detail = EdnText(*event.value).substr(0, kMaxDetail);
     }
     history_.nemesis.push_back(std::move(added));
   }

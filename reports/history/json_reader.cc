@@ -12,7 +12,7 @@
 namespace wringer::reports {
 namespace {
 
-constexpr int kJsonDepthMost = 64;
+constexpr int kMaxJsonDepth = 64;
 
 class JsonParser {
  public:
@@ -62,7 +62,7 @@ class JsonParser {
   }
 
   bool Value(Json* out, int depth) {
-    if (depth > kJsonDepthMost) return Fail("nested too deeply");
+    if (depth > kMaxJsonDepth) return Fail("nested too deeply");
     SkipSpace();
     switch (Peek()) {
       case '{':

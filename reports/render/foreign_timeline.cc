@@ -18,8 +18,8 @@ namespace {
 
 constexpr std::uint32_t kOpenEnd = ~std::uint32_t{0};
 constexpr std::size_t kNameRoom = 38;
-constexpr std::size_t kLanesMost = 24;
-constexpr std::size_t kFaultsMost = 6;
+constexpr std::size_t kMaxLanes = 24;
+constexpr std::size_t kMaxFaults = 6;
 
 // A range of lines of the file. kOpenEnd: it goes on to the end of the file.
 struct Stretch {
@@ -176,7 +176,7 @@ std::vector<std::string> ForeignFaults(const ForeignHistory& history,
 
 std::string ForeignTimelineText(const ForeignHistory& history,
                                 const Finding& finding, const Style& style) {
-  if (finding.ops.empty() || finding.ops.size() > kLanesMost ||
+  if (finding.ops.empty() || finding.ops.size() > kMaxLanes ||
       history.real_time != RealTime::kLines) {
     return "";
   }
@@ -191,7 +191,7 @@ std::string ForeignTimelineText(const ForeignHistory& history,
   std::size_t faults = 0;
   for (Stretch& fault : FaultStretches(history)) {
     if (!lines.Overlap(fault)) continue;
-    if (++faults > kFaultsMost) break;
+    if (++faults > kMaxFaults) break;
     // Draw only the range of lines that the operations cover.
     fault.label = absl::StrCat("nemesis: ", fault.label);
     fault.from = std::max(fault.from, lines.first);

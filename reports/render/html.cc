@@ -30,17 +30,17 @@ std::string FilledTemplate(Slice title, Slice body) {
                       page.substr(body_at + sizeof(kBody) - 1));
 }
 
-std::string RunPage(const RunReport& report, std::size_t bytes_most) {
+std::string RunPage(const RunReport& report, std::size_t max_bytes) {
   std::string page = Assemble(report);
   std::size_t operations = report.operations.size();
   std::size_t messages = report.scene.messages.size();
-  for (int i = 0; i < kAttempts && page.size() > bytes_most; ++i) {
+  for (int i = 0; i < kAttempts && page.size() > max_bytes; ++i) {
     // Drop messages first: they take the most space and are needed the least.
     // Remove more operations than the excess size suggests (factor 3/4),
     // because the rest of the page does not shrink.
     messages /= 4;
     if (i > 0) {
-      operations = operations * bytes_most / page.size() * 3 / 4;
+      operations = operations * max_bytes / page.size() * 3 / 4;
     }
     page = Assemble(Shorten(report, operations, messages));
   }

@@ -19,13 +19,13 @@
 
 namespace wringer::reports {
 
-inline constexpr std::size_t kPageBytesMost = 5'000'000;
+inline constexpr std::size_t kMaxPageBytes = 5'000'000;
 
-// Returns the page. If it is longer than `bytes_most`, messages and operations
+// Returns the page. If it is longer than `max_bytes`, messages and operations
 // far from the failure or the faults are left out, and the page says so at its
 // top. If the page is still too long after eight attempts, it is returned.
 std::string RunPage(const RunReport& report,
-                    std::size_t bytes_most = kPageBytesMost);
+                    std::size_t max_bytes = kMaxPageBytes);
 
 // The page template of reports/viewer, with its two placeholders replaced by
 // `title` and `body`, which are HTML.

@@ -14,8 +14,8 @@
 namespace wringer::reports {
 namespace {
 
-constexpr std::size_t kNodeEventsMost = 8;
-constexpr std::size_t kStoryFaultsMost = 8;
+constexpr std::size_t kMaxNodeEvents = 8;
+constexpr std::size_t kMaxStoryFaults = 8;
 
 struct Row {
   std::int64_t ns = 0;
@@ -103,7 +103,7 @@ class Story {
     std::size_t shown = 0;
     for (const std::uint32_t i : finding_.faults) {
       const FaultWindow& fault = history_.faults()[i];
-      if (!fault.effective || ++shown > kStoryFaultsMost) continue;
+      if (!fault.effective || ++shown > kMaxStoryFaults) continue;
       std::string what = absl::StrCat(fault.kind, " on ", fault.target);
       std::string then = "effective";
       if (!fault.effect.empty()) absl::StrAppend(&then, ": ", fault.effect);
@@ -123,7 +123,7 @@ class Story {
       if (first_boot) continue;
       if (event.ns < start_ || event.ns > end_) continue;
       const std::string what = EventText(event);
-      if (what.empty() || ++shown > kNodeEventsMost) continue;
+      if (what.empty() || ++shown > kMaxNodeEvents) continue;
       rows_.push_back({event.ns, 0, std::string(history_.name(event.node)),
                        what, event.note == kCountedTerm ? "" : event.note});
     }
@@ -221,10 +221,10 @@ std::string StoryText(const History& history, const Finding& finding,
 
 std::string ForeignStoryText(const ForeignHistory& history,
                              const Finding& finding, const Style& style) {
-  constexpr std::size_t kOpsMost = 24;
+  constexpr std::size_t kMaxOps = 24;
   const std::size_t count = finding.ops.size();
   std::string text = count == 0 ? "" : Title(finding, style);
-  const std::size_t skipped = count > kOpsMost ? count - kOpsMost : 0;
+  const std::size_t skipped = count > kMaxOps ? count - kMaxOps : 0;
   if (skipped > 0) {
     absl::StrAppend(&text, "  (", skipped, " earlier ones not shown)\n");
   }

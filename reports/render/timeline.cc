@@ -14,9 +14,9 @@ namespace wringer::reports {
 namespace {
 
 constexpr std::size_t kLabelColumns = 12;
-constexpr std::size_t kNodesMost = 9;
-constexpr std::size_t kClientsMost = 12;
-constexpr std::size_t kTimelineFaultsMost = 8;
+constexpr std::size_t kMaxNodes = 9;
+constexpr std::size_t kMaxClients = 12;
+constexpr std::size_t kMaxTimelineFaults = 8;
 
 // One row of the timeline. Each cell holds one character.
 class Lane {
@@ -116,8 +116,8 @@ class Timeline {
     SortUnique(clients);
     std::size_t shown = 0;
     for (const std::uint32_t client : clients) {
-      if (++shown > kClientsMost) {
-        absl::StrAppend(text, "  (", clients.size() - kClientsMost,
+      if (++shown > kMaxClients) {
+        absl::StrAppend(text, "  (", clients.size() - kMaxClients,
                         " more clients)\n");
         return;
       }
@@ -174,12 +174,12 @@ class Timeline {
     lanes->back().Write(at, text);
   }
 
-  // Returns up to kNodesMost nodes: those that answered an operation of the
+  // Returns up to kMaxNodes nodes: those that answered an operation of the
   // finding, and those that had an event in the time range.
   std::vector<NameId> ShownNodes() const {
     std::vector<NameId> nodes;
     const auto add = [&nodes](NameId node) {
-      if (node == 0 || nodes.size() >= kNodesMost) return;
+      if (node == 0 || nodes.size() >= kMaxNodes) return;
       if (!absl::c_linear_search(nodes, node)) {
         nodes.push_back(node);
       }
@@ -277,11 +277,11 @@ class Timeline {
     for (const std::uint32_t i : finding_.faults) {
       const FaultWindow& fault = history_.faults()[i];
       if (fault.stop_ns < start_ || fault.start_ns > end_) continue;
-      if (++shown > kTimelineFaultsMost) continue;
+      if (++shown > kMaxTimelineFaults) continue;
       Fault(fault, text);
     }
-    if (shown > kTimelineFaultsMost) {
-      absl::StrAppend(text, "  (", shown - kTimelineFaultsMost,
+    if (shown > kMaxTimelineFaults) {
+      absl::StrAppend(text, "  (", shown - kMaxTimelineFaults,
                       " more faults)\n");
     }
   }

@@ -8,7 +8,7 @@
 namespace wringer::reports {
 namespace {
 
-constexpr std::size_t kLinesMost = 7;
+constexpr std::size_t kMaxLines = 7;
 
 }  // namespace
 
@@ -36,7 +36,7 @@ std::vector<NodeLine> LinesOf(const RunReport& run, NodeValues values,
 }
 
 std::vector<NodeLine> FewLines(std::vector<NodeLine> lines) {
-  if (lines.size() <= kLinesMost) return lines;
+  if (lines.size() <= kMaxLines) return lines;
   NodeLine greatest = std::move(lines.front());
   greatest.name = absl::StrCat("greatest of ", lines.size(), " nodes");
   for (std::size_t i = 1; i < lines.size(); ++i) {

@@ -354,12 +354,12 @@ std::string WhatWasSeen(const History& history, const Finding& finding,
   const std::vector<std::string>& said = finding.explanation;
   if (!ReadsOlderVersion(history, finding)) {
     // The sentences of the checker, without its reason and its rule.
-    constexpr std::size_t kSentencesMost = 4;
+    constexpr std::size_t kMaxSentences = 4;
     const bool brief =
         !finding.picture.rows.empty() || finding.kind == "divergence";
     std::string text;
     for (std::size_t i = 0;
-         i + 1 < said.size() && i < (brief ? 2 : kSentencesMost); ++i) {
+         i + 1 < said.size() && i < (brief ? 2 : kMaxSentences); ++i) {
       if (i > 0 && i == finding.reason) break;
       absl::StrAppend(&text, i == 0 ? "" : " ", Capitalized(said[i]));
     }

@@ -13,12 +13,12 @@ namespace wringer::reports {
 namespace {
 
 constexpr std::int64_t kMillisecond = 1000000;
-constexpr std::int64_t kPatienceLeast = 50 * kMillisecond;
-constexpr std::int64_t kPatienceMost = 1000 * kMillisecond;
+constexpr std::int64_t kMinPatience = 50 * kMillisecond;
+constexpr std::int64_t kMaxPatience = 1000 * kMillisecond;
 
 // The median latency of a client is used only if it has this many answers. With
 // fewer, an outage could distort the median.
-constexpr std::size_t kAnswersLeast = 8;
+constexpr std::size_t kMinAnswers = 8;
 
 std::int64_t MedianOf(std::vector<std::int64_t>* values) {
   if (values->empty()) return 0;
@@ -38,11 +38,11 @@ std::int64_t PatienceOf(const std::vector<ClientCall>& calls) {
   }
   std::int64_t usual = MedianOf(&latencies);
   for (auto& [client, its_own] : by_client) {
-    if (its_own.size() < kAnswersLeast) continue;
+    if (its_own.size() < kMinAnswers) continue;
     usual = std::max(usual, MedianOf(&its_own));
   }
-  return std::clamp(3 * std::min(usual, kPatienceMost), kPatienceLeast,
-                    kPatienceMost);
+  return std::clamp(3 * std::min(usual, kMaxPatience), kMinPatience,
+                    kMaxPatience);
 }
 
 // The longest time without a call in which clients still count as active. With
@@ -52,7 +52,7 @@ std::int64_t MaxPauseOf(const std::vector<ClientCall>& calls) {
   for (std::size_t i = 1; i < calls.size(); ++i) {
     gaps.push_back(calls[i].call_ns - calls[i - 1].call_ns);
   }
-  return gaps.size() < kAnswersLeast ? 0 : 10 * MedianOf(&gaps);
+  return gaps.size() < kMinAnswers ? 0 : 10 * MedianOf(&gaps);
 }
 
 // The share of `interval` that is left without `unserved` ns.

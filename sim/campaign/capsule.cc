@@ -22,7 +22,7 @@ bool ParseHex(const std::string& text, std::uint64_t* digest) {
 
 std::vector<std::string> Checkpoints(const std::vector<DigestMark>& marks) {
   const std::size_t every =
-      (marks.size() + kCheckpointsMost - 1) / kCheckpointsMost;
+      (marks.size() + kMaxCheckpoints - 1) / kMaxCheckpoints;
   std::vector<std::string> out;
   for (std::size_t i = 0; i < marks.size(); ++i) {
     if ((i + 1) % every != 0) continue;

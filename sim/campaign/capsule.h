@@ -4,7 +4,7 @@
 // values that the digest had during the run. The checkpoints show where a
 // replay begins to differ from the original run.
 //
-// At most kCheckpointsMost checkpoints are kept, so a capsule stays well below
+// At most kMaxCheckpoints checkpoints are kept, so a capsule stays well below
 // 64 KiB however long the run was.
 #ifndef WR_SIM_CAMPAIGN_CAPSULE_H_
 #define WR_SIM_CAMPAIGN_CAPSULE_H_
@@ -21,7 +21,7 @@
 
 namespace wringer::sim {
 
-inline constexpr std::size_t kCheckpointsMost = 256;
+inline constexpr std::size_t kMaxCheckpoints = 256;
 
 struct CapsuleVerdict {
   std::string violation;

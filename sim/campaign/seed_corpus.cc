@@ -14,7 +14,7 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kWordsLeast = 3;
+constexpr std::size_t kMinWords = 3;
 
 std::string Quoted(const std::string& word) {
   const bool plain = !word.empty() && word[0] != '#' &&
@@ -60,7 +60,7 @@ absl::StatusOr<std::vector<CorpusSeed>> ParseSeedCorpus(Slice text,
     auto words = ShellWords(line);
     CorpusSeed seed;
     const bool whole =
-        words && words->size() >= kWordsLeast &&
+        words && words->size() >= kMinWords &&
         absl::StartsWith((*words)[1], "0x") &&
         absl::SimpleHexAtoi(Slice((*words)[1]).substr(2), &seed.seed);
     if (!whole) {
@@ -71,7 +71,7 @@ absl::StatusOr<std::vector<CorpusSeed>> ParseSeedCorpus(Slice text,
     }
     seed.scenario = std::move((*words)[0]);
     seed.why = std::move((*words)[2]);
-    words->erase(words->begin(), words->begin() + kWordsLeast);
+    words->erase(words->begin(), words->begin() + kMinWords);
     seed.flags = std::move(*words);
     seeds.push_back(std::move(seed));
   }

@@ -32,16 +32,16 @@ namespace fs = std::filesystem;
 constexpr char kCapsule[] = "capsule.toml";
 constexpr Nanos kTraceBefore = 500 * kMillisecond;
 constexpr Nanos kTraceAfter = 20 * kMillisecond;
-constexpr std::size_t kTraceBytesMost = 4 << 20;
+constexpr std::size_t kMaxTraceBytes = 4 << 20;
 
-// Collects the trace lines of a time window. If they exceed kTraceBytesMost, a
+// Collects the trace lines of a time window. If they exceed kMaxTraceBytes, a
 // last line says how many were dropped.
 class TraceText {
  public:
   TraceText(Nanos from, Nanos to) : from_(from), to_(to) {}
   void Add(const sim::TraceLine& line) {
     if (line.at < from_ || line.at > to_) return;
-    if (text_.size() > kTraceBytesMost) {
+    if (text_.size() > kMaxTraceBytes) {
       ++cut_;
       return;
     }

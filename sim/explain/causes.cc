@@ -15,7 +15,7 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kPreventionsMost = 3;  // of each of the two kinds
+constexpr std::size_t kMaxPreventions = 3;  // of each of the two kinds
 
 // A variant is no capsule of the original run, and may reach other marks.
 Scenario AsVariant(Scenario scenario) {
@@ -256,7 +256,7 @@ class SettingSearch {
   // reset, none of them is needed. Otherwise each half is tested.
   void Reset(std::span<const ChangedSetting> group) {
     if (group.empty() || causes_->budget_ended ||
-        causes_->preventions.size() >= kPreventionsMost) {
+        causes_->preventions.size() >= kMaxPreventions) {
       return;
     }
     std::vector<std::string> settings;
@@ -281,7 +281,7 @@ class SettingSearch {
     std::vector<Prevention>& found = causes_->preventions;
     std::size_t count = 0;
     for (const Alternative& remedy : remedies) {
-      if (count == kPreventionsMost || causes_->budget_ended) break;
+      if (count == kMaxPreventions || causes_->budget_ended) break;
       auto prevention = Prevents(remedy.settings, /*all_checks=*/true);
       if (!prevention) continue;
       prevention->change = remedy;

@@ -17,13 +17,13 @@ namespace {
 using reports::Interval;
 using reports::ServedStream;
 
-constexpr std::size_t kSpellsMost = 8;
+constexpr std::size_t kMaxSpells = 8;
 // A delay is one outage or one slow part of the load; a spell is made of delays
 // with the same cause. At most this many delays get an explanation, because
 // each search for a cause reads the whole history.
-constexpr std::size_t kExplainedMost = 100;
+constexpr std::size_t kMaxExplained = 100;
 // Delays with a longer gap between them are separate spells.
-constexpr Nanos kGapMost = kSecond;
+constexpr Nanos kMaxGap = kSecond;
 // The load is divided into equal parts. A part is slow if the 99th percentile
 // of its latency is at least kNoticed, and at least kTimesUsual times that of a
 // fast part (a tenth of the parts are faster). The median part is not used as
@@ -33,7 +33,7 @@ constexpr Nanos kNoticed = 10 * kMillisecond;
 // A single call also makes a part slow, if it takes at least this long and
 // reaches the limit described above.
 constexpr Nanos kLongCall = 500 * kMillisecond;
-constexpr std::size_t kPartsMost = 256;
+constexpr std::size_t kMaxParts = 256;
 
 struct Found {
   Interval time;
@@ -95,7 +95,7 @@ std::vector<Slowest> SlowestOf(const RunResult& result, const Streams& streams,
 void AddSlowParts(const RunResult& result, const Streams& streams,
                   std::vector<Found>* found) {
   const auto parts = std::clamp<std::size_t>(
-      static_cast<std::size_t>(result.load_ended / kSecond), 1, kPartsMost);
+      static_cast<std::size_t>(result.load_ended / kSecond), 1, kMaxParts);
   const reports::Buckets buckets =
       reports::BucketsOf(result.history, result.load_ended, parts,
                          std::numeric_limits<std::uint32_t>::max());
@@ -165,7 +165,7 @@ void Merge(Found next, std::vector<Found>* spells) {
     return one.reason.text.substr(0, one.reason.text.find(':'));
   };
   const auto same = absl::c_find_if(*spells, [&](const Found& spell) {
-    return next.time.from_ns - spell.time.to_ns <= kGapMost &&
+    return next.time.from_ns - spell.time.to_ns <= kMaxGap &&
            cause(spell) == cause(next);
   });
   if (same == spells->end()) return spells->push_back(std::move(next));
@@ -186,7 +186,7 @@ std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
   std::vector<Found> found;
   AddOutages(streams, &found);
   if (!streams.all().empty()) AddSlowParts(result, streams, &found);
-  std::vector<Found> others = KeepLongest(kExplainedMost, &found);
+  std::vector<Found> others = KeepLongest(kMaxExplained, &found);
   std::vector<Found> merged;
   for (Found& one : found) {
     one.reason = ExplainerOf(scenario).WhyUnserved(scenario, result, streams,
@@ -198,7 +198,7 @@ std::vector<SlowSpell> SlowSpells(const Scenario& scenario,
       return Overlaps(other.time, spell.time);
     });
   }
-  const std::size_t shorter = KeepLongest(kSpellsMost, &merged).size();
+  const std::size_t shorter = KeepLongest(kMaxSpells, &merged).size();
   if (left_out != nullptr) *left_out = shorter + others.size();
   std::vector<SlowSpell> spells;
   for (Found& one : merged) {

@@ -154,7 +154,7 @@ enum class ConfigAction : std::uint8_t {
 };
 
 // A repeating fault fires at most this many times.
-inline constexpr std::uint32_t kStrikesMost = 10'000;
+inline constexpr std::uint32_t kMaxRepeats = 10'000;
 
 struct FaultSpec {
   std::string id;

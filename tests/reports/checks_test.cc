@@ -177,7 +177,7 @@ TEST(Linearizable, EveryBadKeyIsReportedUpToTheCap) {
   }
   const CheckResult result = Judge(Check::kLinearizable, s.history);
   EXPECT_EQ(result.violations, 20u);
-  EXPECT_EQ(result.findings.size(), CheckResult::kFindingsMost);
+  EXPECT_EQ(result.findings.size(), CheckResult::kMaxFindings);
 }
 
 TEST(Linearizable, AProvenClaimNeedsNoZones) {

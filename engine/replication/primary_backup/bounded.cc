@@ -62,7 +62,7 @@ PrimaryBackup::Question& PrimaryBackup::Ask(NodeId node, Ready& ready) {
 
 void PrimaryBackup::OnFreshAsk(NodeId from, const FreshAsk& ask, Ready& ready) {
   WR_CHECK(leads());
-  const LogIndex index = CommittedMost(/*command=*/nullptr);
+  const LogIndex index = MaxCommitted(/*command=*/nullptr);
   if (LeaseHolds()) {
     AnswerFresh(from, ask.id, index, ready);
     return;

@@ -110,7 +110,7 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
     return;
   }
   if (options_.self == end) {
-    ready.reads.push_back({ticket, AcknowledgedMost(), level, confirm});
+    ready.reads.push_back({ticket, MaxAcknowledged(), level, confirm});
     return;
   }
   WR_MARK(kPrimaryBackupDirtyRead);
@@ -120,17 +120,17 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
 // Checks whether a restart has lost acknowledged entries, by asking the primary
 // for an index. The commit index in the primary's messages may be too low: the
 // last backup commits entries, and serves reads of them, before the primary
-// knows. The primary's answer (CommittedMost) includes these entries.
+// knows. The primary's answer (MaxCommitted) includes these entries.
 void PrimaryBackup::CompareAfterRestart(bool caught_up, Ready& ready) {
   WR_CHECK(!leads());
   if (fresh_at_ >= 0) {
-    may_lack_acked_ = AcknowledgedMost() < fresh_index_;
+    may_lack_acked_ = MaxAcknowledged() < fresh_index_;
   } else if (caught_up && questions_.empty()) {
     Ask(view_.primary, ready);
   }
 }
 
-LogIndex PrimaryBackup::AcknowledgedMost() const {
+LogIndex PrimaryBackup::MaxAcknowledged() const {
   // The backups may hold entries that this primary has not synced yet.
   const bool all = leads() || pb_.acked_by == AckedBy::kRemoteWrite;
   return all ? log_.last().index : durable_;
@@ -140,7 +140,7 @@ bool PrimaryBackup::IsDirty(const wire::Command& command) const {
   // With more uncommitted entries than this, treat the key as dirty: a message
   // is cheaper than checking them all.
   constexpr std::uint64_t kMax = 256;
-  const LogIndex most = AcknowledgedMost();
+  const LogIndex most = MaxAcknowledged();
   if (most <= safe_) return false;
   const bool one_key = command.kind == wire::OpKind::kGet;
   if (!one_key || most - safe_ > kMax || !log_.Cached(safe_.next())) {

@@ -398,7 +398,7 @@ void PrimaryBackup::MaybeAdmit(Ready& ready) {
     if (InSync(node) || progress.snapshotting || progress.match < enough) {
       continue;
     }
-    if (progress.match >= chain_most_) {
+    if (progress.match >= chain_max_index_) {
       in_sync.push_back(node);
     } else {
       admits_ = true;  // admit it at a later heartbeat

@@ -289,7 +289,7 @@ void PrimaryBackup::OnMessage(NodeId from, const Message& message,
     if (leads()) {
       OnFreshAsk(from, *ask, ready);
     } else if (chained() && !may_lack_acked_ && !forgot_) {
-      Send(from, {epoch(), ChainAnswer{ask->id, AcknowledgedMost(), safe_}},
+      Send(from, {epoch(), ChainAnswer{ask->id, MaxAcknowledged(), safe_}},
            MetaPromise(), ready);
     }
   } else if (const auto* fresh = std::get_if<FreshAnswer>(&message.body)) {
@@ -473,7 +473,7 @@ void PrimaryBackup::BecomePrimary(Ready& ready) {
   AppendEntry(EntryKind::kNoop, {}, ready);
   epoch_start_ = log_.last().index;
   epoch_began_ = now_.monotonic;
-  chain_most_ = epoch_start_;
+  chain_max_index_ = epoch_start_;
   admits_ = false;
   Disarm(kSilence, ready);
   Arm(kHeartbeat, pb_.heartbeat, ready);

@@ -213,7 +213,7 @@ class PrimaryBackup : public Replicator {
   void OnChainAck(const ChainAck& ack, Ready& ready);
   void SubmitChainRead(const Submit& submit, Ready& ready);
   // The highest index that may have been acknowledged.
-  LogIndex AcknowledgedMost() const;
+  LogIndex MaxAcknowledged() const;
   // True if an entry that may be acknowledged, but is not known to be
   // committed, changes the data that `command` reads.
   bool IsDirty(const wire::Command& command) const;
@@ -230,7 +230,7 @@ class PrimaryBackup : public Replicator {
   void ReleaseReads(Ready& ready);
   // The newest entry that may be committed. If `command` is given, only entries
   // that change the data it reads count. REQUIRES: leads().
-  LogIndex CommittedMost(const wire::Command* command) const;
+  LogIndex MaxCommitted(const wire::Command* command) const;
   // While this is true, the config service has appointed no other primary.
   bool LeaseHolds() const;
   void OnReadDone(const ReadDone& done, Ready& ready);
@@ -335,9 +335,9 @@ class PrimaryBackup : public Replicator {
   // Chain replication: the last entry that the end of the chain may commit
   // before this primary learns of the commit. A replica that joins the chain
   // must hold this entry.
-  LogIndex chain_most_;
+  LogIndex chain_max_index_;
   // True if a replica could join, except that it lacks entries up to
-  // `chain_most_`. Until it has them, the end of the chain may not commit
+  // `chain_max_index_`. Until it has them, the end of the chain may not commit
   // further entries.
   bool admits_ = false;
 

@@ -66,7 +66,7 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
         {submit.ticket, std::max(safe_, epoch_start_), level, false});
     return;
   }
-  const LogIndex at_least = CommittedMost(&submit.request.command);
+  const LogIndex at_least = MaxCommitted(&submit.request.command);
   if (level.kind == ReadLevelKind::kLease && LeaseHolds()) {
     WR_MARK(kPrimaryBackupLeaseRead);
     ready.reads.push_back({submit.ticket, at_least, level, true});
@@ -87,10 +87,10 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
 // In chain replication (chain.cc), entries pass from backup to backup, and the
 // last backup commits them. It may serve reads of these entries before this
 // primary learns of the commit.
-LogIndex PrimaryBackup::CommittedMost(const wire::Command* command) const {
+LogIndex PrimaryBackup::MaxCommitted(const wire::Command* command) const {
   const bool chain = IsChain(pb_.ship) && ChainEnd() != options_.self &&
                      (command == nullptr || IsDirty(*command));
-  return std::max(chain ? AcknowledgedMost() : safe_, epoch_start_);
+  return std::max(chain ? MaxAcknowledged() : safe_, epoch_start_);
 }
 
 void PrimaryBackup::StartRound(Ready& ready) {

@@ -78,7 +78,7 @@ void PrimaryBackup::SendDownChain(NodeId head, LogIndex before, LogIndex upto,
     const bool grows = admits_ || !proposed_in_sync_.empty();
     if (all && promise.log.term == epoch() && !grows) {
       relay.needed = in_sync;
-      chain_most_ = upto;
+      chain_max_index_ = upto;
     }
   }
   const Append first{{log_.TermAt(before), before}, safe_, round_, {}};

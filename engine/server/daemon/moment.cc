@@ -17,7 +17,7 @@ constexpr Nanos kPause = 20 * kMillisecond;
 constexpr Nanos kLook = kMillisecond / 2;
 // How long to wait for the replicas. Must be below one second, because the
 // groups release a pin by themselves after one second.
-constexpr Nanos kHoldMost = 700 * kMillisecond;
+constexpr Nanos kMaxHold = 700 * kMillisecond;
 
 std::vector<GroupView> Open(const std::vector<replica::Replica*>& replicas) {
   std::vector<GroupView> views;
@@ -133,7 +133,7 @@ std::optional<LogIndex> ReadEnd(posix::World* world,
 bool AwaitEnds(posix::World* world,
                const std::vector<replica::Replica*>& replicas,
                absl::FunctionRef<LogIndex(GroupId)> end_of) {
-  const Nanos until = world->loop().Monotonic() + kHoldMost;
+  const Nanos until = world->loop().Monotonic() + kMaxHold;
   const auto behind = [end_of](const replica::Replica* replica) {
     return replica->applied().index < end_of(replica->group());
   };

@@ -30,26 +30,26 @@ class SlowLog {
   static constexpr std::size_t kMaxWords = 32;
   static constexpr std::size_t kMaxBytes = 128;  // per word
 
-  bool on() const { return least_ >= 0; }
-  bool Wants(Nanos took) const { return on() && took >= least_; }
+  bool on() const { return threshold_ >= 0; }
+  bool Wants(Nanos took) const { return on() && took >= threshold_; }
   void Add(SlowCommand command) {
     command.id = next_++;
     entries_.push_front(std::move(command));
-    if (entries_.size() > most_) entries_.resize(most_);
+    if (entries_.size() > max_entries_) entries_.resize(max_entries_);
   }
   void Clear() { entries_.clear(); }
   const std::deque<SlowCommand>& entries() const { return entries_; }
 
   // Sets the minimum duration of logged commands. Negative: the log is off.
-  void set_least(Nanos least) { least_ = least; }
-  void set_most(std::size_t most) {
-    most_ = most;
-    if (entries_.size() > most_) entries_.resize(most_);
+  void set_threshold(Nanos threshold) { threshold_ = threshold; }
+  void set_max_entries(std::size_t max_entries) {
+    max_entries_ = max_entries;
+    if (entries_.size() > max_entries_) entries_.resize(max_entries_);
   }
 
  private:
-  Nanos least_ = 10 * kMillisecond;
-  std::size_t most_ = 128;
+  Nanos threshold_ = 10 * kMillisecond;
+  std::size_t max_entries_ = 128;
   std::uint64_t next_ = 0;
   std::deque<SlowCommand> entries_;
 };

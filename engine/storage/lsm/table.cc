@@ -23,7 +23,7 @@ void OpenTables::Add(Table* table) {
   ring_.Add(table);
   // Go around the ring twice: the first pass may only clear the used_ flags.
   std::size_t tries = 2 * ring_.size();
-  while (ring_.size() > most_ && tries-- > 0) {
+  while (ring_.size() > capacity_ && tries-- > 0) {
     Table* const candidate = ring_.hand();
     if (candidate == table || candidate->pins_ > 0 || candidate->used_) {
       candidate->used_ = false;

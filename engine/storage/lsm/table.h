@@ -49,7 +49,7 @@ class Table;
 // limit, it closes tables that were not used recently (CLOCK algorithm).
 class OpenTables {
  public:
-  explicit OpenTables(std::uint32_t most) : most_(most) {}
+  explicit OpenTables(std::uint32_t capacity) : capacity_(capacity) {}
   // Registers a table that was just opened. Closes other tables if too many are
   // open, but never one that is being read.
   void Add(Table* table);
@@ -57,7 +57,7 @@ class OpenTables {
   void Remove(Table* table);
 
  private:
-  const std::size_t most_;
+  const std::size_t capacity_;
   ClockRing<Table> ring_;
 };
 

@@ -119,7 +119,7 @@ class BreadthFirst {
     for (const Config& config : frontier_) states.push_back(config.state);
     std::sort(states.begin(), states.end());
     states.erase(std::unique(states.begin(), states.end()), states.end());
-    states.resize(std::min(states.size(), SearchResult::kStatesMost));
+    states.resize(std::min(states.size(), SearchResult::kMaxStates));
   }
 
   SearchSpace<kWords> space_;

@@ -202,7 +202,7 @@ class DepthFirst {
     auto& states = result->states;
     states.assign(states_.begin(), states_.end());
     std::sort(states.begin(), states.end());
-    states.resize(std::min(states.size(), SearchResult::kStatesMost));
+    states.resize(std::min(states.size(), SearchResult::kMaxStates));
     if (stopped_ == nullptr) return;
     result->stopped = absl::StrCat(
         "the budget of ", stopped_, " was used up after ", space_.steps(),

@@ -70,7 +70,7 @@ enum class Refutation : std::uint8_t {
 };
 
 struct SearchResult {
-  static constexpr std::size_t kStatesMost = 16;
+  static constexpr std::size_t kMaxStates = 16;
 
   SearchVerdict verdict = SearchVerdict::kLegal;
   std::uint64_t steps = 0;

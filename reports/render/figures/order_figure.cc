@@ -15,7 +15,7 @@
 namespace wringer::reports {
 namespace {
 
-constexpr std::size_t kBarsMost = 32;
+constexpr std::size_t kMaxBars = 32;
 
 struct OpBar {
   OpIndex op = kNoOp;  // kNoOp: it failed
@@ -151,7 +151,7 @@ class OrderDrawing {
 
 absl::Span<const OpIndex> DrawnOps(const Finding& finding) {
   return absl::MakeConstSpan(finding.ops)
-      .last(std::min(finding.ops.size(), kBarsMost));
+      .last(std::min(finding.ops.size(), kMaxBars));
 }
 
 OpBar ForeignBar(const ForeignHistory& history, const ForeignOp& op,
@@ -192,7 +192,7 @@ std::string OrderFigure(const ForeignHistory& history, const Finding& finding) {
     bars.push_back(ForeignBar(history, history.ops[i], i));
   }
   for (const ForeignOp& op : history.failed) {
-    if (finding.kind == "dirty-read" && bars.size() < kBarsMost &&
+    if (finding.kind == "dirty-read" && bars.size() < kMaxBars &&
         absl::c_linear_search(finding.lines, op.ret_line)) {
       bars.push_back(ForeignBar(history, op, kNoOp));
     }

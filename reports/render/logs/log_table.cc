@@ -41,12 +41,12 @@ struct LogRow {
 
 // Adds the rows of faults and steps. Returns links to them.
 std::string AddLandmarks(const RunReport& r, std::vector<LogRow>* rows) {
-  constexpr std::size_t kLinksMost = 8;
+  constexpr std::size_t kMaxLinks = 8;
   std::string links;
   std::size_t count = 0;
   const auto add = [&](std::int64_t at, Slice kind, Slice text, Slice link) {
     std::string attributes = absl::StrCat("class=\"", kind, "\"");
-    if (!link.empty() && count++ < kLinksMost) {
+    if (!link.empty() && count++ < kMaxLinks) {
       absl::StrAppend(&attributes, " id=\"log-", count, "\"");
       absl::StrAppend(&links, "<a href=\"#log-", count, "\">",
                       HtmlEscaped(link), "</a> ");

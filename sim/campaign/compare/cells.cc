@@ -16,7 +16,7 @@ namespace {
 using Axis = MatrixSpec::Axis;
 
 // A comparison of more designs would be too large to read.
-constexpr std::size_t kCellsMost = 200;
+constexpr std::size_t kMaxCells = 200;
 
 // Adds quotes, unless `word` is a boolean, has only digits and underscores, or
 // begins like a TOML string, array or table.
@@ -86,9 +86,9 @@ absl::StatusOr<std::vector<Axis>> AxesOf(const CompareOptions& options,
         "nothing to compare: the scenario has no [matrix]; give "
         "--axis storage.engine=btree,lsm");
   }
-  if (cells > kCellsMost) {
+  if (cells > kMaxCells) {
     return absl::InvalidArgumentError(absl::StrCat(
-        cells, " designs are too many to compare: at most ", kCellsMost));
+        cells, " designs are too many to compare: at most ", kMaxCells));
   }
   return axes;
 }

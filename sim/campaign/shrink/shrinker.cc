@@ -15,7 +15,7 @@
 namespace wringer::sim {
 namespace {
 
-constexpr int kRoundsMost = 4;
+constexpr int kMaxRounds = 4;
 
 // The elements of `before` whose `name` no element of `after` has.
 template <typename T>
@@ -408,7 +408,7 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
   result.reproduced = true;
   Take({WithoutUnusedOptions(best_)});
   const std::vector<ChangedSetting> settings = ChangedSettings(best_);
-  for (int round = 0; round < kRoundsMost && !prober_->stopped(); ++round) {
+  for (int round = 0; round < kMaxRounds && !prober_->stopped(); ++round) {
     const Scenario before = best_;
     Round();
     result.complete = best_ == before && !prober_->stopped();

@@ -7,7 +7,7 @@
 // Each pass shrinks one part. Parts that make a run slow come first. The order
 // is: faults, operations and their clients, run length, nodes, settings (reset
 // to defaults), and details (kinds, values, times, seed). A round runs all
-// passes. Rounds repeat until one changes nothing, at most kRoundsMost times.
+// passes. Rounds repeat until one changes nothing, at most kMaxRounds times.
 // Every step must keep the violation and the fingerprint, so the search cannot
 // switch to another bug.
 //

@@ -18,7 +18,7 @@
 namespace wringer::cli {
 namespace {
 
-constexpr std::uint64_t kPartsMost = 10'000;
+constexpr std::uint64_t kMaxParts = 10'000;
 constexpr std::size_t kLogLinesShown = 3;
 constexpr std::size_t kMissingShown = 5;
 
@@ -89,8 +89,8 @@ int CheckPartFlags(const sim::PartFlags& flags, bool resumes) {
     return Complain(absl::StrCat("--runner ", flags.runner, " needs --parts N"),
                     "N is the number of jobs; each uses one processor, or -j");
   }
-  if (flags.parts > kPartsMost) {
-    return Complain(absl::StrCat("--parts: at most ", kPartsMost));
+  if (flags.parts > kMaxParts) {
+    return Complain(absl::StrCat("--parts: at most ", kMaxParts));
   }
   if (flags.runner == "slurm" && !sim::IsOnPath("sbatch")) {
     return Complain("--runner slurm needs the program sbatch",

@@ -29,7 +29,7 @@ namespace fs = std::filesystem;
 
 // A capsule is saved for at most this many failure buckets, because each
 // capsule takes two runs.
-constexpr std::size_t kCapsulesMost = 16;
+constexpr std::size_t kMaxCapsules = 16;
 
 using sim::ComparedKind;
 using sim::KindStatus;
@@ -203,7 +203,7 @@ absl::Status KeepFindings(const SweepOptions& options,
     WR_RETURN_IF_ERROR(
         sim::WriteFile(scenario, sim::DumpScenario(drawn, kind.seed)));
     std::string capsule;
-    if (capsules++ < kCapsulesMost && !outcome->interrupted) {
+    if (capsules++ < kMaxCapsules && !outcome->interrupted) {
       WR_ASSIGN_OR_RETURN(capsule, KeepCapsule(drawn, kind, folder));
     }
     if (!capsule.empty()) {

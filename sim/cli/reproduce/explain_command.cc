@@ -129,7 +129,7 @@ class NodesStory {
       return;
     }
     merged_ = {line.node};
-    if (events_.size() == kEventsMost) events_.erase(events_.begin());
+    if (events_.size() == kMaxEvents) events_.erase(events_.begin());
     events_.push_back({line.at, NodeName(line.node), std::string(line.word),
                        std::string(line.detail)});
   }
@@ -137,7 +137,7 @@ class NodesStory {
 
  private:
   static constexpr Nanos kShown = 2 * kSecond;
-  static constexpr std::size_t kEventsMost = 40;
+  static constexpr std::size_t kMaxEvents = 40;
 
   // True for an event that says nothing about a failure.
   bool IsExpected(const sim::TraceLine& line) {

@@ -54,7 +54,7 @@ using reports::Style;
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
 // States with greater numbers lose more data. A number that is too large
 // selects the last state.
-constexpr std::uint64_t kLosesMost = sim::kMaxCrashStates;
+constexpr std::uint64_t kLastCrashState = sim::kMaxCrashStates;
 constexpr Nanos kDownFor = 20 * kMillisecond;
 constexpr Slice kCrashId = "crashcheck";
 constexpr Slice kSecondCrashId = "crashcheck-again";
@@ -62,8 +62,8 @@ constexpr Slice kSecondCrashId = "crashcheck-again";
 // A power loss of `node` after the n-th change of its disk.
 struct CrashCase {
   NodeId node;
-  std::uint64_t change = 0;          // n; the first change is 1
-  std::uint64_t state = kLosesMost;  // see FaultSpec::state
+  std::uint64_t change = 0;               // n; the first change is 1
+  std::uint64_t state = kLastCrashState;  // see FaultSpec::state
 };
 
 sim::FaultSpec PowerLoss(const CrashCase& at, Slice id = kCrashId) {
@@ -270,7 +270,7 @@ class CrashSweep {
     WR_ASSIGN_OR_RETURN(Trial run, RunWith({PowerLoss(at)}));
     const sim::LedgerEntry& crash = *run.result.ledger.Find(kCrashId);
     const std::uint64_t states = crash.effect.crash_states;
-    if (at.state == kLosesMost && states > 0) {
+    if (at.state == kLastCrashState && states > 0) {
       ++counts_.points;
       for (std::uint64_t state = 1; state < states; ++state) {
         more_.push_back({.node = at.node, .change = at.change, .state = state});

@@ -12,7 +12,7 @@ namespace wringer::sim {
 namespace {
 
 constexpr std::size_t kLogLinesOnAPage = 2'000;  // of each kind
-constexpr std::size_t kLogLineBytesMost = 400;
+constexpr std::size_t kMaxLogLineBytes = 400;
 
 std::vector<Nanos> LandmarksOf(const reports::RunReport& report) {
   std::vector<Nanos> times = {0};
@@ -34,7 +34,7 @@ void AddLogLine(const TraceLine& line, reports::RunReport* report) {
                           : line.word == kPayloadWord  ? Line::kMessage
                                                        : Line::kOutput;
   if (kind == Line::kOutput && line.word != kLogWord) return;
-  std::string text(line.detail.substr(0, kLogLineBytesMost));
+  std::string text(line.detail.substr(0, kMaxLogLineBytes));
   if (text.size() < line.detail.size()) text += " ...";
   report->log.push_back(
       {.at_ns = line.in_preload ? line.at - report->boot_ns : line.at,

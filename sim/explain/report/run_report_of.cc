@@ -39,7 +39,7 @@ using reports::ReportStep;
 using reports::ReportStory;
 using reports::RunReport;
 
-constexpr std::size_t kLogLinesMost = 12;  // in a story
+constexpr std::size_t kMaxKeptLogLines = 12;  // in a story
 
 // Describes what the fault changed, or why it changed nothing.
 std::string OutcomeText(const LedgerEntry& entry) {
@@ -191,7 +191,7 @@ std::string WhatWasDone(const RunReport& report) {
 
 // Returns a note if the record of background work reached its limit, else "".
 std::string LeftOut(const RunReport& report) {
-  if (report.works.size() != CopyRecorder::kWorksMost) return "";
+  if (report.works.size() != CopyRecorder::kMaxWorks) return "";
   return absl::StrCat("Background work is recorded only until ",
                       DurationText(report.works.back().to_ns), ".");
 }
@@ -255,7 +255,7 @@ std::pair<Nanos, Nanos> SceneWindow(const PrintedRun& run,
                                     const RunReport& report, Slice wanted) {
   constexpr Nanos kAround = 20 * kMillisecond;
   constexpr Nanos kWithoutStory = 500 * kMillisecond;
-  constexpr std::uint64_t kMessagesMost = 20'000;
+  constexpr std::uint64_t kMaxMessages = 20'000;
   Nanos from = 0;
   Nanos to = kWithoutStory;
   const ReportFault* const fault = FaultToPlay(run, report, wanted);
@@ -271,7 +271,7 @@ std::pair<Nanos, Nanos> SceneWindow(const PrintedRun& run,
   }
   const Nanos longest =
       report.end_ns /
-      static_cast<Nanos>(report.messages_sent / kMessagesMost + 1);
+      static_cast<Nanos>(report.messages_sent / kMaxMessages + 1);
   return {std::max({Nanos{0}, from - kAround, to - longest}), to};
 }
 
@@ -374,7 +374,7 @@ void Reporter::OnTrace(const TraceLine& line) {
     return step.role != reports::kNoPlace && step.at_ns == line.at;
   };
   if (line.detail == "leader" && absl::c_any_of(story.steps, tells_it)) return;
-  if (told_.size() == kLogLinesMost) told_.erase(told_.begin());
+  if (told_.size() == kMaxKeptLogLines) told_.erase(told_.begin());
   told_.push_back(
       {.at_ns = line.at,
        .text = absl::StrCat(NodeName(line.node), state ? " is " : " ",

@@ -24,9 +24,9 @@ using reports::ReportStep;
 using reports::ReportStory;
 using reports::RunReport;
 
-constexpr std::size_t kStoriesMost = 4;
+constexpr std::size_t kMaxStories = 4;
 // If the budget has left more suspected faults, they are not worth numbering.
-constexpr std::size_t kSuspectsMost = 8;
+constexpr std::size_t kMaxSuspects = 8;
 constexpr std::size_t kOtherFaultsNamed = 5;
 // The least time before a broken rule that the picture shows.
 constexpr Nanos kBeforeViolation = 200 * kMillisecond;
@@ -128,7 +128,7 @@ void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
     return std::size_t(
         std::ranges::count(report.faults, need, &ReportFault::need));
   };
-  const bool suspects = count(ReportFault::kSuspected) <= kSuspectsMost;
+  const bool suspects = count(ReportFault::kSuspected) <= kMaxSuspects;
   std::vector<ReportStep> steps;
   std::vector<std::string> others;
   for (std::size_t i = 0; i < report.faults.size(); ++i) {
@@ -195,7 +195,7 @@ std::vector<const reports::Finding*> FindingsToTell(const Verdict& verdict,
       const bool told = absl::c_any_of(out, [&](const reports::Finding* other) {
         return other->key == finding.key;
       });
-      if (!told && out.size() < kStoriesMost) out.push_back(&finding);
+      if (!told && out.size() < kMaxStories) out.push_back(&finding);
     }
   }
   return out;

@@ -29,7 +29,7 @@ std::string SenderOf(Slice detail) {
 }  // namespace
 
 void CausalPath::Add(NodeId node, std::string what, std::string cause) {
-  if (steps_.size() >= kStepsMost) {
+  if (steps_.size() >= kMaxSteps) {
     ++cut_;
     return;
   }

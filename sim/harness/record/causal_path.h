@@ -5,7 +5,7 @@
 // the client and the nodes. In a system without a log, it also records the
 // messages of the node that executed the call. If one link loses several
 // messages of a call for the same reason, they form one step. At most
-// kStepsMost steps are kept; further steps are only counted.
+// kMaxSteps steps are kept; further steps are only counted.
 #ifndef WR_SIM_HARNESS_RECORD_CAUSAL_PATH_H_
 #define WR_SIM_HARNESS_RECORD_CAUSAL_PATH_H_
 
@@ -52,7 +52,7 @@ struct PathStep {
 
 class CausalPath : public RunObserver {
  public:
-  static constexpr std::size_t kStepsMost = 200;
+  static constexpr std::size_t kMaxSteps = 200;
 
   explicit CausalPath(PathQuestion question) : question_(std::move(question)) {}
 

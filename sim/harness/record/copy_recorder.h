@@ -17,7 +17,7 @@ namespace wringer::sim {
 // This class sees nothing inside the nodes; a system may derive one that does.
 class CopyRecorder : public RunObserver {
  public:
-  static constexpr std::size_t kWorksMost = 4'000;
+  static constexpr std::size_t kMaxWorks = 4'000;
 
   // The log entry of the write that the story with the index `story` explains.
   struct Entry {

@@ -49,7 +49,7 @@ void SceneRecorder::Add(NodeId node, SceneEvent::Kind kind, std::uint64_t a,
 }
 
 void SceneRecorder::Remember(const SceneEvent& event, Before* before) const {
-  constexpr std::size_t kEntriesMost = 64;
+  constexpr std::size_t kMaxEntries = 64;
   auto& log = before->log;
   const auto forget = [before](SceneEvent::Kind kind) {
     std::erase_if(before->last,
@@ -60,7 +60,7 @@ void SceneRecorder::Remember(const SceneEvent& event, Before* before) const {
   } else if (event.kind == SceneEvent::kAppend) {
     log.erase(log.lower_bound(event.a), log.end());
     log[event.a] = event.b;
-    if (log.size() > kEntriesMost) log.erase(log.begin());
+    if (log.size() > kMaxEntries) log.erase(log.begin());
     forget(SceneEvent::kEnd);
   } else {
     if (event.kind == SceneEvent::kEnd) {

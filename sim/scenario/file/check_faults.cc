@@ -334,10 +334,10 @@ void CheckStrikes(const Scenario& s, const FaultSpec& fault,
                        "write `at` in place of `when`");
   }
   const Nanos rest = s.run.length - 1 - fault.trigger.at;
-  if (!fault.times && *fault.every > 0 && rest / *fault.every >= kStrikesMost) {
+  if (!fault.times && *fault.every > 0 && rest / *fault.every >= kMaxRepeats) {
     diagnostics->Error(path + ".every",
                        absl::StrCat("the fault would strike more than ",
-                                    kStrikesMost, " times"),
+                                    kMaxRepeats, " times"),
                        "raise `every`, or set `times`");
   }
   const bool lasts = !InfoOf(fault.kind).instant;

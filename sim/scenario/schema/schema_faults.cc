@@ -181,7 +181,7 @@ const std::vector<Field>& CommonFields() {
           .AtLeast(kMillisecond),
       Value<Maybe<Count32>, &S::times>(
           "times", "how often it strikes; unset: until the load ends", "5")
-          .Between(1, kStrikesMost),
+          .Between(1, kMaxRepeats),
   };
   return kFields;
 }

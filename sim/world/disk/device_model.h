@@ -94,7 +94,7 @@ class QueueTime {
       return std::min(done, now) - std::min(arrived, now);
     }
   };
-  static constexpr std::size_t kRoomLeast = 8;
+  static constexpr std::size_t kMinRoom = 8;
 
   // Forgets requests that have ended, so that the list stays short.
   void MakeRoom(Nanos now) {
@@ -103,11 +103,11 @@ class QueueTime {
       ended_ += request.Until(now);
       return true;
     });
-    room_ = std::max(kRoomLeast, 2 * open_.size());
+    room_ = std::max(kMinRoom, 2 * open_.size());
   }
 
   std::vector<Request> open_;  // may include requests that have ended
-  std::size_t room_ = kRoomLeast;
+  std::size_t room_ = kMinRoom;
   Nanos ended_ = 0;  // total time of requests removed from `open_`
 };
 

@@ -30,7 +30,7 @@ Strikes StrikesOf(const std::vector<FaultSpec>& timeline, Nanos run_length) {
         std::max<Nanos>(0, run_length - 1 - fault.trigger.at) / *fault.every +
         1;
     strikes[fault.id] = static_cast<std::uint32_t>(
-        std::min<Nanos>(most, fault.times.value_or(kStrikesMost)));
+        std::min<Nanos>(most, fault.times.value_or(kMaxRepeats)));
   }
   for (bool grew = !strikes.empty(); std::exchange(grew, false);) {
     for (const FaultSpec& fault : timeline) {

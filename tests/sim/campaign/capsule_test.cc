@@ -110,7 +110,7 @@ TEST(Capsule, OfALongRunStaysSmall) {
     result.digest_marks.push_back({i * 4096, Nanos(i) * kSecond, i});
   }
   const Scenario capsule = CapsuleOf(Scenario{}, result);
-  EXPECT_LE(capsule.capsule->checkpoints.size(), kCheckpointsMost);
+  EXPECT_LE(capsule.capsule->checkpoints.size(), kMaxCheckpoints);
   EXPECT_LT(DumpScenario(capsule).size(), std::size_t{64} << 10);
 }
 

@@ -373,11 +373,11 @@ void Connection::SetConfig(Writer& out) {
           "restart");
     }
     if (!value || *value < (least ? -1 : 0)) return out.Error(kNotInteger);
-    least ? gateway_->slow.set_least(
+    least ? gateway_->slow.set_threshold(
                 std::min(*value,
                          std::numeric_limits<Nanos>::max() / kMicrosecond) *
                 kMicrosecond)
-          : gateway_->slow.set_most(std::size_t(*value));
+          : gateway_->slow.set_max_entries(std::size_t(*value));
     gateway_->options.config[name] = absl::StrCat(*value);
   }
   out.Simple("OK");

@@ -21,7 +21,7 @@ constexpr std::size_t kMaxJointBytes = 256 << 10;
 constexpr std::size_t kMaxValueBytes = 16 << 10;
 // The longest time that puts wait for an earlier batch. A sync rarely takes
 // longer.
-constexpr Nanos kWaitMost = 5 * kMillisecond;
+constexpr Nanos kMaxWait = 5 * kMillisecond;
 
 // Skips the two varint counts at the start of a batch (engine/txn/batch.h).
 // REQUIRES: the batch is valid and has no conditions (txn::Expect).
@@ -193,7 +193,7 @@ void Shortcuts::Arm(bool soon) {
     fibers_->CancelTimer(timer_);
   }
   soon_ = soon;
-  timer_ = fibers_->ArmTimer(soon ? 0 : kWaitMost, this, 0);
+  timer_ = fibers_->ArmTimer(soon ? 0 : kMaxWait, this, 0);
 }
 
 void Shortcuts::OnTimer(std::uint64_t) {

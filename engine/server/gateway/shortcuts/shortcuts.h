@@ -60,7 +60,7 @@ class Shortcuts final : public Cluster, private env::TimerTarget {
   std::unique_ptr<Joint>* JointFor(const client::Operation& operation,
                                    std::size_t* puts);
   // Arms the timer that sends the batches: without a delay if `soon`, else
-  // after kWaitMost.
+  // after kMaxWait.
   void Arm(bool soon);
   void OnTimer(std::uint64_t cookie) override;
   void Send(std::unique_ptr<Joint> joint);

@@ -90,16 +90,16 @@ class DamageOracle final : public Oracle {
     const auto scrub = scrubbed_.find(node);
     if (scrub == scrubbed_.end() || !scrub->second.now) return;
     scrub->second.now = false;
-    if (++scrub->second.missed != kMissedMost) return;
+    if (++scrub->second.missed != kMaxMissed) return;
     log_->Add(node, "scrub",
-              absl::StrCat("its scrub has read corrupt data ", kMissedMost,
+              absl::StrCat("its scrub has read corrupt data ", kMaxMissed,
                            " times and reported nothing"));
   }
 
  private:
   // A scrub may ignore damage to bytes that are no longer in use, so allow a
   // few misses.
-  static constexpr int kMissedMost = 3;
+  static constexpr int kMaxMissed = 3;
   struct Scrub {
     bool now = false;  // the current step has read damaged bytes
     int missed = 0;    // steps that read damage but did not report it

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t kEntryStepsShown = 8;
 constexpr std::size_t kContextShown = 4;
-constexpr std::uint64_t kRareMost = 3;
+constexpr std::uint64_t kMaxRareCount = 3;
 
 bool IsWrite(wire::OpKind kind) {
   return kind == wire::OpKind::kPut || kind == wire::OpKind::kCas ||
@@ -295,7 +295,7 @@ NodeAccount ClusterStory::Account(const reports::History& history) const {
     const auto& [kind, blamed] = key;
     // If more is known, what other nodes do all the time is of no interest.
     if (!blamed && (question_.node != kNoNode || !account.steps.empty()) &&
-        (rare.count > kRareMost || context_.contains({kind, true}))) {
+        (rare.count > kMaxRareCount || context_.contains({kind, true}))) {
       continue;
     }
     ranked.emplace_back(!blamed, rare.count, -rare.last.at, kind);

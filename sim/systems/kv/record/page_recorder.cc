@@ -72,7 +72,7 @@ void PageRecorder::End(NodeId node, ReportWork::Kind kind, std::string detail) {
   const Nanos from = begun == begun_.end() ? now : begun->second;
   if (begun != begun_.end()) begun_.erase(begun);
   const auto place = absl::c_find(nodes_, node);
-  if (place == nodes_.end() || works_.size() == kWorksMost) return;
+  if (place == nodes_.end() || works_.size() == kMaxWorks) return;
   works_.push_back({.node = static_cast<std::int32_t>(place - nodes_.begin()),
                     .from_ns = from,
                     .to_ns = now,

@@ -63,9 +63,9 @@ NodeWork Added(const NodeWork& before, const NodeWork& now) {
 }  // namespace
 
 CurveRecorder::CurveRecorder(const Cluster* cluster,
-                             std::optional<std::uint64_t> lag_most)
+                             std::optional<std::uint64_t> max_lag)
     : cluster_(cluster),
-      lag_most_(lag_most),
+      max_lag_(max_lag),
       width_(kFirstWidth),
       next_look_(std::numeric_limits<Nanos>::max()) {
   for (const auto& node : cluster->nodes())
@@ -155,7 +155,7 @@ void CurveRecorder::LookAtLag() {
 void CurveRecorder::RecordSpells(Nanos now) {
   if (now != last_look_) LookAtLag();  // otherwise Record has just done this
   for (Node& node : nodes_) {
-    const bool was_behind = std::exchange(node.behind, node.lag > *lag_most_);
+    const bool was_behind = std::exchange(node.behind, node.lag > *max_lag_);
     if (!node.behind) continue;
     if (!was_behind) node.spells.push_back({.first = now - start_});
     LagSpell& spell = node.spells.back();
@@ -171,7 +171,7 @@ void CurveRecorder::Record(Nanos now) {
     return static_cast<std::size_t>(std::max<Nanos>(0, at - start_ - 1) /
                                     width_);
   };
-  while (bucket_of(now) >= kBucketsMost) MergeBuckets();
+  while (bucket_of(now) >= kMaxBuckets) MergeBuckets();
   CountWaiting(now);
   const std::size_t bucket = bucket_of(now);
   observed_.resize(std::max(observed_.size(), bucket + 1));

@@ -2,7 +2,7 @@
 //
 // The run calls Look between events, so recording schedules nothing and does
 // not change the digest. Samples are combined in buckets, which are periods of
-// equal length. There are at most kBucketsMost buckets: when all are used,
+// equal length. There are at most kMaxBuckets buckets: when all are used,
 // neighbours are merged in pairs.
 #ifndef WR_SIM_SYSTEMS_KV_RUN_CURVE_RECORDER_H_
 #define WR_SIM_SYSTEMS_KV_RUN_CURVE_RECORDER_H_
@@ -20,17 +20,17 @@ namespace wringer::sim {
 
 class CurveRecorder {
  public:
-  static constexpr std::size_t kBucketsMost = 512;
+  static constexpr std::size_t kMaxBuckets = 512;
 
-  // If `lag_most` is set, also records the periods in which a node's lag
+  // If `max_lag` is set, also records the periods in which a node's lag
   // exceeds it. REQUIRES: `cluster` outlives this object.
-  CurveRecorder(const Cluster* cluster, std::optional<std::uint64_t> lag_most);
+  CurveRecorder(const Cluster* cluster, std::optional<std::uint64_t> max_lag);
 
   // Call it when the load begins. Until then, Look does nothing.
   void Start(Nanos now);
   void Look(Nanos now) {
     if (now >= next_look_) Record(now);
-    if (lag_most_ && !observed_.empty()) RecordSpells(now);
+    if (max_lag_ && !observed_.empty()) RecordSpells(now);
   }
   NodeCurves Curves() const;
 
@@ -81,7 +81,7 @@ class CurveRecorder {
   void CountWaiting(Nanos now);
 
   const Cluster* const cluster_;
-  const std::optional<std::uint64_t> lag_most_;
+  const std::optional<std::uint64_t> max_lag_;
   std::vector<Node> nodes_;
   std::vector<Group> groups_;    // empty in models without a log
   std::vector<Nanos> observed_;  // the time that each bucket covers

@@ -80,11 +80,11 @@ void FitLargeState(Scenario* s) {
   raise(&Kv(*s).storage.memory.checkpoint_every, 128 * kKiB);
   // A few dozen tables are enough to fill several levels. A thousand tables
   // test nothing more, and every scan, scrub and merge has to open them.
-  constexpr std::uint64_t kTablesMost = 48;
+  constexpr std::uint64_t kMaxTables = 48;
   const WorkloadSpec& load = s->workload;
   const std::uint64_t bytes =
       load.keys.count * (load.values.low + load.values.high) / 2;
-  const std::uint64_t table = std::bit_ceil(bytes / kTablesMost);
+  const std::uint64_t table = std::bit_ceil(bytes / kMaxTables);
   raise(&Kv(*s).storage.lsm.memtable_bytes, std::max(table, 8 * kKiB));
   raise(&Kv(*s).storage.lsm.table_bytes, table);
   raise(&Kv(*s).storage.lsm.level_bytes, 2 * table);

@@ -115,7 +115,7 @@ void AddLost(const reports::History& history,
   // Reports only the last lost write of each key; it overwrote the earlier
   // ones.
   for (auto write = lost.rbegin(); write != lost.rend(); ++write) {
-    if (check->findings.size() >= CheckResult::kFindingsMost) break;
+    if (check->findings.size() >= CheckResult::kMaxFindings) break;
     if (!Tells(*check, history.op(*write).key)) {
       check->findings.push_back(LostFinding(history, *write));
     }

@@ -142,8 +142,8 @@ TEST(NodeCurvesTest, ALongRunHasWiderBucketsAndNoMoreOfThem) {
   const NodeCurves& curves = result.curves;
   ASSERT_EQ(curves.nodes.size(), 3u);
   const std::size_t buckets = curves.nodes[0].lag.size();
-  EXPECT_LE(buckets, CurveRecorder::kBucketsMost);
-  EXPECT_GT(buckets, CurveRecorder::kBucketsMost / 3);
+  EXPECT_LE(buckets, CurveRecorder::kMaxBuckets);
+  EXPECT_GT(buckets, CurveRecorder::kMaxBuckets / 3);
   EXPECT_GE(static_cast<Nanos>(buckets) * curves.bucket,
             result.ended - result.load_began);
   EXPECT_EQ(curves.nodes[0].disk_queue.size(), buckets);
