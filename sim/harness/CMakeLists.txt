@@ -2,7 +2,6 @@ wringer_library(
   sim_harness
   SOURCES
     assertions.cc
-    capacity.cc
     deployment.cc
     experiments.cc
     liveness.cc

@@ -68,7 +68,7 @@ struct Outage {
   // remains without them: their ids, or "the later load bursts".
   std::vector<std::string> remains_without{};
   // Set if the load is too high for a system that sheds load: how many calls of
-  // the stream it can answer in a time of this length (capacity.cc).
+  // the stream it can answer in a time of this length (experiments.cc).
   std::optional<std::uint64_t> capacity{};
   // An outage may include a few last answers at its start. This is the time of
   // the last of them, if there are any.
