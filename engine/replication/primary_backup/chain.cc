@@ -78,6 +78,18 @@ void PrimaryBackup::OnChainAck(const ChainAck& ack, Ready& ready) {
   ShipAll(ready);
 }
 
+// A replica does not forward entries that it rejects, and heartbeats would
+// reveal that only after a timeout, for one successor after the other.
+void PrimaryBackup::RepairChainAfter(NodeId rejecting, Ready& ready) {
+  WR_CHECK(leads() && chained());
+  for (auto& [node, progress] : progress_) {
+    const bool waits = progress.next > progress.match.next();
+    if (node <= rejecting || !InChain(node, progress) || !waits) continue;
+    progress.ProbeAfter(progress.match);
+    Ship(node, progress, /*probe=*/true, ready);
+  }
+}
+
 void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
   WR_CHECK(chained());
   const Ticket ticket = submit.ticket;

@@ -175,9 +175,11 @@ void PrimaryBackup::OnReject(NodeId from, const Reject& reject, Ready& ready) {
     return;
   }
   const bool lost = reject.rejected <= progress.match;
+  const bool breaks_chain = chained() && InChain(from, progress);
   if (!progress.OnRejected(reject.rejected, reject.hint, log_)) return;
   if (lost) ForgetAcks(progress);
   Ship(from, progress, /*probe=*/true, ready);
+  if (breaks_chain) RepairChainAfter(from, ready);
 }
 
 void PrimaryBackup::ForgetAcks(Progress& progress) {

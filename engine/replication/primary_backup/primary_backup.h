@@ -211,6 +211,8 @@ class PrimaryBackup : public Replicator {
   // Forwards or acknowledges the accepted entries of `relayed_`, up to `end`.
   void PassOn(LogPosition end, Ready& ready);
   void OnChainAck(const ChainAck& ack, Ready& ready);
+  // Sends the unacknowledged entries directly to the successors of `rejecting`.
+  void RepairChainAfter(NodeId rejecting, Ready& ready);
   void SubmitChainRead(const Submit& submit, Ready& ready);
   // The highest index that may have been acknowledged.
   LogIndex MaxAcknowledged() const;
