@@ -13,6 +13,9 @@ constexpr std::size_t kAlwaysAdmitted = 4;
 // kOver.
 constexpr Nanos kLasting = 100 * kMillisecond;
 constexpr Nanos kOver = 500 * kMillisecond;
+// Fewer uncommitted entries are no backlog if they fit into one window, even if
+// they wait for a majority.
+constexpr std::uint64_t kLongLogEnd = 64;
 // A write waits for the CPU about four times: as a request, and after the disk,
 // the other replicas and the applier. Together that may take half its timeout.
 constexpr Nanos kCpuShare = 8;
@@ -59,6 +62,34 @@ Nanos Admission::Queue::Target(Nanos timeout) const {
          std::max((timeout - base_latency) / 2, base_latency / 4);
 }
 
+bool Admission::LogIsBehind(const Request& request, Nanos base_latency,
+                            Nanos max_delay) {
+  if (request.log_end == LogIndex{}) return false;
+  const Nanos now = clock_->Monotonic();
+  Smooth(std::int64_t(request.bytes), &write_bytes_);
+  const std::uint64_t backlog =
+      request.log_end - std::min(request.committed, request.log_end);
+  const std::uint64_t per_message =
+      request.message_bytes / std::uint64_t(write_bytes_ + 1);
+  const std::uint64_t window =
+      request.window_messages == 0
+          ? backlog
+          : request.window_messages * std::max<std::uint64_t>(per_message, 1);
+  if (timed_entry_ <= request.committed || timed_entry_ > request.log_end) {
+    timed_entry_ = request.committed + std::min(backlog, window);
+    timed_since_ = now;
+  }
+  const Nanos waited = now - timed_since_;
+  if (backlog >= kAlwaysAdmitted && backlog > window &&
+      Nanos(backlog / window + 1) * std::max(base_latency, waited) >
+          max_delay) {
+    return true;
+  }
+  if (backlog < kLongLogEnd || waited <= max_delay) return false;
+  log_.Note(now);
+  return log_.Lasts(now);
+}
+
 Admission::Decision Admission::Decide(const Request& request) {
   if (request.timeout == 0) return Decision::kAdmit;
   const Nanos now = clock_->Monotonic();
@@ -74,9 +105,12 @@ Admission::Decision Admission::Decide(const Request& request) {
   const Nanos target = queue.Target(TimeLeft(request));
   // The target may exceed the timeout, but such a write would only keep the
   // storage engine busy.
-  const bool store_late =
-      request.store_delay > std::min(target, TimeLeft(request));
+  const Nanos max_delay = std::min(target, TimeLeft(request));
+  const bool store_late = request.store_delay > max_delay;
   if (store_late) store_.Note(now);
+  if (LogIsBehind(request, queue.base_latency, max_delay)) {
+    return serves ? Decision::kRefuse : Decision::kStuck;
+  }
   if (queue.open < kAlwaysAdmitted && request.store_backlog < kAlwaysAdmitted &&
       !request.redirected) {
     return Decision::kAdmit;

@@ -18,12 +18,16 @@
 //     times out all writes, or if a new leader has inherited the queue.
 //  5. A request is refused at once if the open requests before it need its
 //     whole timeout. A large burst gets there before the first answer is late.
+//  6. A write is refused if the uncommitted entries before it need more round
+//     trips than it has time for, or if many of them have waited that long.
+//     Behind such a backlog every write times out, so rules 3 and 5 get no
+//     answers to measure, and new writes would keep it as long as it is.
 //
-// In rules 2 to 4, only a delay that has lasted for some time counts, because a
-// small burst or a pause leaves a queue that soon drains (Nichols and Jacobson,
-// "Controlling Queue Delay", 2012). A few requests are always admitted, so a
-// replica that is slow for another reason still serves. A request without a
-// timeout is always admitted. Nothing here yields.
+// In rules 2 to 4, only a delay that has lasted for some time counts,
+// because a small burst or a pause leaves a queue that soon drains (Nichols and
+// Jacobson, "Controlling Queue Delay", 2012). A few requests are always
+// admitted, so a replica that is slow for another reason still serves. A
+// request without a timeout is always admitted. Nothing here yields.
 #ifndef WR_ENGINE_REPLICA_ADMISSION_H_
 #define WR_ENGINE_REPLICA_ADMISSION_H_
 
@@ -41,7 +45,12 @@ class Admission {
  public:
   // Each kind of work has its own queue and its own usual latency.
   enum class Work : std::uint8_t { kWrite, kRead, kQuery };
-  enum class Decision : std::uint8_t { kAdmit, kDrop, kRefuse };
+  enum class Decision : std::uint8_t {
+    kAdmit,
+    kDrop,
+    kRefuse,
+    kStuck,  // refuse, and let the client look for another leader
+  };
 
   struct Request {
     Work work = Work::kWrite;
@@ -53,6 +62,13 @@ class Admission {
     // of committed log entries that wait for it.
     Nanos store_delay = 0;
     std::uint64_t store_backlog = 0;
+    // For rule 6; all 0 unless this is a write at the leader. The window is
+    // that of replication::Capabilities.
+    LogIndex log_end{};
+    LogIndex committed{};
+    std::uint64_t window_messages = 0;
+    std::uint64_t message_bytes = 0;
+    std::uint64_t bytes = 0;  // of this request
     bool redirected = false;  // this replica would only name the leader
   };
 
@@ -111,9 +127,16 @@ class Admission {
     Nanos Target(Nanos timeout) const;
   };
 
+  bool LogIsBehind(const Request& request, Nanos base_latency, Nanos max_delay);
+
   const env::Clock* const clock_;
   Delay cpu_;
   Delay store_;
+  Delay log_;
+  std::int64_t write_bytes_ = 0;  // a moving average
+  // The last entry of one window at a time is timed until its commit.
+  LogIndex timed_entry_;
+  Nanos timed_since_ = 0;
   std::array<Queue, 3> queues_;  // by Work
 };
 

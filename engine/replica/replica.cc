@@ -294,7 +294,8 @@ void Replica::OnClientRequest(NodeId from, Nanos timeout, Slice body) {
   }
   ++parts_.counters.requests;
   Admission& admission = driver_->admission();
-  const Admission::Request work = ForAdmission(request.command.kind, timeout);
+  const Admission::Request work =
+      ForAdmission(request.command.kind, command.size(), timeout);
   const Admission::Decision decision = admission.Decide(work);
   if (decision == Admission::Decision::kDrop) {
     WR_MARK(kRequestExpired);
@@ -318,9 +319,9 @@ void Replica::OnClientRequest(NodeId from, Nanos timeout, Slice body) {
   if (!Offers(request.command.kind) || !WithinLimits(request)) {
     return driver_->Refuse(from, request, wire::Outcome::kUnsupported);
   }
-  if (decision == Admission::Decision::kRefuse) {
+  if (decision != Admission::Decision::kAdmit) {
     WR_MARK(kRequestShed);
-    return Shed(from, request, /*stuck=*/false);
+    return Shed(from, request, decision == Admission::Decision::kStuck);
   }
   if (BacklogIsFull() && !wire::IsRead(request.command.kind)) {
     WR_MARK(kWriteShed);
@@ -337,7 +338,7 @@ void Replica::OnClientRequest(NodeId from, Nanos timeout, Slice body) {
   driver_->Submit(from, std::move(request), command, admission.Admit(work));
 }
 
-Admission::Request Replica::ForAdmission(wire::OpKind kind,
+Admission::Request Replica::ForAdmission(wire::OpKind kind, std::size_t bytes,
                                          Nanos timeout) const {
   if (!parts_.options.overload_protection) return {};
   Admission::Request work{.timeout = timeout,
@@ -354,6 +355,11 @@ Admission::Request Replica::ForAdmission(wire::OpKind kind,
     if (!read && leads() && parts_.applier != nullptr) {
       work.store_delay = parts_.applier->delay();
       work.store_backlog = parts_.applier->backlog();
+      work.log_end = status()->last.index;
+      work.committed = status()->commit;
+      work.window_messages = capabilities().window_messages;
+      work.message_bytes = capabilities().message_bytes;
+      work.bytes = bytes;
     }
   } else {
     work.model_timeout = parts_.options.replication.quorum.request_timeout;

@@ -157,7 +157,8 @@ class Replica {
   void Order(wire::OpKind kind, std::string value);
   void RunBoot();
   void OnClientRequest(NodeId from, Nanos timeout, Slice body);
-  Admission::Request ForAdmission(wire::OpKind kind, Nanos timeout) const;
+  Admission::Request ForAdmission(wire::OpKind kind, std::size_t bytes,
+                                  Nanos timeout) const;
   // Refuses a request for which the replica has no capacity. If it is `stuck`,
   // its client is told to try another node.
   void Shed(NodeId from, const wire::ClientRequest& request, bool stuck);

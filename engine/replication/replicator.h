@@ -515,6 +515,10 @@ struct Capabilities {
   wire::WriteLevel default_write;
   wire::ReadLevel default_read;
   wire::LeaseReader lease_reader = wire::LeaseReader::kLeader;
+  // In one round trip, a leader sends a follower at most this many messages,
+  // each with about this many bytes of entries. Both 0: no limit.
+  std::uint64_t window_messages = 0;
+  std::uint64_t message_bytes = 0;
 };
 
 class Replicator {

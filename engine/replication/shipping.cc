@@ -136,11 +136,16 @@ bool Shipping::OnRejected(LogIndex rejected, LogPosition hint,
   if (rejected <= match && !WR_PLANTED(kRaftMatchNeverFalls)) {
     match = LogIndex{0};
   }
-  next = std::max(match, meet.index).next();
+  ProbeAfter(std::max(match, meet.index));
+  return true;
+}
+
+void Shipping::ProbeAfter(LogIndex index) {
+  WR_CHECK(index >= match);
+  next = index.next();
   flying.clear();
   probing = true;
   asked_upto = {};
-  return true;
 }
 
 void Shipping::BeginSnapshot(NodeId to, std::size_t chunk_bytes, Ready& ready) {

@@ -92,6 +92,9 @@ struct Shipping {
   // Returns false and changes nothing if the answer is outdated, or a snapshot
   // is being sent.
   bool OnRejected(LogIndex rejected, LogPosition hint, const LogView& log);
+  // Forgets what was sent after `index`, and starts to probe there. REQUIRES:
+  // index >= match.
+  void ProbeAfter(LogIndex index);
 
   // REQUIRES: not snapshotting.
   void BeginSnapshot(NodeId to, std::size_t chunk_bytes, Ready& ready);

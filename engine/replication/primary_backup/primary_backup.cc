@@ -62,6 +62,8 @@ Capabilities PrimaryBackupCapabilities(const ReplicationOptions& options) {
                   OpKind::kBatch,
                   OpKind::kRead,
                   OpKind::kQuery};
+  c.window_messages = options.primary_backup.max_inflight;
+  c.message_bytes = options.primary_backup.max_batch;
   c.write_levels = {WriteLevelKind::kMem, WriteLevelKind::kOs};
   if (options.durable_means == WriteLevelKind::kLocal) {
     c.write_levels.insert(c.write_levels.end(),

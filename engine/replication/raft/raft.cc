@@ -31,6 +31,8 @@ Capabilities RaftCapabilities(const ReplicationOptions& options) {
                   OpKind::kQuery,
                   OpKind::kMeasure};
   c.restores_state = options.members.size() > 1;
+  c.window_messages = options.raft.max_inflight;
+  c.message_bytes = options.raft.max_batch;
   c.write_levels = {WriteLevelKind::kOs};
   c.default_write = {WriteLevelKind::kOs, 0};
   if (options.durable_means == WriteLevelKind::kLocal) {

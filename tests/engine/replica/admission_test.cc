@@ -116,6 +116,33 @@ TEST_F(AdmissionTest, ANewLeaderWithABacklogRefusesWritesUntilItDrains) {
   EXPECT_EQ(Second(kMicrosecond).refused, 0);
 }
 
+TEST_F(AdmissionTest, ALongLogThatIsSlowToCommitTakesNoMoreWrites) {
+  request_.log_end = LogIndex{1000};
+  request_.committed = LogIndex{990};
+  EXPECT_EQ(Second(kMicrosecond).refused, 0) << "a short end is no backlog";
+  request_.committed = LogIndex{500};
+  Second(kMicrosecond);
+  EXPECT_EQ(Second(kMicrosecond).refused, 1000);
+  EXPECT_EQ(admission_.Decide(request_), Decision::kStuck);
+  for (int i = 0; i < 100; ++i, now_ += 10 * kMillisecond) {
+    request_.committed = request_.log_end;
+    request_.log_end = request_.committed + 500;
+    EXPECT_EQ(admission_.Decide(request_), Decision::kAdmit) << "it is fast";
+  }
+}
+
+TEST_F(AdmissionTest, ABacklogOfTooManyWindowsIsRefusedAtOnce) {
+  Second(kMicrosecond, kTimeout / 10);
+  request_.window_messages = 2;
+  request_.message_bytes = 1000;
+  request_.bytes = 190;  // so ten entries are one window
+  request_.committed = LogIndex{100};
+  request_.log_end = LogIndex{135};
+  EXPECT_EQ(admission_.Decide(request_), Decision::kAdmit);
+  request_.log_end = LogIndex{160};
+  EXPECT_EQ(admission_.Decide(request_), Decision::kRefuse);
+}
+
 TEST_F(AdmissionTest, RequestsThatAreNeverAnsweredKeepNoOthersOut) {
   request_.store_delay = kTimeout;
   const Counts counts = Second(kMicrosecond, 3600 * kSecond);
