@@ -30,6 +30,10 @@ constexpr Nanos kUnlockPause = 1 * kMillisecond;
 // Each retry is a log entry. So for each such number of requests that wait for
 // locks, the pause may grow by another backoff_max.
 constexpr Nanos kFewWaiting = 4;
+// A step of a transaction is repeated after this many usual latencies, and
+// after twice as long each further time.
+constexpr Nanos kRepeatAfterLatencies = 4;
+constexpr Nanos kMinRepeatAfter = 20 * kMillisecond;
 // Under load, some key of a range may always be locked. So a query waits for
 // locks only this many times. Then it starts again with a pin (query_runner.h).
 constexpr std::uint32_t kQueryWaits = 4;
@@ -305,6 +309,20 @@ void Client::AfterWithheld(Requests::iterator it) {
 }
 
 void Client::SendAttempt(RequestSeq seq, Pending& request) {
+  request.sent = env_->clock->Monotonic();
+  Transmit(seq, request, AttemptTimeout(request));
+}
+
+// A leader that still has the first attempt only adds this one to it.
+void Client::Repeat(RequestSeq seq, Pending& request) {
+  const Nanos waited = env_->clock->Monotonic() - request.sent;
+  ++request.repeats;
+  Transmit(
+      seq, request,
+      std::clamp<Nanos>(options_.attempt_timeout - waited, 0, Left(request)));
+}
+
+void Client::Transmit(RequestSeq seq, Pending& request, Nanos wait) {
   const Operation& operation = request.operation;
   ++request.attempts;
   request.waiting = false;
@@ -335,7 +353,6 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
   request_.boot = request.boot = BootOf(request.target, operation.kind);
   body_.clear();
   wire::EncodeRequest(request_, &body_);
-  const Nanos wait = AttemptTimeout(request);
   // If the request will not be sent again, the client waits to the end.
   const bool last = !MaySendAgain(request) && HasAttemptsLeft(request);
   const Nanos timeout = std::max<Nanos>(1, last ? Left(request) : wait);
@@ -348,7 +365,13 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
                      .timeout = timed ? timeout : 0},
                     body_, &frame);
   env_->bus->Send(request.target, std::move(frame));
-  Rearm(seq, request, wait);
+  const Nanos overdue =
+      Doubled(std::max(kMinRepeatAfter, kRepeatAfterLatencies * write_latency_),
+              request.repeats, wait);
+  const bool repeats = operation.kind == OpKind::kTxn && write_latency_ > 0 &&
+                       options_.sessions && 2 * overdue <= wait;
+  Rearm(seq, request, repeats ? overdue : wait);
+  request.repeat_due = repeats;
 }
 
 // Wait longer for a large write, because it is slower and each retry would
@@ -381,6 +404,7 @@ Nanos Client::Left(const Pending& request) const {
 void Client::Rearm(RequestSeq seq, Pending& request, Nanos after) {
   if (request.timer.value() != 0) env_->fibers->CancelTimer(request.timer);
   request.timer = env_->fibers->ArmTimer(after, this, seq.value());
+  request.repeat_due = false;
 }
 
 Nanos Client::Backoff(std::uint32_t attempts) {
@@ -412,7 +436,14 @@ void Client::OnTimer(std::uint64_t cookie) {
   if (it == pending_.end()) return;
   Pending& request = it->second;
   request.timer = env::TimerId{};
-  if (Left(request) == 0) return GiveUp(it);
+  if (Left(request) == 0) {
+    if (!MaySendAgain(request)) {
+      const Nanos now = env_->clock->Monotonic();
+      router_.OnWaitedInVain(request.target, now - request.sent, now);
+    }
+    return GiveUp(it);
+  }
+  if (request.repeat_due) return Repeat(it->first, request);
   if (request.withheld_for != Trouble::kNone) return AfterWithheld(it);
   if (request.waiting) {
     const bool overtaken =
@@ -421,7 +452,8 @@ void Client::OnTimer(std::uint64_t cookie) {
     return Attempt(next->first, next->second);
   }
   // The attempt stays open: it may still be executed.
-  router_.OnSilence(request.target);
+  request.timed_out = request.target;
+  router_.OnSilence(request.target, request.sent, env_->clock->Monotonic());
   if (options_.overload_protection) {
     budget_.OnTimeout(ServiceAt(request.target, request.operation),
                       env_->clock->Monotonic());
@@ -456,6 +488,10 @@ void Client::OnReply(NodeId from, ClientReply reply) {
   budget_.OnOutcome(ServiceAt(from, request.operation), reply.outcome,
                     env_->clock->Monotonic());
   if (reply.outcome != Outcome::kOk) return OnRefused(it, from, reply);
+  if (!wire::IsRead(request.operation.kind)) {
+    const Nanos took = env_->clock->Monotonic() - request.sent;
+    write_latency_ += write_latency_ == 0 ? took : (took - write_latency_) / 8;
+  }
   // After a failover that lost entries, a newer token has a lower index.
   if (std::pair(token_.version, token_.index) <
       std::pair(reply.token.version, reply.token.index)) {
@@ -524,6 +560,11 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
                            env_->clock->Monotonic(), &request.search);
   // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
+  // A lost message must cost only one attempt.
+  if (next == reply.hint && next != from &&
+      next == std::exchange(request.timed_out, kNoNode)) {
+    ++request.detours;
+  }
   const bool prompt = !overloaded && next == reply.hint &&
                       ++request.redirects <= options_.prompt_redirects;
   Retry(it, next, prompt);
@@ -573,7 +614,8 @@ bool Client::MaySendAgain(const Pending& request) const {
 }
 
 bool Client::HasAttemptsLeft(const Pending& request) const {
-  const std::uint32_t free = request.locked + request.other_boot;
+  const std::uint32_t free =
+      request.locked + request.other_boot + request.detours + request.repeats;
   return request.attempts + request.withheld - free < options_.max_attempts;
 }
 

@@ -23,6 +23,9 @@
 //  7. An attempt that the retry budget does not allow is withheld. It counts
 //     toward max_attempts and is never open. The client goes on as if the node
 //     had done what it did last: refused as overloaded, or not answered.
+//  8. A step of a transaction is repeated at the same node as soon as it takes
+//     much longer than usual, because its keys stay locked while it waits. This
+//     attempt does not count toward max_attempts, and the timeout runs on.
 //
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence
@@ -86,6 +89,12 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     std::uint32_t boot = 0;        // boot number in the latest attempt
     std::uint32_t other_boot = 0;  // attempts that were refused with kOtherBoot
     NodeId target;                 // node of the latest attempt
+    Nanos sent = 0;                // its time
+    NodeId timed_out;              // node of the latest attempt that timed out
+    // Attempts at another node after a timeout, which led back to `timed_out`.
+    std::uint32_t detours = 0;
+    std::uint32_t repeats = 0;  // attempts before a timeout (rule 8)
+    bool repeat_due = false;    // the timer is set for such an attempt
     Router::Search search;
     // Attempts that may have been executed or may still be.
     absl::InlinedVector<std::uint32_t, 4> open;
@@ -132,6 +141,9 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // Sends the next attempt to request.target, or withholds it.
   void Attempt(RequestSeq seq, Pending& request);
   void SendAttempt(RequestSeq seq, Pending& request);
+  // Sends an attempt that ends after `wait`, and sets the timer.
+  void Transmit(RequestSeq seq, Pending& request, Nanos wait);
+  void Repeat(RequestSeq seq, Pending& request);
   void AfterWithheld(Requests::iterator it);
   // How long to wait for the answer to the next attempt.
   Nanos AttemptTimeout(const Pending& request) const;
@@ -170,6 +182,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   RandomStream backoff_;
   Router router_;
   RetryBudget budget_;
+  Nanos write_latency_ = 0;  // a moving average; 0: unknown
 
   ClientId client_;
   std::uint32_t generation_ = 0;  // number of client ids used so far

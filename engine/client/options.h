@@ -64,7 +64,9 @@ struct ClientOptions {
 
   Nanos attempt_timeout = 300 * kMillisecond;
   Nanos deadline = 3 * kSecond;  // of an operation, including all its attempts
-  std::uint32_t max_attempts = 100;  // waits for a lock do not count
+  // Waits for a lock do not count, nor does asking another node after a
+  // timeout, if it names the same leader.
+  std::uint32_t max_attempts = 100;
   // The pause before the n-th retry is random in [b / 4, b], where b =
   // min(backoff_max, backoff_min << (n - 1)). There is no pause after a
   // timeout.

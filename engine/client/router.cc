@@ -104,8 +104,9 @@ NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
   }
   // Do not require Knows(hint), because the leader may be a new member of the
   // group.
-  const bool believable = hint != kNoNode && hint != failed &&
-                          !silent_.contains(hint) &&
+  const auto silence = silent_.find(hint);
+  const bool seems_dead = silence != silent_.end() && silence->second.repeated;
+  const bool believable = hint != kNoNode && hint != failed && !seems_dead &&
                           !absl::c_linear_search(search->followed, hint);
   if (believable) {
     search->followed.push_back(hint);
@@ -113,7 +114,8 @@ NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
     // A silent node outside the ring would never be asked again, although it
     // may lead. So allow hints to it again after each round.
     if (search->asked == options_.nodes.back()) {
-      std::erase_if(silent_, [this](NodeId node) { return !Knows(node); });
+      std::erase_if(silent_,
+                    [this](const auto& one) { return !Knows(one.first); });
     }
     search->asked = After(search->asked);
     if (avoids) search->asked = Open(search->asked, now);
@@ -123,6 +125,19 @@ NodeId Router::Next(const Operation& operation, NodeId failed, NodeId hint,
   // Never change home_: later operations return to the home node.
   if (&believed != &home_) believed = next;
   return next;
+}
+
+void Router::OnSilence(NodeId node, Nanos sent, Nanos now) {
+  const auto [silence, first] = silent_.try_emplace(node, Silence{now});
+  silence->second.repeated |= !first && sent >= silence->second.since;
+}
+
+void Router::OnWaitedInVain(NodeId node, Nanos waited, Nanos now) {
+  if (!options_.leaderless || !silent_.contains(node)) return;
+  Shunned& shunned = shunned_[node];
+  shunned.span =
+      std::min(std::max(shunned.span, 2 * waited), options_.shun_max);
+  shunned.until = now + shunned.span;
 }
 
 void Router::OnHeard(NodeId node) {

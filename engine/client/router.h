@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <map>
-#include <set>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -41,10 +40,16 @@ class Router {
   // answer. `hint` is the node that `failed` named as leader; 0 if none.
   NodeId Next(const Operation& operation, NodeId failed, NodeId hint, Nanos now,
               Search* search);
-  // An attempt at `node` timed out. The router ignores hints to `node` until
+  // An attempt that was sent to `node` at the time `sent` has timed out. That
+  // may be a lost message, so hints to the node still count. If an attempt that
+  // was sent after this timeout fails too, they are ignored until
   // OnHeard(node), because other nodes may still name a dead leader. A node
   // that is not in options.nodes is ignored only for one round of the search.
-  void OnSilence(NodeId node) { silent_.insert(node); }
+  void OnSilence(NodeId node, Nanos sent, Nanos now);
+  // A write has waited for `node` until its deadline, because it could not be
+  // sent elsewhere. A silent coordinator is then avoided for longer than that
+  // took, or a client with one operation at a time would do nothing else.
+  void OnWaitedInVain(NodeId node, Nanos waited, Nanos now);
   void OnHeard(NodeId node);
   // Call when `node` has executed `operation`.
   void OnAnswered(const Operation& operation, NodeId node);
@@ -60,6 +65,11 @@ class Router {
   struct Shunned {
     Nanos until = 0;
     Nanos span = 0;
+  };
+
+  struct Silence {
+    Nanos since = 0;  // the first timeout
+    bool repeated = false;
   };
 
   // Returns the best guess of the node for `operation`: leader_, reader_ or
@@ -79,7 +89,7 @@ class Router {
   NodeId reader_;  // probable lease reader for LeaseReader::kOneReplica
   NodeId home_;    // preferred node if any node may answer; never 0
   // Nodes that did not answer an attempt and have sent nothing since.
-  std::set<NodeId> silent_;
+  std::map<NodeId, Silence> silent_;
   std::map<NodeId, Shunned> shunned_;
 };
 

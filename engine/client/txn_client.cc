@@ -212,6 +212,12 @@ void TxnClient::OnStep(std::uint64_t id, Run& run, GroupId group,
     Forget(forgetful, run.coordinator->txn());
   }
   if (run.done) Conclude(id, run);
+  // Otherwise the keys would stay locked until a leader gives this client up.
+  if (run.coordinator->outcome() == Coordinator::Outcome::kUnknown) {
+    *run.coordinator = Coordinator::Ending(
+        run.coordinator->txn(), run.coordinator->groups(), /*committed=*/false);
+    return Ask(id, run);
+  }
   if (run.coordinator->done()) {
     absl::AnyInvocable<void()> ended = std::move(run.ended);
     if (run.timer.value() != 0) env_->fibers->CancelTimer(run.timer);

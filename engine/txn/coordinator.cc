@@ -24,6 +24,12 @@ Coordinator Coordinator::Ending(OpId txn, const std::vector<GroupId>& groups,
   return ending;
 }
 
+std::vector<GroupId> Coordinator::groups() const {
+  std::vector<GroupId> ids;
+  for (const auto& [id, group] : groups_) ids.push_back(id);
+  return ids;
+}
+
 std::size_t Coordinator::Count(Stage stage) const {
   return static_cast<std::size_t>(std::count_if(
       groups_.begin(), groups_.end(),

@@ -15,7 +15,8 @@
 // No state of this class needs to survive a crash. If the coordinator dies, the
 // leaders of the groups notice that keys stay locked, and one of the leaders
 // commits or aborts the transaction (see Ending). So a coordinator that is
-// missing a vote must not guess: it reports the outcome as unknown.
+// missing a vote must not guess: it reports the outcome as unknown. Its client
+// then ends the transaction in the same way, without waiting for a leader.
 #ifndef WR_ENGINE_TXN_COORDINATOR_H_
 #define WR_ENGINE_TXN_COORDINATOR_H_
 
@@ -61,6 +62,7 @@ class Coordinator {
   OpId txn() const { return txn_; }
   Outcome outcome() const { return outcome_; }
   Reason reason() const { return reason_; }
+  std::vector<GroupId> groups() const;
   // The results from the groups that have executed their part, and from the
   // group whose expectation failed.
   const std::map<GroupId, BatchResult>& results() const { return results_; }

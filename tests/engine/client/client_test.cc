@@ -111,7 +111,7 @@ TEST_F(ClientTest, ARedirectIsFollowedAtOnceAndRemembered) {
 }
 
 // n1 is cut off and names a dead leader.
-TEST_F(ClientTest, AHintToASilentNodeIsNotFollowedAgain) {
+TEST_F(ClientTest, AHintToASilentNodeIsFollowedOnlyOnceMore) {
   options_.nodes = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}};
   options_.max_attempts = 20;
   Start();
@@ -129,7 +129,42 @@ TEST_F(ClientTest, AHintToASilentNodeIsNotFollowedAgain) {
     }
   }
   EXPECT_EQ(done_.size(), 1u);
-  EXPECT_EQ(std::count(asked.begin(), asked.end(), dead), 1);
+  EXPECT_EQ(std::count(asked.begin(), asked.end(), dead), 2);
+}
+
+TEST_F(ClientTest, AStepOfATransactionIsRepeatedBeforeItsTimeout) {
+  options_.max_attempts = 1;
+  Start();
+  Submit(1);
+  node_.Run([this] { node_.env()->fibers->Sleep(kMillisecond); }, kMillisecond);
+  Answer(Take());
+  Submit(2, OpKind::kTxn);
+  Submit(3);
+  const Sent step = Take();
+  Take();
+  Wait(options_.attempt_timeout / 10);
+  ASSERT_EQ(sent_.size(), 1u);
+  const Sent again = Take();
+  EXPECT_EQ(again.to, step.to);
+  EXPECT_EQ(again.request.command.seq, step.request.command.seq);
+  Wait(options_.attempt_timeout);
+  EXPECT_LE(sent_.size(), 2u);
+  ASSERT_EQ(done_.size(), 3u) << "the timeout has not moved";
+}
+
+TEST_F(ClientTest, ALostMessageCostsOneAttempt) {
+  options_.nodes = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}};
+  options_.max_attempts = 2;
+  Start();
+  Submit(1);
+  const NodeId leader = Take().to;
+  Wait(options_.attempt_timeout);
+  Answer(Take(), Outcome::kNotLeader, leader);
+  ASSERT_EQ(sent_.size(), 1u);
+  EXPECT_EQ(sent_.front().to, leader);
+  Answer(Take());
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].fate, Fate::kOk);
 }
 
 // The client does not know n4, so only a hint can lead to it.
@@ -659,6 +694,13 @@ TEST_F(LeaderlessClientTest, HomeIsTriedAgainAndLessOftenEachTime) {
   EXPECT_EQ(Coordinator(), NodeId{3});
   Wait(options_.shun_min);
   EXPECT_EQ(Coordinator(), NodeId{2});
+}
+
+TEST_F(LeaderlessClientTest, AWriteThatWaitedUntilItsDeadlineKeepsHomeAvoided) {
+  HomeIsSilent();
+  Wait(options_.deadline);
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(Coordinator(), NodeId{3});
 }
 
 TEST_F(LeaderlessClientTest, AfterAnAnswerHomeIsTheFirstChoiceAgain) {

@@ -348,6 +348,22 @@ TEST_F(UpdatesTest, ALostAnswerMakesTheOutcomeUnknown) {
   }
 }
 
+TEST_F(UpdatesTest, TheClientReleasesTheLocksAfterAnUnknownOutcome) {
+  for (const bool executed : {false, true}) {
+    Execute({.expects = {}, .ops = {Put("a", "new"), Put("z", "new")}});
+    updates_->Takes(groups_.Execute(groups_.Take()));
+    const Groups::Asked lost = groups_.Take();
+    if (executed) groups_.Execute(lost);
+    updates_->Takes(Groups::Unknown(lost));
+    Work();
+    EXPECT_EQ(done_.back().fate, Fate::kUnknown);
+    EXPECT_EQ(updates_->transactions().open(), 0u);
+    EXPECT_TRUE(groups_.at[kLow].participant.locks().empty());
+    EXPECT_EQ(groups_.Value("a"), executed ? "new" : "none");
+    EXPECT_EQ(groups_.Value("z"), executed ? "new" : "none");
+  }
+}
+
 TEST_F(UpdatesTest, FollowsAShardThatMoves) {
   Execute({.expects = {}, .ops = {Put("a", "1"), Put("z", "1")}});
   groups_.table.Assign("z", GroupId{4}, ShardEpoch{1});
