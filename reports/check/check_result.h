@@ -126,6 +126,13 @@ struct CheckResult {
   // Only for lost writes: how many writes are known to have survived the
   // faults. The others were overwritten before anybody checked.
   std::uint64_t verified = 0;
+  // Only for lost writes: all of them, even those without a finding. `proof` is
+  // as in Finding::proof_op.
+  struct LostWrite {
+    OpIndex write;
+    OpIndex proof;
+  };
+  std::vector<LostWrite> lost_writes{};
   std::uint64_t coverage = 0;  // operations that the check looked at
   // Operations that the check skipped, because their consistency level does not
   // give the checked guarantee.

@@ -292,6 +292,7 @@ class LostAckChecker {
     write->lost = true;
     result_.status = CheckStatus::kViolated;
     ++result_.violations;
+    result_.lost_writes.push_back({write->op, proof});
     // One proof may show the loss of many writes. Report only the last of these
     // writes, because it would have overwritten the earlier ones anyway.
     if (losses_.empty() || losses_.back().proof != proof) {

@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/json_reader.h"
 #include "reports/history/json_writer.h"
@@ -79,11 +80,13 @@ bool Shows(const FailureKind& kind, const std::string& scenario) {
       [&](const FailureKind& place) { return place.scenario == scenario; });
 }
 
-// How RunRecord::also names the failure.
-std::string Label(const FailureKind& kind) {
-  return kind.message.empty()
-             ? kind.violation
-             : absl::StrCat(kind.violation, ": ", kind.message);
+// True if `id`, an entry of RunRecord::also, names this failure.
+bool IsNamed(const FailureKind& kind, Slice id) {
+  if (!absl::ConsumePrefix(&id, kind.violation)) return false;
+  if (!absl::ConsumePrefix(&id, ": "))
+    return id.empty() && kind.message.empty();
+  if (!kind.message.empty()) return kind.message == id;
+  return kind.circumstance.substr(0, kind.circumstance.find(", after ")) == id;
 }
 
 // A run is filed under its first violation. So a known failure could hide a new
@@ -95,7 +98,7 @@ std::string NewViolation(const FailureKind& place,
     const bool known = std::ranges::any_of(before, [&](const auto& entry) {
       const FailureKind& kind = entry.second;
       return !kind.lists_also || (Shows(kind, place.scenario) &&
-                                  (kind.violation == id || Label(kind) == id ||
+                                  (kind.violation == id || IsNamed(kind, id) ||
                                    kind.also.contains(id)));
     });
     if (known) continue;
@@ -204,8 +207,10 @@ std::vector<ComparedKind> CompareKinds(
   }
   fresh.insert(fresh.end(), ongoing.begin(), ongoing.end());
   for (const auto& [name, kind] : before) {
-    const auto hides = [id = Label(kind)](const auto& entry) {
-      return entry.second.also.contains(id);
+    const auto hides = [&old = kind](const auto& entry) {
+      return std::ranges::any_of(entry.second.also, [&](const auto& one) {
+        return IsNamed(old, one.first);
+      });
     };
     if (now.contains(name) || std::ranges::any_of(now, hides)) continue;
     fresh.push_back({KindStatus::kGone, kind});

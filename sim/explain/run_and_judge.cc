@@ -14,6 +14,7 @@
 #include "sim/harness/system/runs_on_host.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
+#include "sim/verdict/safety_rules.h"
 #include "sim/verdict/signature.h"
 
 namespace wringer::sim {
@@ -71,8 +72,9 @@ void AddOnce(std::string text, std::vector<std::string>* list) {
   if (!absl::c_linear_search(*list, text)) list->push_back(std::move(text));
 }
 
-// The verdict has one violation of each rule. This also lists the other crashes
-// and assertions, so that a known one cannot hide them.
+// The verdict has one violation of each rule. This also lists the other
+// crashes, assertions and causes of lost writes, so that a known one cannot
+// hide them.
 void ListViolated(const JudgedRun& run, RunRecord* record) {
   const RunResult& result = run.result;
   for (const Violation& violation : run.verdict.violations) {
@@ -110,6 +112,16 @@ void ListViolated(const JudgedRun& run, RunRecord* record) {
       if (message.empty() || message == record->message) continue;
       AddOnce(absl::StrCat("safety/", finding.kind, ": ", message),
               &record->also);
+    }
+  }
+  if (absl::c_any_of(run.verdict.violations, [](const Violation& one) {
+        return one.id == kLostAckId && !one.waived;
+      })) {
+    for (const LostValue& value : run.verdict.lost_values) {
+      const bool names_bucket = record->violation == kLostAckId &&
+                                &value == &run.verdict.lost_values.front();
+      if (names_bucket) continue;
+      AddOnce(absl::StrCat(kLostAckId, ": ", value.Cause()), &record->also);
     }
   }
   // One anomaly or outage can break several rules, but is listed only once.

@@ -14,6 +14,7 @@ wringer_library(
     success_rate.cc
     trouble.cc
   HEADERS
+    disk_at_stop.h
     halt.h
     inside_facts.h
     invariant.h
@@ -28,6 +29,7 @@ wringer_library(
     reports_history
     reports_stats
     sim_core
+    sim_disk
     sim_fault
     sim_machine
     sim_net

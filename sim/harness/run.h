@@ -9,6 +9,7 @@
 #define WR_SIM_HARNESS_RUN_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -19,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/run_context.h"
 #include "reports/history/history.h"
+#include "sim/harness/disk_at_stop.h"
 #include "sim/harness/halt.h"
 #include "sim/harness/inside_facts.h"
 #include "sim/harness/invariant.h"
@@ -173,6 +175,7 @@ struct RunResult {
   std::vector<std::string> defects;  // calls by code of a node that was down
   std::vector<Halt> halts;
   LogSummary log;  // empty unless the nodes are black boxes
+  std::deque<DiskAtStop> disks_at_stops;  // likewise; the latest ones, by time
 };
 
 // Makes the run, and the reruns that its verdict needs (experiments.h). Fails

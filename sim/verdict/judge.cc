@@ -13,6 +13,7 @@
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/safety_rules.h"
 #include "sim/verdict/signature.h"
+#include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
 namespace {
@@ -35,6 +36,8 @@ class Judgement {
     const bool whole =
         result_.end == RunEnd::kCompleted || result_.end == RunEnd::kStuck;
     JudgeSafety(scenario_, result_, &verdict_);
+    verdict_.lost_values =
+        TraceLostValues(result_, verdict_.checks, ReplicasOf(scenario_).size());
     if (whole) {
       JudgeLiveness(scenario_, result_, &verdict_);
       JudgeMarks();

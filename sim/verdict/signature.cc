@@ -226,10 +226,42 @@ std::string StruckFile(const Ledger& ledger, NodeId failed = kNoNode,
       absl::StrCat("struck at file", site.substr(site.find(' '))));
 }
 
-// A silent loss leaves no message. So use the most destructive kind of fault
-// between the write and the read that missed it.
-std::string LossCircumstance(const RunResult& result,
+// True if a disk fault may explain the fate: it was in force during the write,
+// or it damaged the file that still had the value.
+bool MetDiskFault(const Ledger& ledger, const LostValue& value, Nanos seen_at) {
+  return absl::c_any_of(ledger.entries(), [&](const LedgerEntry& entry) {
+    const Nanos until =
+        entry.instantaneous && !value.dropped() ? seen_at : value.acknowledged;
+    return entry.verdict() == FaultVerdict::kEffective &&
+           InfoOf(entry.fault.kind).breaks == FaultClass::kDamage &&
+           entry.fired_at <= until &&
+           (entry.ended_at < 0 || entry.ended_at >= value.called);
+  });
+}
+
+bool LostOnlyDeletes(const reports::History& history, const Verdict& verdict) {
+  for (const reports::CheckResult& check : verdict.checks) {
+    for (const reports::Finding& one : check.findings) {
+      if (one.kind == "lost-ack" &&
+          (one.victim_op == reports::kNoOp ||
+           history.op(one.victim_op).kind != reports::OpKind::kDelete))
+        return false;
+    }
+  }
+  return true;
+}
+
+// A silent loss leaves no message. So use what became of the value, or else the
+// most destructive kind of fault between the write and the read that missed it.
+std::string LossCircumstance(const RunResult& result, const Verdict& verdict,
                              const reports::Finding& finding) {
+  if (!verdict.lost_values.empty()) {
+    const LostValue& value = verdict.lost_values.front();
+    return value.Cause() + (MetDiskFault(result.ledger, value, finding.at_ns)
+                                ? ", after a disk fault"
+                                : "");
+  }
+  if (LostOnlyDeletes(result.history, verdict)) return "only deletes were lost";
   const Nanos from = finding.victim_op == reports::kNoOp
                          ? 0
                          : result.history.op(finding.victim_op).call_ns;
@@ -322,7 +354,7 @@ std::string CircumstanceOf(const Scenario& scenario, const RunResult& result,
     // Logs, queues, sets and registers are different code in most systems.
     if (check.id == "workload") return check.name;
     if (first.id == "safety/lost-ack") {
-      return LossCircumstance(result, check.findings[*first.finding]);
+      return LossCircumstance(result, verdict, check.findings[*first.finding]);
     }
   }
   if (const Invariant* const broken = BrokenInvariant(result, verdict)) {

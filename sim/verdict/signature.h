@@ -19,7 +19,8 @@ namespace wringer::sim {
 // Also sets `message` to MessageOf the violation. If that is not specific,
 // `circumstance` is the first of these that exists:
 //   - for a log, queue, set, counter or lock: which of these it is;
-//   - for a lost write of a black box: that a power loss dropped data;
+//   - for a lost write of a black box: what became of its value
+//     (lost_values.h), or else the worst kind of fault;
 //   - for an outage: a new error in the log of a node, or else the design, the
 //     operations that failed, their error, and whether a node led;
 //   - that the first start failed;

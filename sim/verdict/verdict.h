@@ -13,6 +13,7 @@
 #include "reports/check/check_result.h"
 #include "sim/harness/run.h"
 #include "sim/verdict/coverage.h"
+#include "sim/verdict/lost_values.h"
 #include "sim/verdict/rules/rules.h"
 #include "sim/verdict/service_level.h"
 
@@ -76,6 +77,7 @@ struct Verdict {
 
   // ---- evidence that is not in the RunResult ----
   std::vector<reports::CheckResult> checks;
+  std::vector<LostValue> lost_values;  // of a black box
   ServiceLevel service_level;
   // The guarantees that the design may violate under the faults of the run, and
   // without any fault, as bits of Guarantee (sim/verdict/rules/guarantees.h).

@@ -330,6 +330,10 @@ Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {
                          " was seen once, though never acknowledged, "
                          "and never again.")};
   }
+  if (write.kind == OpKind::kDelete) {
+    return {"lost-ack",
+            "The deleted value came back: an acknowledged delete was lost."};
+  }
   return {"lost-ack", absl::StrCat("No client ever saw ", version,
                                    " again: an acknowledged write was lost.")};
 }

@@ -29,6 +29,13 @@ std::string NeededFaultsText(const Ledger& ledger, const Causes& causes) {
     }
     const LedgerEntry& entry = *ledger.Find(fault.id);
     names.push_back(absl::StrCat(WordsFor(entry).title, " ", FiredText(entry)));
+    // It acts in the experiments, where the fault that masked it is gone.
+    if (entry.verdict() == FaultVerdict::kMasked) {
+      absl::StrAppend(
+          &names.back(), " (in this run, ", entry.effect.masked,
+          entry.interrupted.empty() ? "" : ", with a thread held at ",
+          entry.interrupted, ")");
+    }
   }
   return absl::StrCat(causes.minimal() ? "Needed" : "Suspected",
                       names.size() == 1 ? " fault: " : " faults: ",
@@ -41,15 +48,16 @@ std::string FaultEvidenceText(const Causes& causes) {
   if (needed == 0) return " It also appears without any fault.";
   std::string text;
   if (needed < causes.faults_fired) {
-    text = absl::StrCat(" It also appears with only ", needed, " of the ",
-                        causes.faults_fired, " faults that fired.");
+    text = absl::StrCat(" ", needed, " of the ", causes.faults_fired,
+                        " faults that fired ", needed == 1 ? "is" : "are",
+                        " enough to reproduce it.");
   }
   if (!causes.minimal()) return text;
   return absl::StrCat(
       text, needed == 1
-                ? " Without the needed fault it does not appear."
-                : " If any one of the needed faults is missing, "
-                  "it does not appear, but some may only change the timing.");
+                ? " The failure does not occur without the needed fault."
+                : " The failure does not occur if any needed fault is removed, "
+                  "but some of them may only affect the timing.");
 }
 
 std::string MethodText(const RunResult& result, const Incident& incident,
@@ -57,7 +65,8 @@ std::string MethodText(const RunResult& result, const Incident& incident,
   if (causes.runs == 0 && !causes.budget_ended) return "";
   const Nanos outage = LeastOutage(result, incident);
   std::string text = absl::StrCat(
-      Counted(causes.runs, "more run"), " looked for ", incident.id,
+      "Wringer repeated the run ", Counted(causes.runs, "time"),
+      " with changes, looking for ", incident.id,
       outage == 0
           ? ""
           : " with an outage of at least " + reports::ShortDuration(outage),

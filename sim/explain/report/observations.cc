@@ -52,6 +52,32 @@ bool SyncedInVain(Slice call, NodeId node,
   });
 }
 
+std::string FateText(const LostValue& value) {
+  using enum LostValue::Fate;
+  const std::string name = reports::VersionText(value.write);
+  const std::string place =
+      absl::StrCat(name, " was at byte ", value.offset, " of ", value.file);
+  switch (value.fate) {
+    case kUnsynced:
+      return place +
+             ". The crash dropped it, or an earlier value, because it was not "
+             "synced";
+    case kUnsyncedName:
+      return place +
+             ". The crash undid the creation or rename of that file, whose "
+             "directory was not synced";
+    case kNotWritten:
+      return name + " was not in any file yet, and no later value was";
+    case kMissing:
+      return name + " was not in any file, although later values were";
+    case kRemoved:
+      return place + " at an earlier crash, but was not in any file now";
+    case kKept:
+      break;
+  }
+  return place + ", and the crash left it there";
+}
+
 // The first operation that was called in the outage and failed, or else the one
 // that waited longest. Null if there is none.
 const reports::Operation* RequestInOutage(const RunResult& result, Nanos from,
@@ -134,6 +160,18 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
                                      : fault->fired_at});
     }
   }
+  disk_faults_ruled_out_ =
+      causes.runs > 0 && causes.minimal() &&
+      absl::c_none_of(causes.faults,
+                      [&](const CausingFault& cause) {
+                        const FaultKind kind =
+                            result.ledger.Find(cause.id)->fault.kind;
+                        return InfoOf(kind).breaks == FaultClass::kDamage;
+                      }) &&
+      absl::c_any_of(result.ledger.entries(), [](const LedgerEntry& entry) {
+        return entry.fired &&
+               InfoOf(entry.fault.kind).breaks == FaultClass::kDamage;
+      });
   if (strikes_.size() > kMaxStrikes) {
     strikes_.erase(strikes_.begin(), strikes_.end() - kMaxStrikes);
   }
@@ -218,7 +256,8 @@ void ObservationRecorder::OnDiskError(const TraceLine& line, Nanos at) {
 }
 
 void ObservationRecorder::OnDiskTrace(const TraceLine& line, Nanos at) {
-  if (line.word == kFileErrorWord) OnDiskError(line, at);
+  if (line.word == kFileErrorWord && !disk_faults_ruled_out_)
+    OnDiskError(line, at);
   for (Strike& strike : strikes_) {
     const std::vector<NodeId>& hit = strike.fault->nodes;
     // If the fault hit the node that failed, the other nodes matter less.
@@ -269,9 +308,10 @@ bool ObservationRecorder::IsNewLine(Slice line) const {
 reports::ReportObservation ObservationRecorder::Describe(
     const Strike& strike) const {
   const LedgerEntry& fault = *strike.fault;
-  reports::ReportObservation out{absl::StrCat(Capital(WordsFor(fault).title),
-                                              " ", FiredText(fault), ": ",
-                                              fault.effect.text)};
+  const bool masked = fault.verdict() == FaultVerdict::kMasked;
+  reports::ReportObservation out{
+      absl::StrCat(Capital(WordsFor(fault).title), " ", FiredText(fault), ": ",
+                   masked ? fault.effect.masked : fault.effect.text)};
   if (fault.interrupted.empty() && strike.file_calls.size() == 1) {
     std::string rename;
     for (const FileCall& call : strike.file_calls.begin()->second) {
@@ -282,14 +322,14 @@ reports::ReportObservation ObservationRecorder::Describe(
     out.title += rename;
   }
   if (!fault.interrupted.empty() && fault.fault.trigger.after > 0) {
-    absl::StrAppend(&out.title, ". That thread was held for ",
-                    reports::ShortDuration(fault.fault.trigger.after),
-                    " before the fault");
+    absl::StrAppend(
+        &out.title, masked ? ". A thread" : ". That thread", " was held for ",
+        reports::ShortDuration(fault.fault.trigger.after), " before the fault");
   }
   std::size_t nodes = 0;
   for (const auto& [node, calls] : strike.file_calls) {
     if (++nodes > kMaxNodesOfStrike) break;
-    if (nodes == 1) out.title += ". The last file operations that began";
+    if (nodes == 1) out.title += ". The last file operations";
     for (const FileCall& call : calls) out.lines.push_back(call.Line(node));
     if (calls.back().text == fault.interrupted) {
       out.lines.back() += "  (the fault came before this call took effect)";
@@ -348,6 +388,20 @@ reports::ReportObservation ObservationRecorder::Describe(
   return out;
 }
 
+reports::ReportObservation ObservationRecorder::LostValues() const {
+  reports::ReportObservation out{
+      "Where the lost writes were when the node stopped"};
+  for (const LostValue& value : run_.verdict.lost_values) {
+    out.lines.push_back(TimedLine(
+        value.at, value.node,
+        FateText(value) +
+            (value.everywhere
+                 ? ""
+                 : ". Another server kept running, or kept its copy")));
+  }
+  return out;
+}
+
 reports::ReportObservation ObservationRecorder::DiskErrors() const {
   reports::ReportObservation out{"The first file operations that failed"};
   for (const auto& [node, call] : disk_errors_)
@@ -399,6 +453,7 @@ std::vector<reports::ReportObservation> ObservationRecorder::Observations()
     const {
   std::vector<reports::ReportObservation> all;
   for (const Strike& strike : strikes_) all.push_back(Describe(strike));
+  all.push_back(LostValues());
   all.push_back(DiskErrors());
   all.push_back(NewLogLines());
   if (!last_output_.empty()) {

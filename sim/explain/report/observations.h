@@ -77,6 +77,7 @@ class ObservationRecorder final : public RunObserver {
   void OnDiskError(const TraceLine& line, Nanos at);
   reports::ReportObservation Describe(const Strike& strike) const;
   reports::ReportObservation Describe(const Followed& request) const;
+  reports::ReportObservation LostValues() const;
   reports::ReportObservation DiskErrors() const;
   reports::ReportObservation NewLogLines() const;
 
@@ -88,6 +89,8 @@ class ObservationRecorder final : public RunObserver {
   std::vector<Strike> strikes_;
   std::vector<Followed> requests_;
   NodeId failed_node_;  // it crashed, or its assertion failed
+  // The failure also occurs without them, so their errors would mislead.
+  bool disk_faults_ruled_out_ = false;
   // The first of each kind, on any node.
   std::vector<std::pair<NodeId, FileCall>> disk_errors_;
   std::deque<std::string> last_output_;

@@ -40,6 +40,12 @@ absl::Status BlackBox::CreateMachines(std::uint32_t extra_clients) {
       Trigger(event, node);
     };
   }
+  const auto on_disk_crash = [this](DurableImage before,
+                                    const CrashReport& crash) {
+    stopping_.before = std::move(before);
+    for (const FileLoss& loss : crash.losses)
+      stopping_.lost_writes.push_back(loss.path);
+  };
   std::vector<NodeId> all = servers_;
   for (std::uint32_t i = 1; i <= links.clients; ++i) {
     all.push_back(NodeId(kClientNodeBase + i));
@@ -48,8 +54,13 @@ absl::Status BlackBox::CreateMachines(std::uint32_t extra_clients) {
     WR_ASSIGN_OR_RETURN(const DiskOptions disk,
                         DiskOptionsOf(scenario(), id, world().seed()));
     env::Trace* const trace = testbed_.trace.ForNode(id);
-    machines_[id] = std::make_unique<Machine>(
-        MachineParts{&world(), network_.get(), trace, on_disk_event}, id, disk);
+    machines_[id] =
+        std::make_unique<Machine>(MachineParts{.world = &world(),
+                                               .network = network_.get(),
+                                               .trace = trace,
+                                               .on_disk_event = on_disk_event,
+                                               .on_disk_crash = on_disk_crash},
+                                  id, disk);
     network_->SetTrace(id, trace);
     if (!IsClient(id)) SetClocks(scenario().clocks, &machine(id).runtime());
   }
@@ -263,6 +274,19 @@ void BlackBox::Restart(NodeId node) {
   if (again) Trigger(FaultEvent::kNodeUp, node);
 }
 
+// Images share their pages with the disk, but keep the overwritten ones alive.
+void BlackBox::KeepDisk(Machine* host) {
+  constexpr std::size_t kMaxKeptDisks = 48;
+  DiskAtStop stop = std::exchange(stopping_, {});
+  if (testbed_.driver == nullptr || !testbed_.driver->started()) return;
+  stop.node = host->id();
+  stop.at = world().scenario_now();
+  stop.after = host->disk().VisibleImage();
+  std::deque<DiskAtStop>& kept = testbed_.result.disks_at_stops;
+  kept.push_back(std::move(stop));
+  if (kept.size() > kMaxKeptDisks) kept.pop_front();
+}
+
 DeathReport BlackBox::Kill(NodeId node, Death death,
                            const PowerLossChoice& choice) {
   Machine& victim = machine(node);
@@ -273,6 +297,7 @@ DeathReport BlackBox::Kill(NodeId node, Death death,
   }
   const DeathReport report = StopServer(&victim, death, choice);
   victim.node_disk().TellLosses();
+  if (death != Death::kWipe && !IsClient(node)) KeepDisk(&victim);
   for (RunObserver* run_observer : testbed_.options.run_observers) {
     run_observer->OnNodeStopped({.node = node,
                                  .incarnation = victim.runtime().incarnation(),

@@ -89,6 +89,8 @@ class BlackBox : public Deployment, public FaultTarget {
   // it must wait until `release` is called, from a later event.
   bool OnSite(NodeId node, Slice call, Slice file, Nanos at,
               std::function<void()> release);
+  // Records the files of a server whose program has just stopped.
+  void KeepDisk(Machine* host);
   // Writes a trace line of env::Component::kNode.
   void Trace(NodeId node, Slice word, Slice detail);
   Testbed& testbed() const { return testbed_; }
@@ -107,6 +109,7 @@ class BlackBox : public Deployment, public FaultTarget {
   std::vector<NodeId> clients_;
   std::map<NodeId, std::unique_ptr<Machine>> machines_;
   std::map<NodeId, std::string> states_;
+  DiskAtStop stopping_;  // what is known of the server that Kill stops
   NodeId leader_;
   NodeId former_leader_;
   std::uint64_t leaderships_ = 0;

@@ -549,6 +549,7 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
   said_ready_.erase(node);
   health_->Reset(node);
   ForgetProcess(node);
+  KeepDisk(&machine(node));
   return true;
 }
 

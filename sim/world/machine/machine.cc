@@ -82,6 +82,8 @@ void Machine::HitDisk(Death death, const PowerLossChoice& choice,
     case Death::kPowerLoss:
     case Death::kOsCrash: {
       const bool power = death == Death::kPowerLoss;
+      DurableImage before;
+      if (parts_.on_disk_crash) before = disk_->VisibleImage();
       const CrashReport crash =
           power ? LosePower(choice, report)
                 : disk_->OsCrash(
@@ -92,6 +94,8 @@ void Machine::HitDisk(Death death, const PowerLossChoice& choice,
       report->bytes_lost = crash.bytes_lost;
       report->sectors_torn = crash.sectors_torn + crash.sectors_ruined;
       TraceCrash(power ? "disk.power_loss" : "disk.os_crash", crash);
+      if (parts_.on_disk_crash && crash.units_lost + crash.sectors_ruined > 0)
+        parts_.on_disk_crash(std::move(before), crash);
       break;
     }
     case Death::kWipe: {
@@ -126,8 +130,9 @@ void Machine::TraceCrash(Slice event, const CrashReport& crash) const {
   std::string text = absl::StrCat(crash.units_lost, " of ", crash.units,
                                   " unsynced changes lost");
   if (crash.units_lost > 0) {
-    absl::StrAppend(&text, ", ", crash.bytes_lost, " B, in ",
-                    absl::StrJoin(crash.files, " "));
+    if (crash.bytes_lost > 0)
+      absl::StrAppend(&text, ", ", crash.bytes_lost, " B");
+    absl::StrAppend(&text, ", in ", absl::StrJoin(crash.files, " "));
   }
   parts_.trace->Log(env::Component::kDisk, event, text);
   for (const auto& [path, lost, kept, lost_size] : crash.losses) {

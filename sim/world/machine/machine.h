@@ -25,6 +25,11 @@ using DiskEventHook = std::function<void(FaultEvent event, NodeId node)>;
 using DiskCallHook =
     std::function<void(NodeRuntime* runtime, Slice call, Slice path)>;
 
+// Called after a power loss or an OS crash that changed files, with what the
+// node saw before it.
+using DiskCrashHook =
+    std::function<void(DurableImage before, const CrashReport& crash)>;
+
 // All must outlive the machine.
 struct MachineParts {
   World* world = nullptr;
@@ -32,6 +37,7 @@ struct MachineParts {
   env::Trace* trace = nullptr;
   DiskEventHook on_disk_event{};    // empty if no scenario trigger needs it
   DiskCallHook before_disk_call{};  // likewise
+  DiskCrashHook on_disk_crash{};    // may be empty
 };
 
 class Machine {

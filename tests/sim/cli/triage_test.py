@@ -18,6 +18,7 @@ DATA = "tests/testdata/triage/"
 TORN = DATA + "torn-update.toml"
 REPLICA = DATA + "replica-stops-following.toml"
 PLANTED = DATA + "planted-bugs.toml"
+SILENT = DATA + "silent-losses.toml"
 REDIS = "scenarios/programs/gallery/redis-power-loss.toml"
 SHELL = """format = 1
 system = "programs"
@@ -160,6 +161,26 @@ class Buckets(Triage):
         by_power = self.verdict(REDIS, "--no-expect")
         self.assertEqual((by_crash["violation"], by_power["violation"]), ("safety/lost-ack", "safety/lost-ack"))
         self.assertNotEqual(by_crash["fingerprint"], by_power["fingerprint"])
+
+    def test_silent_losses_after_the_same_fault_have_a_bucket_each(self):
+        for bug, circumstance in (("log-unsynced", "a crash dropped unsynced writes to log"),
+                                  ("snapshot-unsynced", "a crash dropped unsynced writes to snapshot"),
+                                  ("rename-unsynced", "a crash undid the creation or rename of snapshot"),
+                                  ("buffers", "the value had not been written to a file yet"),
+                                  ("snapshot-omits", "the files had later values, but not that of the write"),
+                                  ("replay-stops", "the value was still in log after the crash")):
+            told = house.wringer("sweep", SILENT, "--seeds", "1..1", "--set", "options.bug.value=" + bug, "--jsonl",
+                                 "--out", self.results).stdout
+            self.assertEqual(json.loads(told)["circumstance"], circumstance)
+
+    def test_a_known_lost_write_does_not_hide_another_in_the_same_run(self):
+        words = [SILENT, "--seeds", "1..1", "--set"]
+        self.sweep(*words, "options.bug.value=snapshot-unsynced")
+        baseline = ["--baseline", os.path.realpath(self.latest())]
+        self.assertEqual(self.sweep(*words, "options.bug.value=snapshot-unsynced", *baseline).returncode, 0)
+        done = self.sweep(*words, "options.bug.value=log-unsynced,snapshot-unsynced", *baseline)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("now also safety/lost-ack: a crash dropped unsynced writes to log", " ".join(done.stdout.split()))
 
     def test_the_saved_example_is_the_most_severe_run(self):
         # The second scenario has more events, and its node never returns to service.
@@ -385,6 +406,11 @@ class Reports(Triage):
         scenario = self.write("pasted.toml", re.search(r"(?s)```toml\n(.*)\n```", report)[1])
         digest = re.search(r"digest (\w+ \w+)", report)[1]
         self.assertIn(digest, house.wringer("run", scenario, "--no-keep").stdout)
+
+    def test_a_lost_value_is_found_in_the_files(self):
+        found = self.observations(SILENT, "--set", "options.bug.value=rename-unsynced", "--cause-runs", "0")
+        self.assertRegex(found["Where the lost writes were when the node stopped"],
+                         r"1\.500 s  n1  v\d+ was at byte \d+ of /snapshot\. The crash undid the creation or rename")
 
     def test_without_experiments_the_log_is_compared_with_the_time_before_the_fault(self):
         lines = self.observations(TORN, "--cause-runs", "0")["Log lines that did not appear before the first fault"]

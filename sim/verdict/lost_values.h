@@ -1,0 +1,59 @@
+// Finds out what became of the lost writes of a black box. Each value of the
+// workload names its write ("v17"), so it can be found in the files that a
+// server had when it stopped. This tells a missing fsync from a missing
+// directory sync, a buffer that was not flushed, or a faulty recovery, although
+// none of them leaves a log line.
+//
+// Deletes get no result, nor does a system that compresses or encodes values.
+#ifndef WR_SIM_VERDICT_LOST_VALUES_H_
+#define WR_SIM_VERDICT_LOST_VALUES_H_
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "reports/check/check_result.h"
+#include "sim/harness/run.h"
+
+namespace wringer::sim {
+
+struct LostValue {
+  // In the order of how much they say about the cause.
+  enum class Fate : std::uint8_t {
+    kUnsynced,      // a crash dropped it, or an earlier value, from `file`
+    kUnsyncedName,  // a crash undid the creation or rename of `file`
+    kNotWritten,    // no file had it yet, nor any later value
+    kMissing,       // no file had it, but they had later values
+    kKept,          // it was still in `file` after the crash
+    kRemoved,       // it was in `file` at one stop, and in no file at the last
+  };
+  Fate fate = Fate::kKept;
+  reports::Tag write = 0;
+  reports::OpKind kind = reports::OpKind::kPut;
+  // All times are since the load began.
+  Nanos called = 0;
+  Nanos acknowledged = 0;
+  Nanos at = 0;  // when `node` stopped
+  NodeId node;
+  std::string file{};
+  std::uint64_t offset = 0;  // of the value in `file`
+  // False if another server kept running, or still had the value on its disk.
+  bool everywhere = true;
+
+  bool dropped() const { return fate <= Fate::kUnsyncedName; }
+  // The same for all losses with this cause: "a crash dropped unsynced writes
+  // to wal/#.log".
+  std::string Cause() const;
+};
+
+// Returns one example of each cause, sorted by fate. `servers` is the number of
+// servers in the run: if some of them kept running, only dropped values can be
+// traced.
+std::vector<LostValue> TraceLostValues(
+    const RunResult& result, std::span<const reports::CheckResult> checks,
+    std::size_t servers);
+
+}  // namespace wringer::sim
+
+#endif  // WR_SIM_VERDICT_LOST_VALUES_H_
