@@ -3,7 +3,9 @@
 #include <limits>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "sim/campaign/worker_pool.h"
+#include "sim/cli/terminal.h"
 #include "sim/harness/system/runs_on_host.h"
 
 namespace wringer::cli {
@@ -35,10 +37,19 @@ sim::Causes Investigate(const sim::JudgedRun& run,
     options.runs = *runs;
     options.events = std::numeric_limits<std::uint64_t>::max();
   }
-  options.isolate = [&run](const std::function<std::string()>& work) {
+  StatusLine status{CommonOptions()};
+  std::uint64_t started = 0;
+  options.isolate = [&](const std::function<std::string()>& work) {
+    ++started;
+    if (status.Due()) {
+      status.Show(absl::StrCat("finding the causes: run ", started,
+                               " of at most ", options.runs));
+    }
     return InWorker(work, run.scenario.run.limits.wall);
   };
-  return FindCauses(run, incident, options);
+  sim::Causes causes = FindCauses(run, incident, options);
+  status.Clear();
+  return causes;
 }
 
 sim::Causes Investigate(const sim::JudgedRun& run,

@@ -11,6 +11,7 @@
 #include "sim/campaign/shrink/ddmin.h"
 #include "sim/campaign/shrink/settings_list.h"
 #include "sim/verdict/judge.h"
+#include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
 namespace {
@@ -40,7 +41,9 @@ class FaultSearch {
     });
   }
 
-  void Search(Nanos seen_at, Causes* causes) {
+  // The incident was seen at `seen_at`, but the harm may have been done by
+  // `struck_at`.
+  void Search(Nanos struck_at, Nanos seen_at, Causes* causes) {
     causes->faults_fired = suspects_.size();
     // Most faults that came later or had no effect can go in one step.
     Faults likely = suspects_;
@@ -51,6 +54,7 @@ class FaultSearch {
     if (likely != suspects_ && Shows(likely).value_or(false)) {
       suspects_ = likely;
     }
+    TryLatestFaults(struck_at);
     const Faults needed =
         Pick(MinimalSubset(suspects_.size(), [this](const auto& proposals) {
           return FirstShowing(proposals);
@@ -70,6 +74,23 @@ class FaultSearch {
  private:
   using Faults = std::vector<const LedgerEntry*>;
 
+  // A long run has dozens of faults, which would use up the budget of delta
+  // debugging. Mostly the last few before the harm are enough.
+  void TryLatestFaults(Nanos struck_at) {
+    const auto end = absl::c_find_if(suspects_, [=](const LedgerEntry* entry) {
+      return entry->fired_at > struck_at;
+    });
+    for (const std::ptrdiff_t count : {1, 3}) {
+      if (end - suspects_.begin() < count ||
+          std::ssize(suspects_) < 3 * count + 3)
+        return;
+      if (Faults latest(end - count, end); Shows(latest).value_or(false)) {
+        suspects_ = std::move(latest);
+        return;
+      }
+    }
+  }
+
   Faults Pick(const Subset& subset) const {
     Faults faults;
     for (const std::size_t i : subset) faults.push_back(suspects_[i]);
@@ -86,7 +107,7 @@ class FaultSearch {
   }
 
   std::optional<bool> Shows(const Faults& faults) {
-    const auto trial = experiments_->Try(WithOnly(faults));
+    const auto trial = experiments_->TryFaults(WithOnly(faults));
     if (trial && !trial->shows) harmless_.insert(IdsOf(faults));
     return trial ? std::optional(trial->shows) : std::nullopt;
   }
@@ -329,7 +350,10 @@ Causes FindCauses(const JudgedRun& run, const Incident& incident,
                   const ExperimentOptions& options) {
   Causes causes;
   Experiments experiments(run, incident, options);
-  FaultSearch(run, &experiments).Search(incident.at, &causes);
+  const std::vector<LostValue>& lost = run.verdict.lost_values;
+  const bool traced = incident.id == kLostAckId && !lost.empty();
+  FaultSearch(run, &experiments)
+      .Search(traced ? lost.front().at : incident.at, incident.at, &causes);
   causes.bug = IsBug(run);
   if (!causes.budget_ended) {
     SettingSearch(run, &experiments, &causes).Search(options.other_seeds);

@@ -50,6 +50,9 @@ struct ExperimentOptions {
   // experiment begins if a run like the original would exceed `events`.
   std::uint64_t runs = 30;
   std::uint64_t events = 6'000'000;
+  // The search for the needed faults gets this many runs, however long they
+  // are, because a report without them says little.
+  std::uint64_t min_fault_runs = 12;
   // A changed setting must prevent the incident with this many other seeds,
   // too. With 0, only System::Remedies are tried.
   std::uint64_t other_seeds = 2;
@@ -71,11 +74,16 @@ class Experiments {
   // the settings change nothing. Returns nullopt if the budget is spent.
   std::optional<Trial> Try(const Scenario& variant,
                            const std::vector<std::string>& settings = {});
+  // The same, for the search for the needed faults.
+  std::optional<Trial> TryFaults(const Scenario& variant);
   std::uint64_t runs() const { return runs_; }
   // The log templates of all variants that passed; unset if none did.
   std::optional<std::set<std::string>> PassingLog() const;
 
  private:
+  std::optional<Trial> TryWithin(std::uint64_t max_events,
+                                 const Scenario& variant,
+                                 const std::vector<std::string>& settings);
   Trial RunOne(const Scenario& scenario) const;
   bool Shows(const RunResult& result, const Verdict& verdict) const;
 
