@@ -11,13 +11,15 @@ import { count, duration, seconds } from './words';
 const height = 150;
 const together = uPlot.sync('run');
 
-interface Curve { name: string; values: (number | null)[]; colour: keyof Colours; width: number }
+interface Curve { name: string; values: (number | null)[]; colour: keyof Colours; width: number; filled?: boolean }
 interface Plot {
   title: string; curves: Curve[]; log: boolean; text: (value: number) => string;
   high?: number;  // the y axis reaches at least this, so noise looks small
   steep?: boolean;  // the y axis is logarithmic, but it includes 0
   nodes?: boolean;  // hovering over a line's name fades the other lines
+  outages?: Outage[];
 }
+type Outage = [from: number, to: number];  // in microseconds
 
 const nodeColours = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5', 'node-6', 'node-7'] as const;
 
@@ -50,14 +52,26 @@ function plotsOfPace(doc: Document): Plot[] {
   }];
 }
 
+// The mean of the buckets until the last one that is not empty.
+const meanOf = (counts: number[]) => counts.reduce((sum, n) => sum + n, 0) / (counts.findLastIndex(Boolean) + 1);
+
 // Real programs often complete only a few operations per bucket, so the rate would jump between 0 and a
 // peak. Returns how many buckets to average, so that about ten operations are counted.
-function windowOf(doc: Document): number {
-  const b = doc.buckets;
-  const totals = b.reads.map((n, i) => n + b.writes[i] + b.failed[i] + b.unknown[i]);
-  const active = totals.findLastIndex(Boolean) + 1;
-  const mean = totals.reduce((sum, n) => sum + n, 0) / active;
-  return Math.max(1, Math.min(Math.ceil(10 / mean), Math.ceil(active / 16)));
+function windowOf(counts: number[]): number {
+  return Math.max(1, Math.min(Math.ceil(10 / meanOf(counts)), Math.ceil((counts.findLastIndex(Boolean) + 1) / 16)));
+}
+
+// The times without any success in which at least ten were to be expected from the load.
+function outagesOf(doc: Document, successes: number[], all: number[]): Outage[] {
+  const outages: Outage[] = [];
+  const end = all.findLastIndex(Boolean) + 1;
+  const usual = meanOf(successes);
+  for (let from = 0, to = 0; from < end; from = ++to) {
+    let expected = 0;
+    for (; to < end && !successes[to]; to++) expected += usual * Math.min(1, (doc.pace[to] ?? 100) / 100);
+    if (expected >= 10) outages.push([from * doc.bucket, to * doc.bucket]);
+  }
+  return outages;
 }
 
 // Each value becomes the mean of its group of `size` values.
@@ -74,21 +88,22 @@ function latencies(values: number[], size: number, pick: (sorted: number[]) => n
     pick(values.slice(i - i % size, i - i % size + size).filter(Boolean).sort((x, y) => x - y)) ?? null);
 }
 
+// Writes, reads and failures each have their own plot and scale, because many reads would flatten the writes.
 function plotsOf(doc: Document): Plot[] {
   const b = doc.buckets;
+  const failures = b.failed.map((n, i) => n + b.unknown[i]);
+  const all = failures.map((n, i) => n + b.reads[i] + b.writes[i]);
   // A system without clients has no operations to plot.
-  if (![b.reads, b.writes, b.failed, b.unknown].some((counts) => counts.some(Boolean))) return plotsOfNodes(doc);
-  const size = windowOf(doc);
-  const rates = (counts: number[]) => averaged(counts, size).map((n) => n / (doc.bucket / 1e6));
-  return [{
-    title: `Operations per second${size > 1 ? `, averaged over ${duration(size * doc.bucket)}` : ''}`, log: false,
+  if (!all.some(Boolean)) return plotsOfNodes(doc);
+  const size = windowOf(all);
+  const rate = (title: string, name: string, counts: number[], colour: keyof Colours): Plot[] => !counts.some(Boolean) ? [] : [{
+    title: `${title} per second${size > 1 ? `, averaged over ${duration(size * doc.bucket)}` : ''}`, log: false,
     text: (n) => n < 10 ? String(Number(n.toFixed(1))) : count(Math.round(n)),
-    curves: [
-      { name: 'reads', values: rates(b.reads), colour: 'op', width: 1.25 },
-      { name: 'writes', values: rates(b.writes), colour: 'lead', width: 1.25 },
-      { name: 'failed or no answer', values: rates(b.failed.map((n, i) => n + b.unknown[i])), colour: 'fault', width: 2 },
-    ],
-  }, {
+    curves: [{ name, values: averaged(counts, size).map((n) => n / (doc.bucket / 1e6)), colour, width: 1.25, filled: true }],
+    outages: counts === failures ? [] : outagesOf(doc, counts, all),
+  }];
+  return [...rate('Writes', 'acknowledged', b.writes, 'lead'), ...rate('Reads', 'answered', b.reads, 'lead'),
+    ...rate('Failures', 'failed, or no response', failures, 'bad'), {
     title: 'Latency', log: true, text: duration,
     curves: [
       { name: 'median', values: latencies(b.p50, size, (all) => all[all.length >> 1]), colour: 'op', width: 1.25 },
@@ -98,6 +113,24 @@ function plotsOf(doc: Document): Plot[] {
 }
 
 const steepTicks = (u: uPlot) => [0, 1e2, 1e3, 1e4, 1e5, 1e6].filter((t) => t <= u.scales.y.max!);
+
+// A bar along the top of the plot, with the length of the outage if there is room.
+function drawOutages(u: uPlot, outages: Outage[], c: Colours) {
+  const g = u.ctx;
+  const scale = uPlot.pxRatio;
+  g.save();
+  g.font = font(11 * scale, 600);
+  g.fillStyle = c.bad;
+  g.textAlign = 'center';
+  g.textBaseline = 'top';
+  for (const [from, to] of outages) {
+    const [left, right] = [from, to].map((at) => u.valToPos(at / 1e6, 'x', true));
+    g.fillRect(left, u.bbox.top, right - left, 3 * scale);
+    const text = [`none for ${duration(to - from)}`, duration(to - from)].find((one) => g.measureText(one).width <= right - left);
+    if (text) g.fillText(text, (left + right) / 2, u.bbox.top + 6 * scale);
+  }
+  g.restore();
+}
 
 function make(place: HTMLElement, plot: Plot, stage: Stage): uPlot {
   const { doc } = stage;
@@ -120,6 +153,7 @@ function make(place: HTMLElement, plot: Plot, stage: Stage): uPlot {
       { label: 'at', value: (_u, t) => t === null ? '' : seconds(t * 1e6, 2) },
       ...plot.curves.map((curve) => ({
         label: curve.name, stroke: c[curve.colour], width: curve.width, points: { show: false },
+        fill: curve.filled ? `${c[curve.colour]}26` : undefined,
         value: (_u: uPlot, value: number | null) => value === null ? '–' : plot.text(value),
       })),
     ],
@@ -132,6 +166,7 @@ function make(place: HTMLElement, plot: Plot, stage: Stage): uPlot {
           u.ctx.fillRect(from, u.bbox.top, Math.max(2, to - from), u.bbox.height);
         }
       }],
+      draw: [(u) => drawOutages(u, plot.outages ?? [], c)],
       setSelect: [(u) => {
         if (u.select.width < 3) return;
         const from = u.posToVal(u.select.left, 'x');
@@ -152,6 +187,9 @@ export function drawCurves(stage: Stage) {
     title.textContent = plot.title;
     const place = document.createElement('div');
     figure.append(title, place);
+    if (plot.outages?.length) {
+      figure.ariaLabel = plot.outages.map(([from, to]) => `none from ${seconds(from, 2)} to ${seconds(to, 2)}`).join('; ');
+    }
     section.append(figure);
     return { plot, place };
   });

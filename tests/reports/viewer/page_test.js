@@ -189,6 +189,18 @@ test('the curves of the nodes name each node, and leave out what was always 0', 
   await alone.close();
 });
 
+test('writes and reads have their own plots, which mark the outages', async () => {
+  const outagesOf = async (name) => {
+    const page = await browser.show(file(name));
+    assert.equal(await page.getByText('Reads per second').count(), 1);
+    const outages = await page.locator('figure', { hasText: 'Writes per second' }).getAttribute('aria-label');
+    await page.close();
+    return outages;
+  };
+  assert.match(await outagesOf('failover'), /^none from [\d.]+\ss to [\d.]+\ss$/);
+  assert.equal(await outagesOf('alone'), null);
+});
+
 test('the load is plotted only if it changes', async () => {
   for (const [name, plots] of [['sample', 1], ['alone', 0]]) {
     const page = await browser.show(file(name));
