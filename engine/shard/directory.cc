@@ -108,13 +108,13 @@ std::string CommandText(const Command& command, Placement placement) {
   const std::string key = KeyText(command.key, placement);
   switch (command.kind) {
     case Command::Kind::kSplit:
-      return absl::StrCat("a shard is to begin at ", key);
+      return absl::StrCat("requested a split at ", key);
     case Command::Kind::kMove:
-      return absl::StrCat("the shard of ", key, " is to go to group ",
-                          command.to.value());
+      return absl::StrCat("requested a move of the shard of ", key,
+                          " to group ", command.to.value());
     case Command::Kind::kMerge:
-      return absl::StrCat("the shard of ", key,
-                          " is to be joined with the one before it");
+      return absl::StrCat("requested a merge of the shard of ", key,
+                          " with the previous one");
   }
   return "";
 }

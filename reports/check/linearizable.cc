@@ -202,7 +202,7 @@ class LinearizableChecker {
                                      MomentText(first->at_ns));
       if (result_.violations > 1) {
         absl::StrAppend(&result_.summary, ", ", result_.violations, " of ",
-                        keys, " keys bad");
+                        keys, " keys affected");
       }
     }
   }

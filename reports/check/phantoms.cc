@@ -42,7 +42,7 @@ class PhantomChecker {
       }
     }
     result_.steps = result_.coverage;
-    result_.summary = absl::StrCat(result_.coverage, " values seen");
+    result_.summary = absl::StrCat(result_.coverage, " values checked");
     if (!result_.holds()) {
       absl::StrAppend(&result_.summary, ", ", result_.violations,
                       " of them phantoms");

@@ -346,7 +346,7 @@ std::string HeldText(const JudgedRun& run, Rule rule) {
   }
   if (rule == Rule::kNodesRecover) {
     return absl::StrCat(Counted(facts.nodes_checked, "node"),
-                        " ready in the end");
+                        " ready at the end");
   }
   if (rule == Rule::kCarriesLoad) {
     return "each kind of operation is back at its usual success rate";
@@ -355,8 +355,9 @@ std::string HeldText(const JudgedRun& run, Rule rule) {
   const bool faults =
       absl::c_any_of(run.result.ledger.entries(),
                      [](const LedgerEntry& entry) { return entry.fired; });
-  return absl::StrCat("each kind of operation is answered",
-                      faults ? " after the faults" : " to the end");
+  return absl::StrCat(
+      "each kind of operation is answered",
+      faults ? " after the faults" : " until the end of the run");
 }
 
 std::string UntestedText(const JudgedRun& run, Rule rule) {
@@ -504,8 +505,8 @@ void AddLongestOutage(const JudgedRun& run, std::vector<VerdictLine>* lines) {
       {time.length() >= kLongOutage ? LineSign::kWarning : LineSign::kNeutral,
        "longest outage",
        absl::StrCat(ShortDuration(time.length()), " without ",
-                    streams.NameOf(*worst), ", from ",
-                    ShortDuration(time.from_ns), " on: ", why.text),
+                    streams.NameOf(*worst), ", starting at ",
+                    ShortDuration(time.from_ns), ": ", why.text),
        ""});
 }
 

@@ -61,11 +61,11 @@ void AddOutages(const Streams& streams, std::vector<Found>* found) {
                2 * other.time.length() > outage.length();
       };
       if (std::any_of(found->begin(), found->end(), same)) continue;
-      found->push_back({outage,
-                        absl::StrCat("none of the ", streams.NameOf(stream),
-                                     " was answered for ",
-                                     reports::ShortDuration(outage.length())),
-                        &stream, outage.length(), outage});
+      found->push_back(
+          {outage,
+           absl::StrCat("no ", streams.NameOf(stream), " completed for ",
+                        reports::ShortDuration(outage.length())),
+           &stream, outage.length(), outage});
     }
   }
 }

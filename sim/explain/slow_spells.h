@@ -17,7 +17,7 @@ namespace wringer::sim {
 
 struct SlowSpell {
   reports::Interval time;
-  std::string what;  // "no write was answered for 1.2 s"
+  std::string what;  // "no writes completed for 1.2 s"
   std::string why;   // "no node led"
   // False: the cause is unknown, and `why` only describes the symptom.
   bool known = true;

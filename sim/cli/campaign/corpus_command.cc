@@ -202,8 +202,8 @@ int AddRegression(const CommonOptions& common, const CorpusOptions& options,
   const absl::Status written = sim::WriteFile(target, text);
   if (!written.ok()) return FailTool(written);
   SayAdded(common, target, violation,
-           absl::StrCat("kept ", target, ": ", violation,
-                        " must not come back; `corpus verify` runs it\n"));
+           absl::StrCat("added ", target, ", a regression test for ", violation,
+                        "; `corpus verify` runs it\n"));
   return sim::kHeld;
 }
 
@@ -332,7 +332,7 @@ int Verify(const CommonOptions& common, const CorpusOptions& options) {
     if (!one.held() || !common.quiet) Out(VerifiedLine(one, style));
   }
   Out(absl::StrCat(
-      sim::Plural(all.size(), "regression"), ", ", failed, " failed",
+      sim::Plural(all.size(), "regression test"), ", ", failed, " failed",
       open > 0 ? absl::StrCat(", ", open, " inconclusive") : "",
       corpus->seeds.empty()
           ? ""

@@ -460,7 +460,7 @@ std::vector<std::string> BucketTraits(const sim::FailureKind& kind) {
   std::ranges::stable_sort(sites, std::greater<>(),
                            [](const auto& one) { return one.second; });
   if (!sites.empty())
-    lines.push_back("runs by fault site: " + CountsText(sites));
+    lines.push_back("faults in these runs hit: " + CountsText(sites));
   return lines;
 }
 

@@ -40,7 +40,7 @@ class CpuInjector : public Injector {
     FaultEffect effect;
     effect.count = static_cast<std::uint64_t>(lost);
     if (lost == 0) return effect;
-    effect.text = absl::StrCat("computed ", RoundedTime(lost), " longer");
+    effect.text = absl::StrCat("added ", RoundedTime(lost), " of CPU time");
     return effect;
   }
 

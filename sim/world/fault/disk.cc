@@ -85,8 +85,8 @@ class DiskFull : public DiskFault {
   }
   FaultEffect effect() const override {
     const std::uint64_t failed = failed_.value();
-    return EffectOf(
-        failed, absl::StrCat(Counted(failed, "file call"), " found no space"));
+    return EffectOf(failed, absl::StrCat(Counted(failed, "syscall"),
+                                         " failed with ENOSPC"));
   }
 
  private:
@@ -202,7 +202,7 @@ class FailingCalls : public DiskFault {
     FaultEffect effect = EffectOf(
         calls.fired,
         absl::StrCat(
-            Counted(calls.fired, "file call"),
+            Counted(calls.fired, "syscall"),
             hangs_ ? " never returned" : " failed",
             TurnedReadOnly() ? ", and the file system turned read-only" : ""));
     if (calls.matched == 0) effect.masked = "no such call was made";

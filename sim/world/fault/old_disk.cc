@@ -92,9 +92,9 @@ class OldDiskInjector : public Injector {
         effect_.silent_losses = effect_.count;
       }
     }
-    effect_.text = absl::StrCat(effect_.count,
-                                effect_.count == 1 ? " file is" : " files are",
-                                " again as ", age / kMillisecond, " ms before");
+    effect_.text =
+        absl::StrCat(effect_.count, effect_.count == 1 ? " file" : " files",
+                     " rolled back by ", age / kMillisecond, " ms");
   }
 
   FaultEffect effect() const override {

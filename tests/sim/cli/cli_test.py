@@ -144,7 +144,7 @@ class ExitCodes(unittest.TestCase):
         self.assertIn("/promise-", capsule)
         with tempfile.TemporaryDirectory() as folder:
             kept = wringer("corpus", "add", capsule, "--dir", folder)
-        self.assertIn("safety/promise must not come back", kept.stdout)
+        self.assertIn("a regression test for safety/promise", kept.stdout)
 
     def test_what_a_design_allows_is_no_regression(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -189,7 +189,7 @@ faults.timeline = [{ id = "p", at = "100ms", do = "power-loss", node = "all", ke
         self.assertIn("did not show safety/lost-ack", data["head"])
         data = data_of(page_of_text(WIPED, "--until", "3900ms"))
         self.assertEqual(data["load"], 3_900_000)
-        self.assertIn("none of the writes was answered for 2.9 s", data["what"])
+        self.assertIn("no writes completed for 2.9 s", data["what"])
 
     def test_a_deleted_value_returns(self):
         # With seed 17, the first loss is one that no client can see.

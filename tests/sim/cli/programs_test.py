@@ -200,7 +200,7 @@ class Failures(WithPrograms):
         said = self.run_text(1, text.replace('"power-loss"', '"crash"'), "--seed", "1", "--no-keep", "--cause-runs", "0")
         self.assertIn("FAIL liveness/halt", said)
         self.assertIn("· no acknowledged write lost not checked", said)
-        self.assertRegex(said, r"longest outage [\d.]+ (s|min[^w]*) without \w+, from 1(\.\d)? s on")
+        self.assertRegex(said, r"longest outage [\d.]+ (s|min[^w]*) without \w+, starting at 1(\.\d)? s")
 
     def test_compare_runs_variants_under_equal_faults(self):
         said = self.call(0, "compare", POWER, "--axis", "variant=everysec,always", "--seeds", "1", "--json")

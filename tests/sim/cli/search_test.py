@@ -109,7 +109,7 @@ class Triggers(Scenarios):
 
     def test_an_io_error_fails_the_call_that_triggers_it(self):
         error = '{ when = { call = "%s", file = "%s" }, do = "io-error", node = "same", on = ["%s"], path = "%s", for = "1ms" }'
-        self.assertIn("1 file call failed; the next syscall was renameat2 sum.tmp",
+        self.assertIn("1 syscall failed; the next syscall was renameat2 sum.tmp",
                       self.run_with(4, error % ("rename", "sum.tmp", "names", "sum.tmp")))
         crash = '{ at = "1s", do = "crash", node = "n1", for = "10ms" }, '
         late_read = (error % ("read", "sum", "read", "sum")).replace(" }, do", ', from = "1s" }, do').replace("1ms", "100ms")

@@ -189,7 +189,7 @@ class Explain(Cli):
 
     def test_a_node_that_halted_is_told_with_its_reason(self):
         for name, words in (
-                ("lsm_removes_too_early", ["Replicas that halted, and why",
+                ("lsm_removes_too_early", ["Nodes that halted",
                                            "n1: 3 of 3 tables are missing"]),
                 ("btree_head_before_pages", ["page 6 of the B-tree file"])):
             done = self.wringer("explain", f"scenarios/mutants/{name}.toml")

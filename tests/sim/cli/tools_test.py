@@ -106,7 +106,7 @@ class Corpus(InScratch):
         self.assertIn("mutants = []", text)
         done = self.corpus("verify")
         self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertIn("1 regression, 0 failed", done.stdout)
+        self.assertIn("1 regression test, 0 failed", done.stdout)
         self.assertIn("bug.toml", self.corpus("list").stdout)
         again = self.corpus("add", self.path("bug.toml"))
         self.assertEqual(again.returncode, 2)
@@ -202,7 +202,7 @@ class Corpus(InScratch):
         self.assertEqual(done.returncode, 4, done.stdout)
         self.assertIn("inconclusive: checks: none of them had anything to "
                       "check", done.stdout)
-        self.assertIn("1 regression, 0 failed, 1 inconclusive", done.stdout)
+        self.assertIn("1 regression test, 0 failed, 1 inconclusive", done.stdout)
 
     def test_an_empty_corpus_verifies_nothing(self):
         self.assertEqual(self.corpus("verify").returncode, 4)

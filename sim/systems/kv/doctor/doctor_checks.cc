@@ -105,7 +105,7 @@ std::string FindTree() {
 
 Diagnosis BuildFacts() {
 #ifdef WR_MUTANTS_ENABLED
-  const char* mutants = "planted bugs compiled in";
+  const char* mutants = "includes the planted bugs, which are off by default";
 #else
   const char* mutants = "no planted bugs compiled in";
 #endif

@@ -98,14 +98,14 @@ TEST(Effects, ReadAsAPersonWouldWriteThem) {
   EXPECT_EQ(EffectOf(FaultKind::kClockStep), "wall clock behind by 400 ms");
   EXPECT_EQ(EffectOf(FaultKind::kClockDrift), "wall clock ahead by 5 us");
   EXPECT_EQ(EffectOf(FaultKind::kClockFreeze), "wall clock behind by 10 ms");
-  EXPECT_EQ(EffectOf(FaultKind::kIoError), "1 file call failed");
-  EXPECT_EQ(EffectOf(FaultKind::kIoHang), "1 file call never returned");
+  EXPECT_EQ(EffectOf(FaultKind::kIoError), "1 syscall failed");
+  EXPECT_EQ(EffectOf(FaultKind::kIoHang), "1 syscall never returned");
   EXPECT_EQ(EffectOf(FaultKind::kBitRot),
             "1 bit flipped in /log/wal-1 at 2714");
   EXPECT_EQ(EffectOf(FaultKind::kBadSector),
             "a sector cannot be read: /log/wal-1 at 2010");
   EXPECT_EQ(EffectOf(FaultKind::kIgnoredSync), "1 sync ignored");
-  EXPECT_EQ(EffectOf(FaultKind::kOldDisk), "1 file is again as 10 ms before");
+  EXPECT_EQ(EffectOf(FaultKind::kOldDisk), "1 file rolled back by 10 ms");
   EXPECT_EQ(EffectOf(FaultKind::kMisdirectedRead), "1 read wrong");
   EXPECT_EQ(EffectOf(FaultKind::kLostWrite), "1 write lost");
   EXPECT_EQ(EffectOf(FaultKind::kConfig), "epoch 2 to n2");

@@ -181,7 +181,7 @@ TEST(Shards, KeysPlacedByHashMoveWithTheirSlots) {
   const auto& ledger = result.ledger.entries();
   EXPECT_EQ(ledger[0].verdict(), FaultVerdict::kEffective);
   EXPECT_EQ(ledger[1].effect.text,
-            absl::StrCat("a shard is to begin at slot ", shard::SlotOf("k7")));
+            absl::StrCat("requested a split at slot ", shard::SlotOf("k7")));
   const ShardMap& map = *result.shards.back().map;
   EXPECT_EQ(map.GroupOf("k2"), 3u);
   EXPECT_EQ(map.GroupOf("k3"), 2u);
