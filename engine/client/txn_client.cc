@@ -212,8 +212,10 @@ void TxnClient::OnStep(std::uint64_t id, Run& run, GroupId group,
     Forget(forgetful, run.coordinator->txn());
   }
   if (run.done) Conclude(id, run);
-  // Otherwise the keys would stay locked until a leader gives this client up.
-  if (run.coordinator->outcome() == Coordinator::Outcome::kUnknown) {
+  // Only the session is gone, so the groups can say how they voted. A silent
+  // group is left to the leaders, which end abandoned transactions.
+  if (run.coordinator->outcome() == Coordinator::Outcome::kUnknown &&
+      run.result.reason == wire::Outcome::kSessionUnknown) {
     *run.coordinator = Coordinator::Ending(
         run.coordinator->txn(), run.coordinator->groups(), /*committed=*/false);
     return Ask(id, run);

@@ -348,13 +348,15 @@ TEST_F(UpdatesTest, ALostAnswerMakesTheOutcomeUnknown) {
   }
 }
 
-TEST_F(UpdatesTest, TheClientReleasesTheLocksAfterAnUnknownOutcome) {
+TEST_F(UpdatesTest, TheClientReleasesTheLocksAfterLosingItsSession) {
   for (const bool executed : {false, true}) {
     Execute({.expects = {}, .ops = {Put("a", "new"), Put("z", "new")}});
     updates_->Takes(groups_.Execute(groups_.Take()));
     const Groups::Asked lost = groups_.Take();
     if (executed) groups_.Execute(lost);
-    updates_->Takes(Groups::Unknown(lost));
+    Completion unknown = Groups::Unknown(lost);
+    unknown.reason = Outcome::kSessionUnknown;
+    updates_->Takes(unknown);
     Work();
     EXPECT_EQ(done_.back().fate, Fate::kUnknown);
     EXPECT_EQ(updates_->transactions().open(), 0u);
