@@ -29,12 +29,12 @@ TEST(Render, CheckLines) {
       CheckLines(results, {.ascii = true}),
       R"(  x not linearizable             key "k17" at 7.412 s                                         SAFETY
   . acknowledged writes lost     1 of 2 acknowledged writes                           not guaranteed
-  + no phantom value             3 values seen
+  + no phantom value             3 values checked
   + converges                    2.1 s after the load ended   (limit 5 s)
   ! each request at most once    undecided: the budget of steps was used up             INCONCLUSIVE
 )");
   EXPECT_EQ(CheckLines({results[2], results[0]}, {}),
-            R"(  ✓ no phantom value             3 values seen
+            R"(  ✓ no phantom value             3 values checked
   ✗ not linearizable             key "k17" at 7.412 s                                         SAFETY
 )");
 }

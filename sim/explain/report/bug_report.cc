@@ -67,7 +67,8 @@ std::string ConfigurationSection(const reports::RunReport& report) {
       absl::StrCat("## Configuration\n\n", Prose(report.design), ".\n\n");
   std::string settings;
   for (const reports::ReportSetting& one : report.settings) {
-    if (one.value.ends_with(" rows")) continue;  // the scenario has them
+    // The scenario has them.
+    if (one.value.ends_with(" row") || one.value.ends_with(" rows")) continue;
     absl::StrAppend(&settings, one.key, " = ", one.value, "\n");
   }
   return settings.empty() ? out : out + CodeBlock(settings);

@@ -69,7 +69,7 @@ class Causes(house.InScratch):
         self.assertEqual([data["faults"][step["fault"]]["id"]
                           for step in data["stories"][0]["steps"] if "fault" in step], ["power"])
         self.assertIn("Needed fault: n1 loses power at 0.400 s.", page)
-        self.assertIn("only 1 of the 5 faults", page)
+        self.assertIn("1 of the 5 faults that fired is enough", page)
         self.assertRegex(page, "Other faults at that time:</b> [^<]*network")
 
     def test_needed_faults_are_enough_and_none_can_be_left_out(self):

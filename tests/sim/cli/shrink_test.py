@@ -266,8 +266,8 @@ workload.script = [
         done = self.wringer("explain", "tests/testdata/cases/"
                             "leads-until-replaced.toml")
         self.assertIn("Why it was slow", done.stdout)
-        self.assertRegex(done.stdout, r"(3\.99|4\.)\d+ s  none of the writes was "
-                         r"answered for 1 s: the leader n1 was down")
+        self.assertRegex(done.stdout, r"(3\.99|4\.)\d+ s  no writes completed "
+                         r"for 1 s: the leader n1 was down")
 
 
 class Shrink(Cli):
