@@ -317,9 +317,8 @@ void Client::SendAttempt(RequestSeq seq, Pending& request) {
 void Client::Repeat(RequestSeq seq, Pending& request) {
   const Nanos waited = env_->clock->Monotonic() - request.sent;
   ++request.repeats;
-  Transmit(
-      seq, request,
-      std::clamp<Nanos>(options_.attempt_timeout - waited, 0, Left(request)));
+  Transmit(seq, request,
+           std::min(options_.attempt_timeout - waited, Left(request)));
 }
 
 void Client::Transmit(RequestSeq seq, Pending& request, Nanos wait) {
@@ -443,7 +442,11 @@ void Client::OnTimer(std::uint64_t cookie) {
     }
     return GiveUp(it);
   }
-  if (request.repeat_due) return Repeat(it->first, request);
+  // After a pause of the client, the timeout may have passed as well.
+  if (request.repeat_due &&
+      env_->clock->Monotonic() - request.sent < options_.attempt_timeout) {
+    return Repeat(it->first, request);
+  }
   if (request.withheld_for != Trouble::kNone) return AfterWithheld(it);
   if (request.waiting) {
     const bool overtaken =
