@@ -25,8 +25,8 @@
 //
 // In rules 2 to 4, only a delay that has lasted for some time counts,
 // because a small burst or a pause leaves a queue that soon drains (Nichols and
-// Jacobson, "Controlling Queue Delay", 2012). A few requests are always
-// admitted, so a replica that is slow for another reason still serves. A
+// Jacobson, "Controlling Queue Delay", 2012). Rules 2 to 5 always admit a few
+// requests, so a replica that is slow for another reason still serves. A
 // request without a timeout is always admitted. Nothing here yields.
 #ifndef WR_ENGINE_REPLICA_ADMISSION_H_
 #define WR_ENGINE_REPLICA_ADMISSION_H_

@@ -278,8 +278,10 @@ const Table& WorkloadTable() {
            "at once, so a closed loop makes more load)"),
        Value<DurationCodec, &S::timeout>("timeout", "timeout of one attempt")
            .AtLeast(kMicrosecond),
-       Value<Count32, &S::retries>("retries",
-                                   "retries with the same request id")
+       Value<Count32, &S::retries>(
+           "retries",
+           "retries with the same request id, apart "
+           "from early repeats and returns to the leader")
            .Between(0, 1'000),
        Value<DurationRangeCodec, &S::backoff>("backoff",
                                               "delay before a retry"),
