@@ -262,7 +262,8 @@ struct ReportCauses {
 struct ReportSetting {
   std::string key;
   std::string value;
-  std::string usual;  // the default
+  std::string usual;      // the default
+  bool is_table = false;  // `value` only counts its rows
 };
 
 // Latency and throughput of one interval, for the operations that ended in it.

@@ -67,8 +67,7 @@ std::string ConfigurationSection(const reports::RunReport& report) {
       absl::StrCat("## Configuration\n\n", Prose(report.design), ".\n\n");
   std::string settings;
   for (const reports::ReportSetting& one : report.settings) {
-    // The scenario has them.
-    if (one.value.ends_with(" row") || one.value.ends_with(" rows")) continue;
+    if (one.is_table) continue;  // the scenario has its rows
     absl::StrAppend(&settings, one.key, " = ", one.value, "\n");
   }
   return settings.empty() ? out : out + CodeBlock(settings);
