@@ -107,7 +107,8 @@ class FaultSearch {
   }
 
   std::optional<bool> Shows(const Faults& faults) {
-    const auto trial = experiments_->TryFaults(WithOnly(faults));
+    const auto trial =
+        experiments_->Try(WithOnly(faults), {}, /*seeks_faults=*/true);
     if (trial && !trial->shows) harmless_.insert(IdsOf(faults));
     return trial ? std::optional(trial->shows) : std::nullopt;
   }
@@ -350,10 +351,9 @@ Causes FindCauses(const JudgedRun& run, const Incident& incident,
                   const ExperimentOptions& options) {
   Causes causes;
   Experiments experiments(run, incident, options);
-  const std::vector<LostValue>& lost = run.verdict.lost_values;
-  const bool traced = incident.id == kLostAckId && !lost.empty();
+  const std::optional<LostValue>& lost = incident.lost_value;
   FaultSearch(run, &experiments)
-      .Search(traced ? lost.front().at : incident.at, incident.at, &causes);
+      .Search(lost ? lost->at : incident.at, incident.at, &causes);
   causes.bug = IsBug(run);
   if (!causes.budget_ended) {
     SettingSearch(run, &experiments, &causes).Search(options.other_seeds);

@@ -144,20 +144,9 @@ std::optional<std::set<std::string>> Experiments::PassingLog() const {
   return log;
 }
 
-std::optional<Trial> Experiments::Try(
-    const Scenario& variant, const std::vector<std::string>& settings) {
-  return TryWithin(options_.events, variant, settings);
-}
-
-std::optional<Trial> Experiments::TryFaults(const Scenario& variant) {
-  return TryWithin(
-      runs_ < options_.min_fault_runs ? UINT64_MAX : options_.events, variant,
-      {});
-}
-
-std::optional<Trial> Experiments::TryWithin(
-    std::uint64_t max_events, const Scenario& variant,
-    const std::vector<std::string>& settings) {
+std::optional<Trial> Experiments::Try(const Scenario& variant,
+                                      const std::vector<std::string>& settings,
+                                      bool seeks_faults) {
   const std::string text = DumpScenario(variant);
   const ParseResult parsed =
       ParseScenario(text, "experiment", {.settings = settings});
@@ -167,9 +156,9 @@ std::optional<Trial> Experiments::TryWithin(
   if (const auto known = known_.find(hash); known != known_.end()) {
     return known->second;
   }
-  if (runs_ >= options_.runs || events_ + run_.result.events > max_events) {
-    return std::nullopt;
-  }
+  const bool affordable = events_ + run_.result.events <= options_.events ||
+                          (seeks_faults && runs_ < options_.min_fault_runs);
+  if (runs_ >= options_.runs || !affordable) return std::nullopt;
   const auto run = [&] { return EncodeTrial(RunOne(*parsed.scenario)); };
   const std::optional<std::string> bytes =
       options_.isolate ? options_.isolate(run) : run();

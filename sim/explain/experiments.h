@@ -71,19 +71,16 @@ class Experiments {
 
   // Runs `variant` with `settings` (values of --set) and the seed that it
   // names. It costs nothing if the variant is invalid or was run before, or if
-  // the settings change nothing. Returns nullopt if the budget is spent.
+  // the settings change nothing. Returns nullopt if the budget is spent;
+  // `seeks_faults` allows ExperimentOptions::min_fault_runs.
   std::optional<Trial> Try(const Scenario& variant,
-                           const std::vector<std::string>& settings = {});
-  // The same, for the search for the needed faults.
-  std::optional<Trial> TryFaults(const Scenario& variant);
+                           const std::vector<std::string>& settings = {},
+                           bool seeks_faults = false);
   std::uint64_t runs() const { return runs_; }
   // The log templates of all variants that passed; unset if none did.
   std::optional<std::set<std::string>> PassingLog() const;
 
  private:
-  std::optional<Trial> TryWithin(std::uint64_t max_events,
-                                 const Scenario& variant,
-                                 const std::vector<std::string>& settings);
   Trial RunOne(const Scenario& scenario) const;
   bool Shows(const RunResult& result, const Verdict& verdict) const;
 

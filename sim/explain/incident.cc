@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {
 namespace {
@@ -116,6 +117,10 @@ std::optional<Incident> IncidentOf(const JudgedRun& run, Slice id) {
   AddEvidence(run, broken, &incident);
   // A wrong answer may follow from a bug in a node, but not from an outage.
   if (!incident.id.starts_with("safety/")) incident.finding = nullptr;
+  if (incident.finding != nullptr) {
+    incident.lost_value = TraceLostValue(run.result, *incident.finding,
+                                         ReplicasOf(run.scenario).size());
+  }
   incident.at = std::min(incident.at, end);
   return incident;
 }

@@ -23,6 +23,8 @@ struct Incident {
   Nanos at = 0;
   // When the outage or the slow period began, if the incident is one.
   std::optional<Nanos> waited_from{};
+  // What became of the write that `finding` is about, if it was lost.
+  std::optional<LostValue> lost_value{};
 };
 
 // Prefers a violation that fails the run, then the expected one, then lost

@@ -121,7 +121,8 @@ void ListViolated(const JudgedRun& run, RunRecord* record) {
       const bool names_bucket = record->violation == kLostAckId &&
                                 &value == &run.verdict.lost_values.front();
       if (names_bucket) continue;
-      AddOnce(absl::StrCat(kLostAckId, ": ", value.Cause()), &record->also);
+      AddOnce(absl::StrCat(kLostAckId, ": ", CauseOf(result, value)),
+              &record->also);
     }
   }
   // One anomaly or outage can break several rules, but is listed only once.

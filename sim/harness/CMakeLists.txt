@@ -10,11 +10,11 @@ wringer_library(
     run_loop.cc
     runner.cc
     service_periods.cc
+    stored_values.cc
     stream_calls.cc
     success_rate.cc
     trouble.cc
   HEADERS
-    disk_at_stop.h
     halt.h
     inside_facts.h
     invariant.h

@@ -9,7 +9,6 @@
 #define WR_SIM_HARNESS_RUN_H_
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -20,7 +19,6 @@
 #include "absl/status/statusor.h"
 #include "engine/base/run_context.h"
 #include "reports/history/history.h"
-#include "sim/harness/disk_at_stop.h"
 #include "sim/harness/halt.h"
 #include "sim/harness/inside_facts.h"
 #include "sim/harness/invariant.h"
@@ -29,6 +27,7 @@
 #include "sim/harness/node_curves.h"
 #include "sim/harness/run_observer.h"
 #include "sim/harness/shard_map.h"
+#include "sim/harness/stored_values.h"
 #include "sim/harness/workload_counts.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/core/trace.h"
@@ -174,8 +173,8 @@ struct RunResult {
   std::vector<std::pair<Mutant, std::uint64_t>> mutants;
   std::vector<std::string> defects;  // calls by code of a node that was down
   std::vector<Halt> halts;
-  LogSummary log;  // empty unless the nodes are black boxes
-  std::deque<DiskAtStop> disks_at_stops;  // likewise; the latest ones, by time
+  LogSummary log;              // empty unless the nodes are black boxes
+  StoredValues stored_values;  // likewise
 };
 
 // Makes the run, and the reruns that its verdict needs (experiments.h). Fails

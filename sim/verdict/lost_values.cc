@@ -2,15 +2,16 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <set>
 #include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "reports/history/describe.h"
 
 namespace wringer::sim {
 namespace {
@@ -19,8 +20,48 @@ using Fate = LostValue::Fate;
 using reports::OpKind;
 using reports::Tag;
 
-// "v3" also occurs in version numbers, and by chance.
-constexpr Tag kMinTraceableTag = 10;
+struct FateWords {
+  Slice cause;
+  Slice text;
+};
+// Indexed by Fate.
+constexpr FateWords kFateWords[] = {
+    {"a crash dropped unsynced writes to FILE",
+     "VALUE was at byte OFFSET of FILE. The crash dropped it, or an earlier "
+     "value, because it was not synced"},
+    {"a crash undid the creation or rename of FILE",
+     "VALUE was at byte OFFSET of FILE. The crash undid the creation or rename "
+     "of that file, whose directory was not synced"},
+    {"the value had not been written to a file yet",
+     "VALUE had not been written to any file yet, nor had any later value"},
+    {"the server wrote later values to its files, but not that of the KIND",
+     "VALUE had not been written to any file, although later values had"},
+    {"the value was removed from FILE, but later values were kept",
+     "VALUE had been written to FILE, but no file had it any more, although "
+     "the files had later values"},
+    {"the value was removed from FILE, and so were all later values",
+     "VALUE had been written to FILE, but no file had it any more, nor any "
+     "later value"},
+    {"the value was still in FILE after the crash",
+     "VALUE was at byte OFFSET of FILE, and the crash left it there"},
+    {"the value was still in FILE after the crash, as its first value",
+     "VALUE was the first value in FILE, at byte OFFSET, and the crash left it "
+     "there"},
+    {"the value was still in FILE after the crash, as its last value",
+     "VALUE was the last value in FILE, at byte OFFSET, and the crash left it "
+     "there"},
+    {"the value was removed from FILE between two crashes",
+     "VALUE was at byte OFFSET of FILE at an earlier crash, but no file had it "
+     "any more"}};
+static_assert(std::size(kFateWords) == std::size_t(Fate::kRemovedLater) + 1);
+
+// Without the numbers in `file`.
+std::string CauseIn(const LostValue& value, Slice file) {
+  return LogTemplate(absl::StrReplaceAll(
+      kFateWords[std::size_t(value.fate)].cause,
+      {{"FILE", absl::StripPrefix(file, "/")},
+       {"KIND", value.kind == OpKind::kCas ? "compare-and-set" : "write"}}));
+}
 
 struct Location {
   std::string file;
@@ -29,27 +70,44 @@ struct Location {
 };
 using Values = std::multimap<Tag, Location>;
 
-// Finds the values of CallRecorder::ValueOf. The byte after a value may be a
-// digit by chance, so a number is cut where it would exceed `max_tag`.
 Values FindValues(const DurableImage& image, Tag max_tag) {
   Values values;
-  for (const auto& [path, contents] : image.files()) {
-    const PageTable& pages = image.contents()[contents];
+  for (const auto& file : image.files()) {
+    const PageTable& pages = image.contents()[file.second];
     std::string bytes;
     pages.Read(0, pages.EndOfData(), &bytes);
-    for (std::size_t at = bytes.find('v'); at != std::string::npos;
-         at = bytes.find('v', at + 1)) {
-      Tag tag = 0;
-      for (std::size_t i = at + 1; absl::ascii_isdigit(std::uint8_t(bytes[i]));
-           ++i) {
-        const Tag longer = 10 * tag + Tag(bytes[i] - '0');
-        if (longer == 0 || longer > max_tag) break;
-        tag = longer;
-      }
-      if (tag >= kMinTraceableTag) values.emplace(tag, Location{path, at});
-    }
+    ForEachValue(bytes, max_tag, [&](Tag tag, std::size_t at) {
+      values.emplace(tag, Location{file.first, at});
+    });
   }
   return values;
+}
+
+bool HasNoValue(const reports::Operation& op) {
+  return op.kind == OpKind::kGet;
+}
+bool HasNoValue(const reports::Transaction& txn) { return txn.ReadsOnly(); }
+
+// False if the system encodes its values. Its files then have a tag only by
+// chance, and the tag of a read as often as that of a write.
+bool StoresPlainValues(const RunResult& result) {
+  constexpr std::uint64_t kMinOdds = 4;
+  struct {
+    std::uint64_t all = 0;
+    std::uint64_t stored = 0;
+  } writes, reads;
+  const auto add = [&](const auto& calls) {
+    for (const auto& call : calls) {
+      if (call.op_id < kMinTraceableTag) continue;
+      auto& count = HasNoValue(call) ? reads : writes;
+      ++count.all;
+      count.stored += result.stored_values.WrittenByAnyNode(call.op_id);
+    }
+  };
+  add(result.history.ops());
+  add(result.history.transactions());
+  return writes.stored > 0 &&
+         writes.stored * reads.all >= kMinOdds * reads.stored * writes.all;
 }
 
 // A write that was acknowledged and then lost.
@@ -64,10 +122,38 @@ struct Victim {
   Nanos overwritten = kNever;
 };
 
+// `proof` may be kNoOp. Returns nullopt if the write has no value to look for.
+std::optional<Victim> VictimOf(const reports::History& history,
+                               reports::OpIndex write, reports::OpIndex proof) {
+  const reports::Operation& op = history.op(write);
+  if (op.kind == OpKind::kDelete || op.op_id < kMinTraceableTag) return {};
+  Victim victim{op.op_id, op.kind, op.call_ns, op.return_ns, op.return_seq};
+  if (proof != reports::kNoOp) victim.missed = history.op(proof).return_ns;
+  for (const reports::Operation& other : history.ops()) {
+    if (other.key == op.key && other.call_seq > op.call_seq &&
+        other.WriteAcknowledged())
+      victim.overwritten = std::min(victim.overwritten, other.call_ns);
+  }
+  return victim;
+}
+
+std::optional<Victim> VictimOf(const reports::History& history,
+                               const reports::Finding& finding) {
+  if (finding.kind != "lost-ack") return {};
+  if (finding.victim_op != reports::kNoOp)
+    return VictimOf(history, finding.victim_op, finding.proof_op);
+  for (const reports::Transaction& txn : history.transactions()) {
+    if (absl::c_linear_search(finding.calls, txn.op_id))
+      return Victim{txn.op_id, OpKind::kPut, txn.call_ns, txn.return_ns,
+                    txn.return_seq};
+  }
+  return {};
+}
+
 // The values on a server's disk just before and just after it stopped.
 class Stop {
  public:
-  Stop(const DiskAtStop* disk, Tag max_tag) : disk_(disk), max_tag_(max_tag) {}
+  explicit Stop(const DiskAtStop* disk) : disk_(disk) {}
 
   const DiskAtStop& disk() const { return *disk_; }
   const Values& after() { return Cached(disk_->after, &after_); }
@@ -77,19 +163,16 @@ class Stop {
 
   LostValue Describe(Fate fate, const Victim& victim,
                      Location place = {}) const {
-    return {fate,
-            victim.tag,
-            victim.kind,
-            victim.called,
-            victim.acknowledged,
-            disk_->at,
-            disk_->node,
-            std::move(place.file),
+    return {fate,          victim.tag,          victim.kind,
+            victim.called, victim.acknowledged, victim.missed,
+            disk_->at,     disk_->node,         std::move(place.file),
             place.offset};
   }
 
-  // All copies of the value, if the crash left none of them usable.
-  std::vector<LostValue> DroppedCopies(const Victim& victim) {
+  // Set if the crash left no usable copy of the value. `first_file` is the one
+  // to which the server wrote it first, which is usually its log; may be null.
+  std::optional<LostValue> Dropped(const Victim& victim,
+                                   const std::string* first_file) {
     if (!disk_->before) return {};
     std::vector<LostValue> copies;
     const auto [first, end] = before().equal_range(victim.tag);
@@ -104,13 +187,40 @@ class Stop {
       copies.push_back(Describe(
           unsynced ? Fate::kUnsynced : Fate::kUnsyncedName, victim, place));
     }
-    return copies;
+    if (copies.empty()) return {};
+    LostValue value = std::ranges::min(copies, {}, [&](const LostValue& copy) {
+      return std::pair(first_file == nullptr || copy.file != *first_file,
+                       copy.fate);
+    });
+    for (const LostValue& copy : copies) {
+      if (copy.file != value.file &&
+          !absl::c_linear_search(value.other_files, copy.file))
+        value.other_files.push_back(copy.file);
+    }
+    return value;
+  }
+
+  // Set if the value is on the disk after the stop.
+  std::optional<LostValue> Kept(const Victim& victim) {
+    const auto kept = after().lower_bound(victim.tag);
+    if (kept == after().end() || kept->first != victim.tag) return {};
+    const Location& place = kept->second;
+    bool first = true;
+    bool last = true;
+    for (const auto& [tag, other] : after()) {
+      if (tag == victim.tag || other.file != place.file) continue;
+      (other.offset < place.offset ? first : last) = false;
+    }
+    return Describe(last    ? Fate::kKeptLast
+                    : first ? Fate::kKeptFirst
+                            : Fate::kKept,
+                    victim, place);
   }
 
  private:
   const Values& Cached(const DurableImage& image,
                        std::optional<Values>* values) {
-    if (!*values) *values = FindValues(image, max_tag_);
+    if (!*values) *values = FindValues(image, disk_->max_tag);
     return **values;
   }
 
@@ -130,7 +240,6 @@ class Stop {
   }
 
   const DiskAtStop* disk_;
-  Tag max_tag_;
   std::optional<Values> before_;
   std::optional<Values> after_;
 };
@@ -138,157 +247,185 @@ class Stop {
 class ValueTracer {
  public:
   ValueTracer(const RunResult& result, std::size_t servers)
-      : history_(result.history), servers_(servers) {
-    for (const DiskAtStop& disk : result.disks_at_stops)
-      stops_.emplace_back(&disk, history_.call_count());
+      : history_(result.history),
+        stored_(result.stored_values),
+        servers_(servers),
+        plain_(StoresPlainValues(result)) {
+    for (const DiskAtStop& disk : stored_.stops()) stops_.emplace_back(&disk);
   }
 
-  // Returns several results if several copies were dropped, any of which would
-  // have saved the write.
-  std::vector<LostValue> Trace(const Victim& victim) {
+  std::optional<LostValue> Trace(const Victim& victim) {
     StopsByNode stops;
-    std::vector<LostValue> dropped;
+    std::optional<LostValue> value;
     for (Stop& stop : stops_) {
       const DiskAtStop& disk = stop.disk();
       if (disk.at < victim.called || disk.at > victim.missed) continue;
-      if (dropped.empty()) dropped = stop.DroppedCopies(victim);
+      if (!value) value = stop.Dropped(victim, FirstFile(stop, victim.tag));
       stops[disk.node].push_back(&stop);
     }
     const bool all_stopped = stops.size() >= servers_;
-    for (LostValue& copy : dropped) {
-      copy.everywhere =
+    if (value) {
+      value->everywhere =
           all_stopped && absl::c_none_of(stops, [&](const auto& other) {
-            return other.first != copy.node &&
+            return other.first != value->node &&
                    other.second.back()->after().contains(victim.tag);
           });
+      return value;
     }
-    if (!dropped.empty() || !all_stopped) return dropped;
-    const std::optional<LostValue> value = NotDropped(victim, stops);
-    if (!value || value->at >= victim.overwritten) return {};
-    return {*value};
+    if (!all_stopped) return {};
+    value = Kept(victim, stops);
+    if (!value) value = Absent(victim, stops);
+    return value && value->at < victim.overwritten ? value : std::nullopt;
   }
 
  private:
   using StopsByNode = std::map<NodeId, std::vector<Stop*>>;
 
-  std::optional<LostValue> NotDropped(const Victim& victim,
-                                      const StopsByNode& stops) const {
-    for (const auto& [node, its] : stops) {
-      const Values& last = its.back()->after();
-      if (const auto kept = last.find(victim.tag); kept != last.end())
-        return its.back()->Describe(Fate::kKept, victim, kept->second);
-    }
-    std::optional<LostValue> not_written;
-    for (const auto& [node, its] : stops) {
-      Stop& first = *its.front();
-      const Values& values = first.before();
-      if (const auto had = values.find(victim.tag); had != values.end())
-        return its.back()->Describe(Fate::kRemoved, victim, had->second);
-      if (HasLaterWrite(values, victim, first.disk().at))
-        return first.Describe(Fate::kMissing, victim);
-      if (!values.empty())
-        not_written = first.Describe(Fate::kNotWritten, victim);
-    }
-    return not_written;
+  const std::string* FirstFile(const Stop& stop, Tag tag) const {
+    return stored_.FirstFile(stop.disk().node, tag, stop.disk().at);
   }
 
-  bool HasLaterWrite(const Values& values, const Victim& victim,
-                     Nanos until) const {
+  // Any of the restarts may have lost the value, so an unusual position at one
+  // of them counts.
+  static std::optional<LostValue> Kept(const Victim& victim,
+                                       const StopsByNode& stops) {
+    for (const auto& [node, its] : stops) {
+      std::optional<LostValue> value = its.back()->Kept(victim);
+      if (!value) continue;
+      for (Stop* stop : its) {
+        auto then = stop->Kept(victim);
+        if (then && then->fate != Fate::kKept) return then;
+      }
+      return value;
+    }
+    return {};
+  }
+
+  // Prefers the node that got furthest with the value.
+  std::optional<LostValue> Absent(const Victim& victim,
+                                  const StopsByNode& stops) const {
+    std::optional<LostValue> best;
+    for (const auto& [node, its] : stops) {
+      std::optional<LostValue> value = AbsentFromNode(victim, its);
+      if (value && (!best || value->fate > best->fate)) best = std::move(value);
+    }
+    return best;
+  }
+
+  std::optional<LostValue> AbsentFromNode(
+      const Victim& victim, const std::vector<Stop*>& stops) const {
+    // The last stop at which the node had the value, and the one after it.
+    Stop* had = nullptr;
+    for (Stop* stop : stops) {
+      if (stop->before().contains(victim.tag)) {
+        had = stop;
+      } else if (had != nullptr) {
+        return stop->Describe(Fate::kRemovedLater, victim,
+                              had->before().lower_bound(victim.tag)->second);
+      }
+    }
+    if (had != nullptr || !plain_) return {};
+    Stop& stop = *stops.front();
+    if (const std::string* file = FirstFile(stop, victim.tag)) {
+      const bool later = AnyLaterWrite(
+          victim, [&](Tag tag) { return stop.before().contains(tag); });
+      return stop.Describe(later ? Fate::kOmitted : Fate::kRemoved, victim,
+                           {*file});
+    }
+    const bool later = AnyLaterWrite(
+        victim, [&](Tag tag) { return FirstFile(stop, tag) != nullptr; });
+    return stop.Describe(later ? Fate::kSkipped : Fate::kNotWritten, victim);
+  }
+
+  bool AnyLaterWrite(const Victim& victim,
+                     absl::FunctionRef<bool(Tag)> matches) const {
     return absl::c_any_of(history_.ops(), [&](const auto& op) {
-      return op.call_seq > victim.return_seq && op.call_ns <= until &&
-             op.Writes() && values.contains(op.op_id);
+      return op.call_seq > victim.return_seq && op.Writes() &&
+             matches(op.op_id);
     });
   }
 
   const reports::History& history_;
+  const StoredValues& stored_;
   const std::size_t servers_;
+  const bool plain_;
   std::vector<Stop> stops_;
 };
 
 std::vector<Victim> VictimsOf(const reports::History& history,
                               std::span<const reports::CheckResult> checks) {
-  std::map<reports::OpIndex, reports::OpIndex> proofs;  // by lost write
-  std::vector<Victim> victims;
+  std::map<Tag, Victim> by_tag;
+  const auto add = [&](const std::optional<Victim>& victim) {
+    if (victim) by_tag.emplace(victim->tag, *victim);
+  };
   for (const reports::CheckResult& check : checks) {
     for (const auto& [write, proof] : check.lost_writes)
-      proofs.emplace(write, proof);
-    for (const reports::Finding& finding : check.findings) {
-      if (finding.kind != "lost-ack") continue;
-      if (finding.victim_op != reports::kNoOp)
-        proofs.emplace(finding.victim_op, finding.proof_op);
-      for (const reports::Transaction& txn : history.transactions()) {
-        if (!absl::c_linear_search(finding.calls, txn.op_id)) continue;
-        victims.push_back({txn.op_id, OpKind::kPut, txn.call_ns, txn.return_ns,
-                           txn.return_seq});
-      }
-    }
+      add(VictimOf(history, write, proof));
+    for (const reports::Finding& finding : check.findings)
+      add(VictimOf(history, finding));
   }
-  for (const auto& [write, proof] : proofs) {
-    const reports::Operation& op = history.op(write);
-    if (op.kind == OpKind::kDelete) continue;
-    Victim victim{op.op_id, op.kind, op.call_ns, op.return_ns, op.return_seq};
-    if (proof != reports::kNoOp) victim.missed = history.op(proof).return_ns;
-    for (const reports::Operation& other : history.ops()) {
-      if (other.key == op.key && other.call_seq > op.call_seq &&
-          other.WriteAcknowledged())
-        victim.overwritten = std::min(victim.overwritten, other.call_ns);
-    }
-    victims.push_back(victim);
-  }
-  std::erase_if(victims, [](const Victim& victim) {
-    return victim.tag < kMinTraceableTag;
-  });
+  std::vector<Victim> victims;
+  for (const auto& [tag, victim] : by_tag) victims.push_back(victim);
   return victims;
-}
-
-std::string FateText(const LostValue& value) {
-  const std::string path(absl::StripPrefix(value.file, "/"));
-  switch (value.fate) {
-    case Fate::kUnsynced:
-      return "a crash dropped unsynced writes to " + path;
-    case Fate::kUnsyncedName:
-      return "a crash undid the creation or rename of " + path;
-    case Fate::kNotWritten:
-      return "the value had not been written to a file yet";
-    case Fate::kMissing:
-      return absl::StrCat(
-          "the files had later values, but not that of the ",
-          value.kind == OpKind::kCas ? "compare-and-set" : "write");
-    case Fate::kRemoved:
-      return absl::StrCat("the value was removed from ", path,
-                          " between two crashes");
-    case Fate::kKept:
-      break;
-  }
-  return absl::StrCat("the value was still in ", path, " after the crash");
-}
-
-std::string FateWithoutNumbers(const LostValue& value) {
-  return LogTemplate(FateText(value));
 }
 
 }  // namespace
 
 std::string LostValue::Cause() const {
-  return FateWithoutNumbers(*this) +
-         (everywhere ? "" : ", but not on every server");
+  return CauseIn(*this, file) + (everywhere ? "" : ", but not on every server");
+}
+
+std::string LostValue::Text() const {
+  std::string text =
+      absl::StrReplaceAll(kFateWords[std::size_t(fate)].text,
+                          {{"VALUE", reports::VersionText(write)},
+                           {"OFFSET", absl::StrCat(offset)},
+                           {"FILE", file}});
+  if (!other_files.empty()) {
+    absl::StrAppend(&text, ". It also dropped the value from ",
+                    absl::StrJoin(other_files, " and "));
+  }
+  if (!everywhere) text += ". Another server kept running, or kept its copy";
+  return text;
+}
+
+std::optional<LostValue> TraceLostValue(const RunResult& result,
+                                        const reports::Finding& finding,
+                                        std::size_t servers) {
+  if (result.stored_values.stops().empty()) return {};
+  const reports::History& history = result.history;
+  ValueTracer tracer(result, servers);
+  const auto trace = [&](const std::optional<Victim>& victim) {
+    return victim ? tracer.Trace(*victim) : std::nullopt;
+  };
+  std::optional<LostValue> value = trace(VictimOf(history, finding));
+  if (value || finding.kind != "lost-ack" ||
+      finding.victim_op == reports::kNoOp || finding.proof_op == reports::kNoOp)
+    return value;
+  // The read has also missed the writes that replaced this one.
+  const reports::Operation& proof = history.op(finding.proof_op);
+  for (auto i = finding.proof_op; !value && i > finding.victim_op; --i) {
+    const reports::Operation& op = history.op(i);
+    if (op.key == proof.key && op.WriteAcknowledged() &&
+        op.return_seq < proof.call_seq)
+      value = trace(VictimOf(history, i, finding.proof_op));
+  }
+  return value;
 }
 
 std::vector<LostValue> TraceLostValues(
     const RunResult& result, std::span<const reports::CheckResult> checks,
     std::size_t servers) {
-  if (result.disks_at_stops.empty()) return {};
+  if (result.stored_values.stops().empty()) return {};
+  const std::vector<Victim> victims = VictimsOf(result.history, checks);
+  if (victims.empty()) return {};
   ValueTracer tracer(result, servers);
-  std::vector<std::vector<LostValue>> traces;
-  for (const Victim& victim : VictimsOf(result.history, checks)) {
-    if (auto trace = tracer.Trace(victim); !trace.empty()) {
-      std::ranges::stable_sort(trace, {}, &LostValue::fate);
-      traces.push_back(std::move(trace));
-    }
+  std::vector<LostValue> values;
+  for (const Victim& victim : victims) {
+    if (auto value = tracer.Trace(victim)) values.push_back(*std::move(value));
   }
-  std::ranges::stable_sort(traces, {}, [](const auto& trace) {
-    const LostValue& value = trace.front();
-    return std::tuple(value.fate, !value.everywhere, trace.size() > 1,
+  std::ranges::stable_sort(values, {}, [](const LostValue& value) {
+    return std::tuple(value.fate, !value.everywhere, value.other_files.size(),
                       value.kind != OpKind::kPut);
   });
   // One bug gives the values of one crash different fates: a buffer holds the
@@ -297,14 +434,14 @@ std::vector<LostValue> TraceLostValues(
   std::set<std::string> known;
   std::set<Nanos> crashes;
   std::vector<LostValue> examples;
-  for (std::vector<LostValue>& trace : traces) {
-    const auto is_known = [&](const LostValue& copy) {
-      return known.contains(FateWithoutNumbers(copy));
+  for (LostValue& value : values) {
+    const auto is_known = [&](Slice file) {
+      return known.contains(CauseIn(value, file));
     };
-    LostValue& value = trace.front();
     const bool first = crashes.insert(value.at).second;
-    if ((first || value.dropped()) && absl::c_none_of(trace, is_known)) {
-      known.insert(FateWithoutNumbers(value));
+    if ((first || value.dropped()) && !is_known(value.file) &&
+        absl::c_none_of(value.other_files, is_known)) {
+      known.insert(CauseIn(value, value.file));
       examples.push_back(std::move(value));
     }
   }

@@ -1,14 +1,15 @@
-// Finds out what became of the lost writes of a black box. Each value of the
-// workload names its write ("v17"), so it can be found in the files that a
-// server had when it stopped. This tells a missing fsync from a missing
-// directory sync, a buffer that was not flushed, or a faulty recovery, although
-// none of them leaves a log line.
+// Finds out what became of the lost writes of a black box, by looking for their
+// values in what the servers wrote and in the files that they had when they
+// stopped (sim/harness/stored_values.h). This tells a missing fsync from a
+// missing directory sync, a buffer that was not flushed, or a faulty recovery,
+// although none of them leaves a log line.
 //
 // Deletes get no result, nor does a system that compresses or encodes values.
 #ifndef WR_SIM_VERDICT_LOST_VALUES_H_
 #define WR_SIM_VERDICT_LOST_VALUES_H_
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -23,10 +24,14 @@ struct LostValue {
   enum class Fate : std::uint8_t {
     kUnsynced,      // a crash dropped it, or an earlier value, from `file`
     kUnsyncedName,  // a crash undid the creation or rename of `file`
-    kNotWritten,    // no file had it yet, nor any later value
-    kMissing,       // no file had it, but they had later values
+    kNotWritten,    // the server had not written it yet, nor any later value
+    kSkipped,       // the server had not written it, but later values
+    kOmitted,       // it was gone from `file`, and later values were on disk
+    kRemoved,       // it was gone from `file`, and so were all later values
     kKept,          // it was still in `file` after the crash
-    kRemoved,       // it was in `file` at one stop, and in no file at the last
+    kKeptFirst,     // likewise, as the first value in that file
+    kKeptLast,      // likewise, as the last one
+    kRemovedLater,  // it was in `file` at one stop, and in no file at the last
   };
   Fate fate = Fate::kKept;
   reports::Tag write = 0;
@@ -34,10 +39,13 @@ struct LostValue {
   // All times are since the load began.
   Nanos called = 0;
   Nanos acknowledged = 0;
-  Nanos at = 0;  // when `node` stopped
+  Nanos missed = kNever;  // when a read showed the loss
+  Nanos at = 0;           // when `node` stopped
   NodeId node;
   std::string file{};
   std::uint64_t offset = 0;  // of the value in `file`
+  // The other files from which the crash dropped a copy.
+  std::vector<std::string> other_files{};
   // False if another server kept running, or still had the value on its disk.
   bool everywhere = true;
 
@@ -45,6 +53,8 @@ struct LostValue {
   // The same for all losses with this cause: "a crash dropped unsynced writes
   // to wal/#.log".
   std::string Cause() const;
+  // For a report: "v17 was at byte 80 of /wal/3.log. The crash dropped ...".
+  std::string Text() const;
 };
 
 // Returns one example of each cause, sorted by fate. `servers` is the number of
@@ -53,6 +63,12 @@ struct LostValue {
 std::vector<LostValue> TraceLostValues(
     const RunResult& result, std::span<const reports::CheckResult> checks,
     std::size_t servers);
+
+// The same for the write of one finding, or else for a later write to its key
+// that the same read has missed. Nullopt if none of them can be traced.
+std::optional<LostValue> TraceLostValue(const RunResult& result,
+                                        const reports::Finding& finding,
+                                        std::size_t servers);
 
 }  // namespace wringer::sim
 

@@ -228,10 +228,11 @@ std::string StruckFile(const Ledger& ledger, NodeId failed = kNoNode,
 
 // True if a disk fault may explain the fate: it was in force during the write,
 // or it damaged the file that still had the value.
-bool MetDiskFault(const Ledger& ledger, const LostValue& value, Nanos seen_at) {
+bool MetDiskFault(const Ledger& ledger, const LostValue& value) {
   return absl::c_any_of(ledger.entries(), [&](const LedgerEntry& entry) {
-    const Nanos until =
-        entry.instantaneous && !value.dropped() ? seen_at : value.acknowledged;
+    const Nanos until = entry.instantaneous && !value.dropped()
+                            ? value.missed
+                            : value.acknowledged;
     return entry.verdict() == FaultVerdict::kEffective &&
            InfoOf(entry.fault.kind).breaks == FaultClass::kDamage &&
            entry.fired_at <= until &&
@@ -255,12 +256,8 @@ bool LostOnlyDeletes(const reports::History& history, const Verdict& verdict) {
 // most destructive kind of fault between the write and the read that missed it.
 std::string LossCircumstance(const RunResult& result, const Verdict& verdict,
                              const reports::Finding& finding) {
-  if (!verdict.lost_values.empty()) {
-    const LostValue& value = verdict.lost_values.front();
-    return value.Cause() + (MetDiskFault(result.ledger, value, finding.at_ns)
-                                ? ", after a disk fault"
-                                : "");
-  }
+  if (!verdict.lost_values.empty())
+    return CauseOf(result, verdict.lost_values.front());
   if (LostOnlyDeletes(result.history, verdict)) return "only deletes were lost";
   const Nanos from = finding.victim_op == reports::kNoOp
                          ? 0
@@ -416,6 +413,11 @@ std::string MessageOf(const Scenario& scenario, const RunResult& result,
       return "the value of a failed write";
   }
   return "a corrupt value";
+}
+
+std::string CauseOf(const RunResult& result, const LostValue& value) {
+  return value.Cause() +
+         (MetDiskFault(result.ledger, value) ? ", after a disk fault" : "");
 }
 
 std::uint64_t SeverityOf(const RunResult& result, const Verdict& verdict) {

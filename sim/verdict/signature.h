@@ -36,6 +36,9 @@ std::string MessageOf(const RunResult& result, const RuleResult& violated);
 std::string MessageOf(const Scenario& scenario, const RunResult& result,
                       const reports::Finding& finding);
 
+// LostValue::Cause, and whether a disk fault may explain it.
+std::string CauseOf(const RunResult& result, const LostValue& value);
+
 // Ranks the failures of one bucket; the highest is the best example. Wrong or
 // lost data outranks a permanent outage, which outranks everything else. Among
 // these, the order of magnitude of the damage decides.

@@ -52,32 +52,6 @@ bool SyncedInVain(Slice call, NodeId node,
   });
 }
 
-std::string FateText(const LostValue& value) {
-  using enum LostValue::Fate;
-  const std::string name = reports::VersionText(value.write);
-  const std::string place =
-      absl::StrCat(name, " was at byte ", value.offset, " of ", value.file);
-  switch (value.fate) {
-    case kUnsynced:
-      return place +
-             ". The crash dropped it, or an earlier value, because it was not "
-             "synced";
-    case kUnsyncedName:
-      return place +
-             ". The crash undid the creation or rename of that file, whose "
-             "directory was not synced";
-    case kNotWritten:
-      return name + " was not in any file yet, and no later value was";
-    case kMissing:
-      return name + " was not in any file, although later values were";
-    case kRemoved:
-      return place + " at an earlier crash, but was not in any file now";
-    case kKept:
-      break;
-  }
-  return place + ", and the crash left it there";
-}
-
 // The first operation that was called in the outage and failed, or else the one
 // that waited longest. Null if there is none.
 const reports::Operation* RequestInOutage(const RunResult& result, Nanos from,
@@ -143,7 +117,8 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
     : run_(run),
       until_(incident.at),
       black_box_(!TraitsOf(run.scenario).transparent),
-      passing_log_(causes.passing_log) {
+      passing_log_(causes.passing_log),
+      lost_value_(incident.lost_value) {
   const RunResult& result = run.result;
   for (const CausingFault& cause : causes.faults) {
     const LedgerEntry* fault = result.ledger.Find(cause.id);
@@ -310,8 +285,10 @@ reports::ReportObservation ObservationRecorder::Describe(
   const LedgerEntry& fault = *strike.fault;
   const bool masked = fault.verdict() == FaultVerdict::kMasked;
   reports::ReportObservation out{
-      absl::StrCat(Capital(WordsFor(fault).title), " ", FiredText(fault), ": ",
-                   masked ? fault.effect.masked : fault.effect.text)};
+      absl::StrCat(Capital(WordsFor(fault).title), " ", FiredText(fault),
+                   masked ? absl::StrCat(" in the experiments; in this run, ",
+                                         fault.effect.masked)
+                          : absl::StrCat(": ", fault.effect.text))};
   if (fault.interrupted.empty() && strike.file_calls.size() == 1) {
     std::string rename;
     for (const FileCall& call : strike.file_calls.begin()->second) {
@@ -390,14 +367,14 @@ reports::ReportObservation ObservationRecorder::Describe(
 
 reports::ReportObservation ObservationRecorder::LostValues() const {
   reports::ReportObservation out{
-      "Where the lost writes were when the node stopped"};
+      absl::StrCat("Where ", lost_value_ ? "the" : "other",
+                   " lost writes were when the node stopped")};
+  const auto add = [&out](const LostValue& value) {
+    out.lines.push_back(TimedLine(value.at, value.node, value.Text()));
+  };
+  if (lost_value_) add(*lost_value_);
   for (const LostValue& value : run_.verdict.lost_values) {
-    out.lines.push_back(TimedLine(
-        value.at, value.node,
-        FateText(value) +
-            (value.everywhere
-                 ? ""
-                 : ". Another server kept running, or kept its copy")));
+    if (!lost_value_ || value.Cause() != lost_value_->Cause()) add(value);
   }
   return out;
 }

@@ -85,6 +85,7 @@ class ObservationRecorder final : public RunObserver {
   const Nanos until_;  // when the incident was seen
   const bool black_box_;
   const std::optional<std::set<std::string>> passing_log_;
+  const std::optional<LostValue> lost_value_;  // that of the incident
   const World* world_ = nullptr;
   std::vector<Strike> strikes_;
   std::vector<Followed> requests_;

@@ -62,7 +62,14 @@ absl::Status BlackBox::CreateMachines(std::uint32_t extra_clients) {
                                                .on_disk_crash = on_disk_crash},
                                   id, disk);
     network_->SetTrace(id, trace);
-    if (!IsClient(id)) SetClocks(scenario().clocks, &machine(id).runtime());
+    if (IsClient(id)) continue;
+    SetClocks(scenario().clocks, &machine(id).runtime());
+    machine(id).disk().OnWrite(
+        [this, id](const std::string& path, Slice bytes) {
+          RunResult& result = testbed_.result;
+          result.stored_values.NoteWrite(id, world().scenario_now(), path,
+                                         bytes, result.history.call_count());
+        });
   }
   SetLinks(scenario(), this);
   const NodeAccess access{
@@ -274,17 +281,14 @@ void BlackBox::Restart(NodeId node) {
   if (again) Trigger(FaultEvent::kNodeUp, node);
 }
 
-// Images share their pages with the disk, but keep the overwritten ones alive.
 void BlackBox::KeepDisk(Machine* host) {
-  constexpr std::size_t kMaxKeptDisks = 48;
   DiskAtStop stop = std::exchange(stopping_, {});
   if (testbed_.driver == nullptr || !testbed_.driver->started()) return;
   stop.node = host->id();
   stop.at = world().scenario_now();
   stop.after = host->disk().VisibleImage();
-  std::deque<DiskAtStop>& kept = testbed_.result.disks_at_stops;
-  kept.push_back(std::move(stop));
-  if (kept.size() > kMaxKeptDisks) kept.pop_front();
+  stop.max_tag = testbed_.result.history.call_count();
+  testbed_.result.stored_values.NoteStop(std::move(stop));
 }
 
 DeathReport BlackBox::Kill(NodeId node, Death death,

@@ -211,6 +211,10 @@ class SimDisk {
   // Number of the last change. A sync that began now would cover it.
   UnitSeq last_change() const { return next_seq_ - 1; }
   const DiskStats& stats() const { return stats_; }
+  // Calls `told` whenever bytes are written to a file.
+  void OnWrite(std::function<void(const std::string& path, Slice bytes)> told) {
+    on_write_ = std::move(told);
+  }
   // A hash of the (sequence, inode, offset, bytes) of every change. 0 unless
   // DiskOptions::traces is set.
   std::uint64_t trace_hash() const { return trace_hash_; }
@@ -501,6 +505,7 @@ class SimDisk {
   std::vector<SeenLoss> seen_losses_;
   std::function<void(const SeenLoss&)> on_misread_;
   std::function<void(const std::string&)> on_damaged_read_;
+  std::function<void(const std::string&, Slice)> on_write_;
   DiskStats stats_;
 };
 

@@ -242,6 +242,7 @@ absl::Status SimFile::Write(std::uint64_t offset, Slice bytes, bool direct,
     direct ? disk().Write(*inode_, offset, fits, direct, atomic)
            : disk().WriteBuffered(*inode_, offset, fits);
     disk().stats_.bytes_written += fits.size();
+    if (disk().on_write_) disk().on_write_(inode_->path, fits);
     wrote_ = true;
     if (options_.direct) WR_RETURN_IF_ERROR(WriteDirect(offset, end));
     if (options_.data_sync) {

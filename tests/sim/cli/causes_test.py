@@ -90,6 +90,11 @@ class Causes(house.InScratch):
         self.assertFalse(set(last) & set(blamed))
         self.assertLess(len(blamed), len(told["faults"]) / 2)
 
+    def test_the_latest_of_many_faults_is_tried_first(self):
+        early = "".join(f'{{ at = "{10 * i}ms", do = "slow-cpu", node = "n1", factor = 2, for = "5ms" }},\n' for i in range(1, 30))
+        many = self.write("many.toml", UNSYNCED.replace("faults.timeline = [\n", "faults.timeline = [\n" + early))
+        self.assertEqual(faults(explain(many, "--cause-runs", "8"), "needed"), ["power"])
+
     def test_a_short_outage_does_not_stand_for_a_long_one(self):
         told = explain(CASES + "the-witness-elects-nobody.toml")
         self.assertLessEqual({"slow", "die"}, set(faults(told, "needed")))

@@ -19,6 +19,8 @@ TORN = DATA + "torn-update.toml"
 REPLICA = DATA + "replica-stops-following.toml"
 PLANTED = DATA + "planted-bugs.toml"
 SILENT = DATA + "silent-losses.toml"
+MANY_KEYS = "workload.keys.count=5000"
+ONLY_PUTS = "workload.mix.get=0"
 REDIS = "scenarios/programs/gallery/redis-power-loss.toml"
 SHELL = """format = 1
 system = "programs"
@@ -54,6 +56,12 @@ class Triage(house.InScratch):
         done = house.wringer("run", *words, "--no-keep", "--json")
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         return json.loads(done.stdout)["verdict"]
+
+    def circumstance(self, scenario, *settings):
+        words = [word for setting in settings for word in ("--set", setting)]
+        told = house.wringer("sweep", scenario, "--seeds", "1..1", *words, "--jsonl", "--out", self.results)
+        self.assertEqual(told.returncode, 1, told.stdout + told.stderr)
+        return json.loads(told.stdout)["circumstance"]
 
     def observations(self, *words):
         told = json.loads(house.wringer("explain", *words, "--json").stdout)
@@ -167,11 +175,24 @@ class Buckets(Triage):
                                   ("snapshot-unsynced", "a crash dropped unsynced writes to snapshot"),
                                   ("rename-unsynced", "a crash undid the creation or rename of snapshot"),
                                   ("buffers", "the value had not been written to a file yet"),
-                                  ("snapshot-omits", "the files had later values, but not that of the write"),
+                                  ("snapshot-omits", "the value was removed from log, but later values were kept"),
                                   ("replay-stops", "the value was still in log after the crash")):
-            told = house.wringer("sweep", SILENT, "--seeds", "1..1", "--set", "options.bug.value=" + bug, "--jsonl",
-                                 "--out", self.results).stdout
-            self.assertEqual(json.loads(told)["circumstance"], circumstance)
+            self.assertEqual(self.circumstance(SILENT, "options.bug.value=" + bug), circumstance)
+
+    def test_two_off_by_one_errors_in_one_log_have_a_bucket_each(self):
+        for end in "first", "last":
+            self.assertEqual(self.circumstance(SILENT, f"options.bug.value=replay-skips-{end}", MANY_KEYS, ONLY_PUTS),
+                             f"the value was still in log after the crash, as its {end} value")
+
+    def test_lost_deletes_have_a_bucket(self):
+        self.assertEqual(self.circumstance(SILENT, "options.bug.value=deletes-unlogged", "workload.keys.count=30",
+                                           "workload.mix.delete=80"), "only deletes were lost")
+
+    def test_the_files_of_a_program_that_exits_by_itself_are_searched(self):
+        text = pathlib.Path(house.SOURCE, SILENT).read_text(encoding="utf-8")
+        scenario = self.write("exits.toml", text.replace("ready =", 'restart = "always"\nready ='))
+        self.assertEqual(self.circumstance(scenario, "options.bug.value=buffers,exits", "faults.timeline=[]"),
+                         "the value had not been written to a file yet")
 
     def test_a_known_lost_write_does_not_hide_another_in_the_same_run(self):
         words = [SILENT, "--seeds", "1..1", "--set"]
@@ -409,8 +430,28 @@ class Reports(Triage):
 
     def test_a_lost_value_is_found_in_the_files(self):
         found = self.observations(SILENT, "--set", "options.bug.value=rename-unsynced", "--cause-runs", "0")
-        self.assertRegex(found["Where the lost writes were when the node stopped"],
+        self.assertRegex(found["Where other lost writes were when the node stopped"],
                          r"1\.500 s  n1  v\d+ was at byte \d+ of /snapshot\. The crash undid the creation or rename")
+
+    def test_the_traced_write_is_that_of_the_story(self):
+        # The story is about the first key that the final reads miss, which is not the oldest one.
+        found = self.observations(SILENT, "--set", "options.bug.value=log-unsynced", "--set", MANY_KEYS, "--cause-runs", "0")
+        value = re.search(r"\bv\d+", next(title for title in found if title.startswith("The write")))[0]
+        self.assertRegex(found["Where the lost writes were when the node stopped"], rf"^1\.500 s  n1  {value} was at byte")
+
+    def test_errors_of_a_disk_fault_that_is_not_needed_are_not_shown(self):
+        faults = ('faults.timeline=[{ at = "0s", do = "io-error", node = "n1", on = ["write"], path = "other", for = "1s" },'
+                  ' { at = "1200ms", do = "crash", node = "n1", for = "10ms" }]')
+        scenario = self.shell("[ -e f ] && echo WRINGER always false it starts once; touch f; sleep 0.5; echo x > other; exec sleep 99")
+        title = "The first file operations that failed"
+        self.assertIn(title, self.observations(scenario, "--seed", "1", "--set", faults, "--cause-runs", "0"))
+        self.assertNotIn(title, self.observations(scenario, "--seed", "1", "--set", faults))
+
+    def test_a_needed_fault_that_another_one_masked_says_so(self):
+        faults = ('faults.timeline = [{ at = "450ms", do = "crash", node = "n1", for = "500ms" }, { when = { call = "renameat2", '
+                  'file = "a.tmp", after = "400ms" }, do = "crash", node = "n1", for = "10ms" }]')
+        title, *_ = self.observations(self.shell(PAIRS, faults), "--seed", "1")
+        self.assertRegex(title, r"n1 crashes .* in the experiments; in this run, n1 was already down\. A thread was held")
 
     def test_without_experiments_the_log_is_compared_with_the_time_before_the_fault(self):
         lines = self.observations(TORN, "--cause-runs", "0")["Log lines that did not appear before the first fault"]

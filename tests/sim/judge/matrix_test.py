@@ -141,6 +141,17 @@ def notices_nondeterminism(broken_store):
     return right
 
 
+def traces_lost_values(broken_store):
+    """The files of C++ code are searched for lost values, like those of programs."""
+    with tempfile.TemporaryDirectory() as directory:
+        pathlib.Path(directory, "s.toml").write_text(library("forgets", "many keys", "middle"), encoding="utf-8")
+        done = subprocess.run([broken_store, "sweep", "s.toml", "--seeds", "1..1", "--jsonl"], check=False, cwd=directory,
+                              capture_output=True, text=True, env=dict(os.environ, BUG="forgets"))
+    right = '"the value was still in log after the crash"' in done.stdout
+    print("ok    library, traces lost values" if right else f"WRONG library, traces lost values: {done.stdout}{done.stderr}")
+    return right
+
+
 def main(wringer, broken_store, system, *flags):
     program = broken_store if system == "library" else wringer
     everything = "--all" in flags
@@ -152,6 +163,7 @@ def main(wringer, broken_store, system, *flags):
     print(f"{system}: {count - wrong} of {count} cells have the right verdict")
     if system == "library":
         wrong += not notices_nondeterminism(broken_store)
+        wrong += not traces_lost_values(broken_store)
     return 1 if wrong else 0
 
 

@@ -23,27 +23,37 @@ DurableImage ImageOf(const Files& files) {
   return image;
 }
 
-// Thirty writes, one after the other. Writes 20 and 21 are lost.
+// Thirty writes, one after the other, and then thirty reads. Writes 20 and 21
+// are lost.
 class LostValuesTest : public testing::Test {
  protected:
+  static constexpr reports::Tag kMaxTag = 60;
+
+  void Wrote(const std::string& path, Slice bytes) {
+    result_.stored_values.NoteWrite(NodeId{1}, 0, path, bytes, kMaxTag);
+  }
   void Stop(const Files& before, const Files& after,
             std::vector<std::string> lost_writes = {}) {
-    result_.disks_at_stops.push_back({NodeId{1}, kSecond, ImageOf(before),
-                                      ImageOf(after), std::move(lost_writes)});
+    for (const auto& [path, bytes] : before) Wrote(path, bytes);
+    result_.stored_values.NoteStop({NodeId{1}, kSecond, kMaxTag,
+                                    ImageOf(before), ImageOf(after),
+                                    std::move(lost_writes)});
   }
-  std::vector<std::string> Causes(std::size_t servers = 1,
-                                  bool one_key = false) {
+  std::vector<std::string> Causes(std::size_t servers = 1, bool one_key = false,
+                                  std::size_t lost = 2) {
     reports::History& history = result_.history = {};
-    for (std::uint64_t i = 1; i <= 30; ++i) {
+    for (std::uint64_t i = 1; i <= kMaxTag; ++i) {
       reports::Operation op;
       op.op_id = i;
-      op.kind = OpKind::kPut;
+      op.kind = i <= 30 ? OpKind::kPut : OpKind::kGet;
       op.key = history.InternKey(one_key ? "k" : std::to_string(i));
-      history.Complete(history.Call(op, {2 * i, 0}), reports::Outcome::kOk,
-                       {2 * i + 1, 0});
+      const Nanos at = i <= 30 ? 0 : 2 * kSecond;
+      history.Complete(history.Call(op, {2 * i, at}), reports::Outcome::kOk,
+                       {2 * i + 1, at});
     }
-    const reports::CheckResult check{
+    reports::CheckResult check{
         .lost_writes = {{19, reports::kNoOp}, {20, reports::kNoOp}}};
+    check.lost_writes.resize(lost);
     std::vector<std::string> causes;
     for (const LostValue& value :
          TraceLostValues(result_, {&check, 1}, servers))
@@ -54,40 +64,88 @@ class LostValuesTest : public testing::Test {
   RunResult result_;
 };
 
+constexpr char kKept[] = "the value was still in log after the crash";
+
 TEST_F(LostValuesTest, AValueBehindAGapWasDroppedWithIt) {
   Stop({{"/3.log", "v19 v20 v21"}}, {{"/3.log", "    v20 v21"}}, {"/3.log"});
   EXPECT_EQ(Causes(), Texts{"a crash dropped unsynced writes to #.log"});
 }
 
 TEST_F(LostValuesTest, ALaterWriteThatWasDroppedIsNotBlamed) {
-  Stop({{"/log", "v20 v21 v22"}}, {{"/log", "v20 v21"}}, {"/log"});
-  EXPECT_EQ(Causes(), Texts{"the value was still in log after the crash"});
+  Stop({{"/log", "v19 v20 v21 v22"}}, {{"/log", "v19 v20 v21"}}, {"/log"});
+  EXPECT_EQ(Causes(), Texts{kKept});
 }
 
 TEST_F(LostValuesTest, ADroppedCopyIsNotBlamedIfAnotherSurvives) {
-  Stop({{"/db", "v20"}, {"/log", "v20 v21"}},
-       {{"/db", ""}, {"/log", "v20 v21"}}, {"/db"});
-  EXPECT_EQ(Causes(), Texts{"the value was still in log after the crash"});
+  Stop({{"/db", "v20"}, {"/log", "v19 v20 v21"}},
+       {{"/db", ""}, {"/log", "v19 v20 v21"}}, {"/db"});
+  EXPECT_EQ(Causes(), Texts{kKept});
 }
 
 TEST_F(LostValuesTest, ADigitAfterTheValueDoesNotHideIt) {
-  Stop({{"/log", "v207 v217"}}, {{"/log", "v207 v217"}});
-  EXPECT_EQ(Causes(), Texts{"the value was still in log after the crash"});
+  Stop({{"/log", "v19 v207 v217"}}, {{"/log", "v19 v207 v217"}});
+  EXPECT_EQ(Causes(), Texts{kKept});
 }
 
-TEST_F(LostValuesTest, AnUnfinishedSnapshotIsNotBlamedBesideTheLog) {
-  Stop({{"/db", "v20"}, {"/log", "v20 v21"}}, {}, {"/db", "/log"});
+TEST_F(LostValuesTest, TheFirstValueOfAFileIsACauseOfItsOwn) {
+  Stop({{"/log", "v20 v22"}}, {{"/log", "v20 v22"}});
+  EXPECT_EQ(Causes(/*servers=*/1, /*one_key=*/false, /*lost=*/1),
+            Texts{kKept + std::string(", as its first value")});
+}
+
+TEST_F(LostValuesTest, SoIsTheLastOneEvenAtAnEarlierCrash) {
+  Stop({{"/log", "v19 v20"}}, {{"/log", "v19 v20"}});
+  Stop({{"/log", "v19 v20 v22"}}, {{"/log", "v19 v20 v22"}});
+  EXPECT_EQ(Causes(/*servers=*/1, /*one_key=*/false, /*lost=*/1),
+            Texts{kKept + std::string(", as its last value")});
+}
+
+TEST_F(LostValuesTest, OfSeveralDroppedCopiesTheFirstOneNamesTheCause) {
+  Wrote("/log", "v20 v21");
+  Stop({{"/db", "v20 v21"}, {"/log", "v20 v21"}}, {}, {"/db", "/log"});
   EXPECT_EQ(Causes(), Texts{"a crash dropped unsynced writes to log"});
   EXPECT_EQ(
       Causes(/*servers=*/3),
       Texts{"a crash dropped unsynced writes to log, but not on every server"});
+  const auto value =
+      TraceLostValue(result_, {.kind = "lost-ack", .victim_op = 20}, 1);
+  ASSERT_TRUE(value.has_value());
+  EXPECT_EQ(value->Text(),
+            "v21 was at byte 4 of /log. The crash dropped it, or an earlier "
+            "value, because it was not synced. It also dropped the value from "
+            "/db");
 }
 
 TEST_F(LostValuesTest, ACompactionMayDiscardOverwrittenValues) {
+  Wrote("/log", "v20 v21");
   Stop({{"/db", "v30"}}, {{"/db", "v30"}});
   EXPECT_EQ(Causes(/*servers=*/1, /*one_key=*/true), Texts{});
-  EXPECT_EQ(Causes(),
-            Texts{"the files had later values, but not that of the write"});
+  EXPECT_EQ(
+      Causes(),
+      Texts{"the value was removed from log, but later values were kept"});
+}
+
+TEST_F(LostValuesTest, ForAReplacedValueItsSuccessorIsTraced) {
+  Stop({{"/db", "v30"}}, {}, {"/db"});
+  Causes(/*servers=*/1, /*one_key=*/true);
+  const auto value = TraceLostValue(
+      result_, {.kind = "lost-ack", .proof_op = 40, .victim_op = 19}, 1);
+  ASSERT_TRUE(value.has_value());
+  EXPECT_EQ(value->write, 30u);
+}
+
+TEST_F(LostValuesTest, ADiskWithoutAnyValueIsNoEncoding) {
+  Wrote("/log", "v20 v21 v22");
+  Stop({}, {});
+  EXPECT_EQ(
+      Causes(),
+      Texts{"the value was removed from log, and so were all later values"});
+}
+
+TEST_F(LostValuesTest, AWriteThatNeverReachedAFileWasSkipped) {
+  Stop({{"/log", "v19 v22"}}, {{"/log", "v19 v22"}});
+  EXPECT_EQ(Causes(), Texts{"the server wrote later values to its files, but "
+                            "not that of the write"});
 }
 
 TEST_F(LostValuesTest, ASecondCrashShowsWhatRecoveryRemoved) {
@@ -99,6 +157,9 @@ TEST_F(LostValuesTest, ASecondCrashShowsWhatRecoveryRemoved) {
 
 TEST_F(LostValuesTest, EncodedValuesGiveNoResult) {
   Stop({{"/log", "djE5 djIw"}}, {{"/log", "djE5"}}, {"/log"});
+  EXPECT_EQ(Causes(), Texts{});
+  // By chance, such bytes have the tags of writes and of reads alike.
+  Wrote("/log", "v12 v47");
   EXPECT_EQ(Causes(), Texts{});
 }
 

@@ -1,0 +1,43 @@
+// tests/sim/cli/causes_test.py tests what the experiments find.
+#include "sim/explain/causes.h"
+
+#include "gtest/gtest.h"
+#include "sim/scenario/file/scenario_file.h"
+#include "sim/verdict/judge.h"
+
+namespace wringer::sim {
+namespace {
+
+TEST(Causes, TheNeededFaultsOfALongRunAreFoundBeyondTheBudget) {
+  const ParseResult parsed = ParseScenario(R"(
+    name = "unsynced"
+    seed = 1
+    run.length = "300ms"
+    cluster.nodes = 1
+    replication.model = "single"
+    wal.sync = "none"
+    expect.lost_acks = 0
+    faults.timeline = [
+      { at = "50ms", do = "slow-cpu", node = "n1", factor = 2, for = "50ms" },
+      { id = "power", at = "200ms", do = "power-loss", node = "n1", keep = "0%", for = "9ms" },
+    ])",
+                                           "test", {});
+  ASSERT_TRUE(parsed.ok());
+  const Scenario& scenario = *parsed.scenario;
+  RunOptions options;
+  options.seed = 1;
+  const auto result = sim::Run(scenario, options);
+  ASSERT_TRUE(result.ok());
+  const Verdict verdict = Judge(scenario, *result);
+  const JudgedRun run{scenario, *result, verdict};
+  const std::optional<Incident> incident = IncidentOf(run);
+  ASSERT_TRUE(incident.has_value());
+  const Causes causes = FindCauses(run, *incident, {.events = 1});
+  ASSERT_EQ(causes.faults.size(), 1u);
+  EXPECT_EQ(causes.faults[0].id, "power");
+  EXPECT_TRUE(causes.minimal());
+  EXPECT_TRUE(causes.preventions.empty());
+}
+
+}  // namespace
+}  // namespace wringer::sim
