@@ -28,6 +28,11 @@ constexpr Nanos kLateAfterPart = 4;
 // this part of the open ones.
 constexpr std::size_t kManyLate = 4;
 constexpr std::size_t kLargePart = 4;
+// An attempt has waited in a queue if it took this many times as long as the
+// fastest update, and at least this long.
+constexpr Nanos kQueuedFactor = 4;
+constexpr Nanos kMinQueuedAttempt = 100 * kMillisecond;
+constexpr std::size_t kManyOpen = 4;
 
 }  // namespace
 
@@ -72,6 +77,14 @@ bool Updates::Thrashes() const {
     late += update.has_read;
   }
   return late >= kManyLate && late * kLargePart >= updates_.size();
+}
+
+bool Updates::WaitsInQueues(const Update& update) const {
+  const Nanos attempt =
+      (env_->clock->Monotonic() - update.began) / update.result.attempts;
+  return options_.overload_protection && updates_.size() >= kManyOpen &&
+         fastest_ &&
+         attempt > std::max(kQueuedFactor * *fastest_, kMinQueuedAttempt);
 }
 
 void Updates::Read(OpId op, std::vector<std::string> keys,
@@ -200,7 +213,7 @@ void Updates::ReadAgain(std::uint64_t id) {
   const Nanos pause = pauses_.Between(bound / 4, bound);
   const Nanos end = update.began + options_.txn.deadline;
   if (env_->clock->Monotonic() + pause >= end) return Finish(id, Fate::kFailed);
-  if (Thrashes()) {
+  if (Thrashes() || WaitsInQueues(update)) {
     update.result.reason = Outcome::kOverloaded;
     return Finish(id, Fate::kFailed);
   }
@@ -251,6 +264,8 @@ void Updates::OnCommitted(std::uint64_t id, TxnResult committed) {
     return ReadAgain(id);
   }
   if (committed.fate == Fate::kOk) {
+    const Nanos took = env_->clock->Monotonic() - updates_.at(id).began;
+    fastest_ = std::min(took, fastest_.value_or(took));
     for (const txn::OpResult& one : committed.batch.results) {
       result.replaced.push_back(one.tag);
     }

@@ -26,6 +26,11 @@
 // (data contention thrashing: Thomasian, ACM TODS 18(4), 1993). So while many
 // open updates are late, new ones are refused, and those that would have to
 // restart fail. Otherwise hot keys would need long to work off their backlog.
+//
+// Restarts can also keep a queue at the leader full: the queue makes attempts
+// slow, slow attempts conflict, and each conflict adds an attempt to the queue.
+// So while many updates are open, one whose attempts are far slower than usual
+// fails instead of restarting. The queue then drains.
 #ifndef WR_ENGINE_CLIENT_UPDATES_H_
 #define WR_ENGINE_CLIENT_UPDATES_H_
 
@@ -33,6 +38,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -118,6 +124,7 @@ class Updates final : private env::TimerTarget {
 
   void OnTimer(std::uint64_t cookie) override;
   bool Thrashes() const;
+  bool WaitsInQueues(const Update& update) const;
   void Begin(Update begun);
   void ReadKeys(std::uint64_t id);
   void OnRead(const Asked& asked, const Completion& completion);
@@ -132,6 +139,7 @@ class Updates final : private env::TimerTarget {
   QueryGroups* const groups_;
   TxnClient transactions_;
   RandomStream pauses_;
+  std::optional<Nanos> fastest_;  // of the updates that have written
   std::uint64_t last_ = 0;
   std::uint64_t last_asked_ = 0;
   std::map<std::uint64_t, Update> updates_;

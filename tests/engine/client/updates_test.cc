@@ -212,6 +212,20 @@ TEST_F(UpdatesTest, RefusesNewUpdatesWhileManyAreLate) {
   EXPECT_EQ(groups_.Value("b"), "x");
 }
 
+TEST_F(UpdatesTest, SlowAttemptsThatConflictFailWhileManyAreOpen) {
+  Count({"a"}, "a");
+  Work();
+  for (int i = 0; i < 6; ++i) Count({"a"}, "a");
+  for (int i = 0; i < 6; ++i) updates_->Takes(groups_.Execute(groups_.Take()));
+  Idle(200 * kMillisecond);  // their writes wait in a queue
+  Work();
+  // One wins, two fail, and the last three are few enough to restart.
+  ASSERT_EQ(updated_.size(), 7u);
+  EXPECT_EQ(updated_[2].reason, wire::Outcome::kOverloaded);
+  EXPECT_EQ(updated_[3].reason, wire::Outcome::kOverloaded);
+  EXPECT_EQ(groups_.Value("a"), "xxxxx");
+}
+
 TEST_F(UpdatesTest, UpdatesThatWaitForASilentGroupKeepNobodyOut) {
   for (int i = 0; i < 4; ++i) Count({"z"}, "z");
   groups_.asked.clear();
