@@ -267,7 +267,7 @@ void Client::Launch(Queued&& queued, Nanos pause) {
       request.operation.node != kNoNode
           ? request.operation.node
           : router_.First(request.operation, env_->clock->Monotonic());
-  request.search.asked = request.target;
+  request.search = router_.BeginSearch(request.operation, request.target);
   if (pause == 0) return Attempt(seq, request);
   request.waiting = true;
   Rearm(seq, request, pause);
@@ -638,6 +638,7 @@ void Client::Retry(Requests::iterator it, NodeId next, bool prompt) {
 
 void Client::GiveUp(Requests::iterator it) {
   const Pending& request = it->second;
+  router_.OnGaveUp(request.operation, request.search);
   const bool harmless =
       wire::IsRead(request.operation.kind) || request.open.empty();
   Finish(it, harmless ? Fate::kFailed : Fate::kUnknown, kNoNode, nullptr);

@@ -59,6 +59,22 @@ NodeId Router::First(const Operation& operation, Nanos now) {
   return Open(home_, now);
 }
 
+Router::Search Router::BeginSearch(const Operation& operation,
+                                   NodeId first) const {
+  const bool continues = !abandoned_.followed.empty() &&
+                         abandoned_.followed.back() == first &&
+                         !AnyNodeAnswers(operation);
+  Search search = abandoned_;
+  if (continues) return search;
+  search.asked = first;
+  search.followed.clear();
+  return search;
+}
+
+void Router::OnGaveUp(const Operation& operation, const Search& search) {
+  if (!AnyNodeAnswers(operation)) abandoned_ = search;
+}
+
 // The node after `node` in the ring of all nodes.
 NodeId Router::After(NodeId node) const {
   const auto& nodes = options_.nodes;
@@ -145,7 +161,10 @@ void Router::OnHeard(NodeId node) {
 }
 
 void Router::OnAnswered(const Operation& operation, NodeId node) {
-  if (!AnyNodeAnswers(operation)) Believed(operation) = node;
+  if (!AnyNodeAnswers(operation)) {
+    Believed(operation) = node;
+    abandoned_.followed.clear();
+  }
   shunned_.erase(node);
 }
 

@@ -27,7 +27,7 @@ class Router {
   // and without advancing the position. So the search reaches every node, even
   // if two nodes name each other as leader.
   struct Search {
-    NodeId asked;  // position in the ring; starts at the result of First()
+    NodeId asked;                             // position in the ring
     absl::InlinedVector<NodeId, 4> followed;  // hints tried at this position
   };
 
@@ -36,6 +36,11 @@ class Router {
   // Returns the node for the first attempt of `operation`. Here and below,
   // `now` is the client's monotonic clock.
   NodeId First(const Operation& operation, Nanos now);
+  // Returns the search of an operation whose first attempt goes to `first`. If
+  // an operation gave up its search for the leader, the next one continues it.
+  // Otherwise two stale nodes would trap a client that makes few attempts.
+  Search BeginSearch(const Operation& operation, NodeId first) const;
+  void OnGaveUp(const Operation& operation, const Search& search);
   // Returns the node for the next attempt, after `failed` refused or did not
   // answer. `hint` is the node that `failed` named as leader; 0 if none.
   NodeId Next(const Operation& operation, NodeId failed, NodeId hint, Nanos now,
@@ -88,6 +93,8 @@ class Router {
   NodeId leader_;  // probable leader; never 0
   NodeId reader_;  // probable lease reader for LeaseReader::kOneReplica
   NodeId home_;    // preferred node if any node may answer; never 0
+  // See BeginSearch. Only a search that has followed a hint is worth keeping.
+  Search abandoned_;
   // Nodes that did not answer an attempt and have sent nothing since.
   std::map<NodeId, Silence> silent_;
   std::map<NodeId, Shunned> shunned_;

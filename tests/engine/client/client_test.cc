@@ -234,6 +234,24 @@ TEST_F(ClientTest, TwoNodesThatNameEachOtherDoNotTrapARequest) {
   EXPECT_EQ(done_.size(), 1u);
 }
 
+// A deposed leader refuses without a hint, and its follower still names it.
+TEST_F(ClientTest, TwoStaleNodesDoNotTrapAClientThatNeverRetries) {
+  options_.max_attempts = 1;
+  Start();
+  Submit(1);
+  const NodeId deposed = sent_.front().to;
+  const NodeId follower(deposed.value() % 3 + 1);
+  Answer(Take(), Outcome::kUnavailable);
+  Submit(2);
+  ASSERT_EQ(sent_.front().to, follower);
+  Answer(Take(), Outcome::kNotLeader, deposed);
+  Submit(3);
+  ASSERT_EQ(sent_.front().to, deposed);
+  Answer(Take(), Outcome::kUnavailable);
+  Submit(4);
+  EXPECT_EQ(sent_.front().to, NodeId(follower.value() % 3 + 1));
+}
+
 TEST_F(ClientTest, ANodeThatJoinedIsFollowedAndOneThatLeftIsForgotten) {
   Start();
   Submit(1);
