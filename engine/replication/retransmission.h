@@ -46,6 +46,10 @@ class Retransmission {
   // backoff.
   void AnsweredAtOnce() { timeout_ = min_timeout_ = MeasuredTimeout(); }
 
+  // Call when the peer answers after a silence. The retransmissions were then
+  // lost, and did not wait in a queue.
+  void EndBackoff() { timeout_ = min_timeout_; }
+
  private:
   // The first heartbeat may come immediately after the message was sent.
   static constexpr int kMinTimeout = 2;

@@ -12,6 +12,8 @@ namespace {
 // After this many heartbeats without a response, a follower gets no snapshot
 // parts.
 constexpr int kSilentAfter = 64;
+// After this many, its next response shows that an outage has ended.
+constexpr int kAbsentAfter = 8;
 
 }  // namespace
 
@@ -103,6 +105,9 @@ void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
 }
 
 void Shipping::OnAccepted(LogIndex accepted, LogIndex durable) {
+  // Only the timeout reveals that relayed entries were lost.
+  if (relayed && !snapshotting && unanswered >= kAbsentAfter)
+    retransmission.EndBackoff();
   unanswered = 0;
   if (probing && (accepted >= next.prev() || durable > match)) {
     // The logs agree, so continue after the probe. If the probe was lost, the

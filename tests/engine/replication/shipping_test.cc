@@ -142,6 +142,19 @@ TEST_F(ShippingTest, ARelayedFollowerIsProbedAfterATimeout) {
   EXPECT_TRUE(ready_.snapshot_reads.empty());
 }
 
+TEST_F(ShippingTest, ARelayedFollowerIsProbedSoonAfterItsOutage) {
+  shipping_.relayed = true;
+  shipping_.OnAccepted(Index(3), Index(3));
+  Ship(LogOf(9));
+  for (int i = 0; i < 100; ++i)
+    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+  shipping_.OnAccepted(Index(3), Index(3));  // the answer to a heartbeat
+  shipping_.probing = false;
+  for (int i = 0; i < 2; ++i)
+    shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
+  EXPECT_TRUE(shipping_.probing);
+}
+
 // Repeated answers, and late answers to messages that were sent again since.
 TEST_F(ShippingTest, ARepeatedAnswerSendsNothing) {
   const LogView log = LogOf(30);
