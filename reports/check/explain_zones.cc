@@ -39,6 +39,7 @@ class Explainer {
         break;
       case ConflictKind::kOutOfOrder:
         Tighten(&conflict);
+        PreferLastLostWrite(&conflict);
         OutOfOrder(conflict);
         break;
     }
@@ -199,6 +200,21 @@ class Explainer {
     if (Before(c->a_write, c->b_late)) c->a_first = c->a_write;
     if (Before(c->b_write, c->a_late)) c->b_first = c->b_write;
     if (Before(c->a_first, c->b_write)) c->b_late = c->b_write;
+  }
+
+  // If several writes were lost, the read should have seen the last of them.
+  void PreferLastLostWrite(Conflict* c) const {
+    const auto is_lost = [&](OpIndex write) {
+      return write != kNoOp &&
+             Classify(index_, c->a_late, write).kind == "lost-ack";
+    };
+    if (c->chained || c->a_late == kNoOp ||
+        !history_.op(c->a_late).Observes() || !is_lost(c->b_write))
+      return;
+    const OpIndex last =
+        LastSuccessor(index_, history_.op(c->b_write), history_.op(c->a_late));
+    if (is_lost(last) && (c->a_first == kNoOp || Before(c->a_first, last)))
+      c->b_write = c->b_first = c->b_late = last;
   }
 
   bool Before(OpIndex x, OpIndex y) const {

@@ -81,6 +81,17 @@ TEST(Linearizable, AReadMayNotGoBackBehindAnother) {
   ExpectFound(Judge(Check::kLinearizable, s.history), "lost-ack");
 }
 
+TEST(Linearizable, OfSeveralLostWritesTheLastIsNamed) {
+  Sketch s;
+  s.Put("k", 1, 2);
+  s.Put("k", 3, 4);
+  const OpIndex last = s.Put("k", 5, 6);
+  s.Get("k", kInitialTag, 7, 8);
+  const CheckResult result = Judge(Check::kLinearizable, s.history);
+  ExpectFound(result, "lost-ack");
+  EXPECT_EQ(result.findings[0].victim_op, last);
+}
+
 TEST(Linearizable, AStaleReadIsToldApartWhenTheWriteTurnsUpAgain) {
   Sketch s;
   const OpIndex a = s.Put("k", 1, 2);

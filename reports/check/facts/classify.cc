@@ -173,23 +173,6 @@ bool WriterLooksIntact(const HistoryIndex& index, const Operation& write,
                      });
 }
 
-// The last acknowledged write that came wholly between `write` and `read`;
-// kNoOp if there is none.
-OpIndex LastSuccessor(const HistoryIndex& index, const Operation& write,
-                      const Operation& read) {
-  OpIndex last = kNoOp;
-  std::uint64_t after = write.return_seq;
-  for (const OpIndex i : index.OnKey(read.key)) {
-    const Operation& op = index.history().op(i);
-    if (op.WriteAcknowledged() && op.call_seq > after &&
-        op.return_seq < read.call_seq) {
-      last = i;
-      after = op.call_seq;
-    }
-  }
-  return last;
-}
-
 // True if the same node served both operations without a fault or restart in
 // between, and another write replaced the value before it could show up.
 bool IsOverwrittenWithoutFault(const HistoryIndex& index,
@@ -282,6 +265,21 @@ bool WeakLevel(ReadLevel level) {
 
 bool WeakRead(const Operation& op) {
   return op.kind == OpKind::kGet && WeakLevel(op.read_given);
+}
+
+OpIndex LastSuccessor(const HistoryIndex& index, const Operation& write,
+                      const Operation& read) {
+  OpIndex last = kNoOp;
+  std::uint64_t after = write.return_seq;
+  for (const OpIndex i : index.OnKey(read.key)) {
+    const Operation& op = index.history().op(i);
+    if (op.WriteAcknowledged() && op.call_seq > after &&
+        op.return_seq < read.call_seq) {
+      last = i;
+      after = op.call_seq;
+    }
+  }
+  return last;
 }
 
 Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim) {

@@ -21,6 +21,11 @@ struct Damage {
 // same key that had taken effect before `reader` was called.
 Damage Classify(const HistoryIndex& index, OpIndex reader, OpIndex victim);
 
+// The last acknowledged write that came wholly between `write` and `read`;
+// kNoOp if there is none.
+OpIndex LastSuccessor(const HistoryIndex& index, const Operation& write,
+                      const Operation& read);
+
 // True if the read shows the state of the whole database, not of a lagging
 // replica. That requires that the read was not answered at a weak level (see
 // WeakRead), that no follower answered it, and that there was no second leader
