@@ -85,8 +85,7 @@ bool IsNamed(const FailureKind& kind, Slice id) {
   if (!absl::ConsumePrefix(&id, kind.violation)) return false;
   if (!absl::ConsumePrefix(&id, ": "))
     return id.empty() && kind.message.empty();
-  if (!kind.message.empty()) return kind.message == id;
-  return kind.circumstance.substr(0, kind.circumstance.find(", after ")) == id;
+  return id == (kind.message.empty() ? kind.circumstance : kind.message);
 }
 
 // A run is filed under its first violation. So a known failure could hide a new
@@ -191,7 +190,7 @@ std::vector<ComparedKind> CompareKinds(
       const bool shown = !listed || Shows(known->second, place.scenario);
       const std::string worse =
           shown ? NewViolation(place, before) + HigherRate(place, known->second)
-                : "";
+                : "the baseline has it only for other scenarios; ";
       (shown && worse.empty() ? old : added)
           .emplace_back(place)
           .summary.insert(0, worse);

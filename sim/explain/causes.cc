@@ -41,9 +41,8 @@ class FaultSearch {
     });
   }
 
-  // The incident was seen at `seen_at`, but the harm may have been done by
-  // `struck_at`.
-  void Search(Nanos struck_at, Nanos seen_at, Causes* causes) {
+  void Search(const Incident& incident, Causes* causes) {
+    const Nanos seen_at = incident.at;
     causes->faults_fired = suspects_.size();
     // Most faults that came later or had no effect can go in one step.
     Faults likely = suspects_;
@@ -54,7 +53,7 @@ class FaultSearch {
     if (likely != suspects_ && Shows(likely).value_or(false)) {
       suspects_ = likely;
     }
-    TryLatestFaults(struck_at);
+    TryLatestFaults(incident);
     const Faults needed =
         Pick(MinimalSubset(suspects_.size(), [this](const auto& proposals) {
           return FirstShowing(proposals);
@@ -75,14 +74,17 @@ class FaultSearch {
   using Faults = std::vector<const LedgerEntry*>;
 
   // A long run has dozens of faults, which would use up the budget of delta
-  // debugging. Mostly the last few before the harm are enough.
-  void TryLatestFaults(Nanos struck_at) {
+  // debugging. Mostly the last few before the harm are enough. If the crash
+  // that lost a write is known, it is preferred to others that lose one too.
+  void TryLatestFaults(const Incident& incident) {
+    const std::optional<LostValue>& lost = incident.lost_value;
+    const Nanos struck_at = lost ? lost->at : incident.at;
     const auto end = absl::c_find_if(suspects_, [=](const LedgerEntry* entry) {
       return entry->fired_at > struck_at;
     });
     for (const std::ptrdiff_t count : {1, 3}) {
       if (end - suspects_.begin() < count ||
-          std::ssize(suspects_) < 3 * count + 3)
+          (!lost && std::ssize(suspects_) < 3 * count + 3))
         return;
       if (Faults latest(end - count, end); Shows(latest).value_or(false)) {
         suspects_ = std::move(latest);
@@ -351,9 +353,7 @@ Causes FindCauses(const JudgedRun& run, const Incident& incident,
                   const ExperimentOptions& options) {
   Causes causes;
   Experiments experiments(run, incident, options);
-  const std::optional<LostValue>& lost = incident.lost_value;
-  FaultSearch(run, &experiments)
-      .Search(lost ? lost->at : incident.at, incident.at, &causes);
+  FaultSearch(run, &experiments).Search(incident, &causes);
   causes.bug = IsBug(run);
   if (!causes.budget_ended) {
     SettingSearch(run, &experiments, &causes).Search(options.other_seeds);

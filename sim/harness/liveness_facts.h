@@ -94,6 +94,12 @@ struct UnreadyNode {
   bool late = false;  // it did become ready, after `waited`
 };
 
+// A server process that was blocked at the end of a run that did not recover.
+struct BlockedProcess {
+  NodeId node;
+  std::string stack;  // "pause < rotate_log < main"
+};
+
 // How one node, or the whole system, served a single client.
 struct NodeSample {
   NodeId node{};  // kNoNode: the client chose its server
@@ -162,6 +168,7 @@ struct LivenessFacts {
   // `unanswered`.
   bool probed = false;
   std::vector<Unanswered> unanswered;
+  std::vector<BlockedProcess> blocked;  // only of programs with one thread
   // The result of the control run. Set only if an outage has no waiver, and the
   // patient client was served.
   std::optional<bool> served_without_faults;

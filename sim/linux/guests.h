@@ -156,6 +156,7 @@ struct SiteCall {
   // Relative to kDataFolder, which is "."; of a rename, the old path. Or
   // kSocketFile, or kOutputFile.
   std::string file{};
+  bool truncates = false;    // an open with O_TRUNC
   std::string text{};        // for kOutputFile: the start of what it prints
   std::uint64_t ticket = 0;  // for Guests::Release
 };
@@ -421,6 +422,9 @@ class Guests {
       NodeId node, const std::string& directory) const = 0;
   // The stacks of all threads of the node, as text.
   virtual std::string Stacks(NodeId node) const = 0;
+  // For each process with one thread, unless that waits for a connection, an
+  // event or a child: "pause < rotate_log < main".
+  virtual std::vector<std::string> BlockedProcesses(NodeId node) const = 0;
   // The host's id of a process that is in the node's namespaces, for nsenter.
   virtual int HostPid(NodeId node) const = 0;
   // The variables that the node's commands get, as "NAME=value".

@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "reports/history/describe.h"
 
@@ -37,22 +39,22 @@ constexpr FateWords kFateWords[] = {
     {"the server wrote later values to its files, but not that of the KIND",
      "VALUE had not been written to any file, although later values had"},
     {"the value was removed from FILE, but later values were kept",
-     "VALUE had been written to FILE, but no file had it any more, although "
-     "the files had later values"},
+     "VALUE had been written to FILE, but no permanent file had it any more, "
+     "although they had later values"},
     {"the value was removed from FILE, and so were all later values",
-     "VALUE had been written to FILE, but no file had it any more, nor any "
-     "later value"},
+     "VALUE had been written to FILE, but no permanent file had it any more, "
+     "nor any later value"},
     {"the value was still in FILE after the crash",
-     "VALUE was at byte OFFSET of FILE, and the crash left it there"},
+     "VALUE was at byte OFFSET of FILE, and was still there afterwards"},
     {"the value was still in FILE after the crash, as its first value",
-     "VALUE was the first value in FILE, at byte OFFSET, and the crash left it "
-     "there"},
+     "VALUE was the first value in FILE, at byte OFFSET, and was still "
+     "there afterwards"},
     {"the value was still in FILE after the crash, as its last value",
-     "VALUE was the last value in FILE, at byte OFFSET, and the crash left it "
-     "there"},
+     "VALUE was the last value in FILE, at byte OFFSET, and was still "
+     "there afterwards"},
     {"the value was removed from FILE between two crashes",
-     "VALUE was at byte OFFSET of FILE at an earlier crash, but no file had it "
-     "any more"}};
+     "VALUE was at byte OFFSET of FILE at an earlier crash, but no permanent "
+     "file had it any more"}};
 static_assert(std::size(kFateWords) == std::size_t(Fate::kRemovedLater) + 1);
 
 // Without the numbers in `file`.
@@ -70,9 +72,20 @@ struct Location {
 };
 using Values = std::multimap<Tag, Location>;
 
+// Recovery ignores an unfinished snapshot, such as "snap.tmp" or "temp-7.rdb".
+// A copy there would only hide what happened to the log.
+bool IsTemporary(Slice path) {
+  const Slice name = path.substr(path.rfind('/') + 1);
+  for (const Slice word : absl::StrSplit(name, absl::ByAnyChar(".-_"))) {
+    if (word == "tmp" || word == "temp") return true;
+  }
+  return absl::EndsWith(name, ".new") || absl::EndsWith(name, ".part");
+}
+
 Values FindValues(const DurableImage& image, Tag max_tag) {
   Values values;
   for (const auto& file : image.files()) {
+    if (IsTemporary(file.first)) continue;
     const PageTable& pages = image.contents()[file.second];
     std::string bytes;
     pages.Read(0, pages.EndOfData(), &bytes);
@@ -130,8 +143,11 @@ std::optional<Victim> VictimOf(const reports::History& history,
   Victim victim{op.op_id, op.kind, op.call_ns, op.return_ns, op.return_seq};
   if (proof != reports::kNoOp) victim.missed = history.op(proof).return_ns;
   for (const reports::Operation& other : history.ops()) {
-    if (other.key == op.key && other.call_seq > op.call_seq &&
-        other.WriteAcknowledged())
+    // A write in flight may have replaced it, and so may a concurrent one.
+    const bool later =
+        other.call_seq > op.call_seq ||
+        (other.WriteAcknowledged() && other.return_seq > op.call_seq);
+    if (other.key == op.key && &other != &op && other.Writes() && later)
       victim.overwritten = std::min(victim.overwritten, other.call_ns);
   }
   return victim;
@@ -393,24 +409,8 @@ std::optional<LostValue> TraceLostValue(const RunResult& result,
                                         const reports::Finding& finding,
                                         std::size_t servers) {
   if (result.stored_values.stops().empty()) return {};
-  const reports::History& history = result.history;
-  ValueTracer tracer(result, servers);
-  const auto trace = [&](const std::optional<Victim>& victim) {
-    return victim ? tracer.Trace(*victim) : std::nullopt;
-  };
-  std::optional<LostValue> value = trace(VictimOf(history, finding));
-  if (value || finding.kind != "lost-ack" ||
-      finding.victim_op == reports::kNoOp || finding.proof_op == reports::kNoOp)
-    return value;
-  // The read has also missed the writes that replaced this one.
-  const reports::Operation& proof = history.op(finding.proof_op);
-  for (auto i = finding.proof_op; !value && i > finding.victim_op; --i) {
-    const reports::Operation& op = history.op(i);
-    if (op.key == proof.key && op.WriteAcknowledged() &&
-        op.return_seq < proof.call_seq)
-      value = trace(VictimOf(history, i, finding.proof_op));
-  }
-  return value;
+  const std::optional<Victim> victim = VictimOf(result.history, finding);
+  return victim ? ValueTracer(result, servers).Trace(*victim) : std::nullopt;
 }
 
 std::vector<LostValue> TraceLostValues(

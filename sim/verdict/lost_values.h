@@ -64,8 +64,7 @@ std::vector<LostValue> TraceLostValues(
     const RunResult& result, std::span<const reports::CheckResult> checks,
     std::size_t servers);
 
-// The same for the write of one finding, or else for a later write to its key
-// that the same read has missed. Nullopt if none of them can be traced.
+// The same for the write of one finding; nullopt if it cannot be traced.
 std::optional<LostValue> TraceLostValue(const RunResult& result,
                                         const reports::Finding& finding,
                                         std::size_t servers);

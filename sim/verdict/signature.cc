@@ -366,10 +366,14 @@ std::string CircumstanceOf(const Scenario& scenario, const RunResult& result,
   if (const std::string line = NewLogError(result); !line.empty()) {
     return "log: " + line;
   }
+  const std::vector<BlockedProcess>& blocked = result.liveness.blocked;
+  const std::string hang =
+      blocked.empty() ? "" : "blocked in " + blocked.front().stack;
   const std::string error = SpecificError(result.liveness);
-  if (!error.empty()) return error;
+  if (!error.empty()) return hang.empty() ? error : error + ", " + hang;
   // Many consecutive calls of a first start leave the same incomplete state.
   if (!result.liveness.start_failure.empty()) return "during the first start";
+  if (!hang.empty()) return hang;
   // A single server has no peers about which it would complain.
   const std::string line = scenario.cluster.nodes == 1
                                ? NewLogError(result, /*any_topic=*/true)

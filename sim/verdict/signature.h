@@ -24,6 +24,7 @@ namespace wringer::sim {
 //   - for an outage: a new error in the log of a node, or else the design, the
 //     operations that failed, their error, and whether a node led;
 //   - that the first start failed;
+//   - where a program with one thread is blocked;
 //   - the file at which a fault struck.
 void Sign(const Scenario& scenario, const RunResult& result, Verdict* verdict);
 

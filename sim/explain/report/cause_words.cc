@@ -54,10 +54,11 @@ std::string FaultEvidenceText(const Causes& causes) {
   }
   if (!causes.minimal()) return text;
   return absl::StrCat(
-      text, needed == 1
-                ? " The failure does not occur without the needed fault."
-                : " The failure does not occur if any needed fault is removed, "
-                  "but some of them may only affect the timing.");
+      text,
+      needed == 1 ? " It does not occur without any fault."
+                  : " It does not occur with fewer of these faults, but some "
+                    "of them may only affect the timing.",
+      needed < causes.faults_fired ? " Other faults may also be enough." : "");
 }
 
 std::string MethodText(const RunResult& result, const Incident& incident,

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "engine/base/counted.h"
 #include "reports/history/describe.h"
 #include "reports/history/utf8.h"
@@ -107,6 +108,15 @@ std::string NodeStateAt(const reports::History& history, NodeId node,
                 : std::string(reports::NodeEventName(event.kind));
   }
   return paused ? "paused" : state;
+}
+
+reports::ReportObservation BlockedProcesses(const RunResult& result) {
+  reports::ReportObservation out{"Where programs were blocked at the end"};
+  for (const BlockedProcess& one : result.liveness.blocked) {
+    out.lines.push_back(
+        TimedLine(result.ended - result.load_began, one.node, one.stack));
+  }
+  return out;
 }
 
 }  // namespace
@@ -308,7 +318,7 @@ reports::ReportObservation ObservationRecorder::Describe(
     if (++nodes > kMaxNodesOfStrike) break;
     if (nodes == 1) out.title += ". The last file operations";
     for (const FileCall& call : calls) out.lines.push_back(call.Line(node));
-    if (calls.back().text == fault.interrupted) {
+    if (absl::StripSuffix(calls.back().text, kTruncates) == fault.interrupted) {
       out.lines.back() += "  (the fault came before this call took effect)";
     } else if (SyncedInVain(calls.back().text, node, strike.losses)) {
       out.lines.back() += "  (this had not made the data durable yet)";
@@ -431,6 +441,7 @@ std::vector<reports::ReportObservation> ObservationRecorder::Observations()
   std::vector<reports::ReportObservation> all;
   for (const Strike& strike : strikes_) all.push_back(Describe(strike));
   all.push_back(LostValues());
+  all.push_back(BlockedProcesses(run_.result));
   all.push_back(DiskErrors());
   all.push_back(NewLogLines());
   if (!last_output_.empty()) {

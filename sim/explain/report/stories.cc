@@ -100,9 +100,12 @@ ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
   const ReportFault& fault = report.faults[place];
   const LedgerEntry& entry = *ledger.Find(fault.id);
   const FaultTrigger& trigger = entry.fault.trigger;
-  std::string detail =
-      absl::StrCat(fault.need == ReportFault::kNeeded ? "Needed" : "Suspected",
-                   " fault, named \u201c", fault.id, "\u201d");
+  std::string detail = absl::StrCat(
+      fault.need == ReportFault::kNeeded ? "Needed fault"
+      : fault.need == ReportFault::kSuspected
+          ? "Suspected fault"
+          : "It lost this write, but other faults lose one too. Fault",
+      ", named \u201c", fault.id, "\u201d");
   if (fault.to_ns > fault.from_ns) {
     absl::StrAppend(&detail, ", until ", reports::MomentText(fault.to_ns));
   }
@@ -121,9 +124,9 @@ ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
 }
 
 // The experiments are about the first story. The others get only the needed
-// faults of their own time.
+// faults of their own time. `lost` is the write of the first story, if traced.
 void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
-               ReportStory* story) {
+               const std::optional<LostValue>& lost, ReportStory* story) {
   const auto count = [&report](ReportFault::Need need) {
     return std::size_t(
         std::ranges::count(report.faults, need, &ReportFault::need));
@@ -137,7 +140,10 @@ void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
         fault.from_ns <= story->to_ns && fault.to_ns >= story->from_ns;
     const bool cause = fault.need == ReportFault::kNeeded ||
                        (fault.need == ReportFault::kSuspected && suspects);
-    if (cause && (first || then)) {
+    const bool lost_it =
+        first && lost && fault.effective() && fault.from_ns == lost->at &&
+        InfoOf(ledger.Find(fault.id)->fault.kind).causes >= NodeState::kCrashed;
+    if (lost_it || (cause && (first || then))) {
       steps.push_back(FaultStep(ledger, report, i));
     } else if (then && fault.effective()) {
       others.push_back(absl::StrCat(fault.title, " (",
@@ -220,7 +226,8 @@ void FillStories(const JudgedRun& run, const Incident& incident,
   ReportStory& first = report->stories[0];
   Insert(wrong, &first);
   for (ReportStory& story : report->stories) {
-    AddFaults(run.result.ledger, *report, &story == &first, &story);
+    AddFaults(run.result.ledger, *report, &story == &first, incident.lost_value,
+              &story);
   }
   if (incident.finding != nullptr) {
     report->what =

@@ -347,7 +347,10 @@ std::string Capital(std::string text) {
 
 std::string Headline(const PrintedRun& run) {
   const Verdict& v = run.verdict;
-  if (v.failing() != nullptr) return ViolationHead(run) + ".";
+  if (v.failing() != nullptr) {
+    const std::string head = ViolationHead(run);
+    return head.ends_with('.') ? head : head + ".";
+  }
   if (v.undecided()) {
     const reports::VerdictLine line = UndecidedLine(run.judged());
     return absl::StrCat("No verdict on \"", line.name, "\": ", line.text, ".");

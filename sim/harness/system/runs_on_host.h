@@ -22,6 +22,7 @@ inline constexpr char kPayloadWord[] = "msg.data";
 // A syscall that changes a file (env::Component::kDisk): "fsync wal/1.log". A
 // completed rename gets a second line: "rename to wal/2.log".
 inline constexpr char kFileCallWord[] = "disk.call";
+inline constexpr char kTruncates[] = " with O_TRUNC";  // may end such a line
 // A syscall that the disk has failed (env::Component::kDisk): "fsync wal/1.log
 // failed with EIO".
 inline constexpr char kFileErrorWord[] = "disk.error";

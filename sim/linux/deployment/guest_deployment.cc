@@ -97,7 +97,8 @@ void GuestDeployment::WatchForTriggers(guest::GuestOptions* options) {
     options->on_site = [this](const guest::SiteCall& site) {
       const bool prints = site.file == guest::kOutputFile;
       if (site.file != guest::kSocketFile && !prints) {
-        TraceFileCall(&testbed(), site.node, site.call, site.file);
+        TraceFileCall(&testbed(), site.node, site.call,
+                      site.file + (site.truncates ? kTruncates : ""));
       }
       if (IsDriver(site.node)) return false;
       const auto release = [this, node = site.node, ticket = site.ticket] {
@@ -343,6 +344,10 @@ absl::Status GuestDeployment::Report() {
   guest_result().audit = guests_->audit();
   AddRemarks();
   for (const NodeId node : Replicas()) {
+    if (Up(node) && MayHang(result.liveness)) {
+      for (std::string& stack : guests_->BlockedProcesses(node))
+        result.liveness.blocked.push_back({node, std::move(stack)});
+    }
     if (Up(node) || loop().over()) continue;
     result.caveats.push_back(NodeName(node) + " was down at the end");
   }

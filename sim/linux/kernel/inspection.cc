@@ -5,7 +5,9 @@
 #include <filesystem>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -132,6 +134,23 @@ void RecordCrash(const Thread& thread, const std::vector<Frame>& stack) {
 
 std::string DescribeThread(const Thread& thread) {
   return Describe(thread, StackOf(thread));
+}
+
+std::string WhereBlocked(const Thread& thread) {
+  constexpr Slice kIdleCalls[] = {"poll",  "select", "accept",
+                                  "wait4", "waitid", "rt_sig"};
+  if (thread.state != Thread::State::kBlocked || !thread.in_call) return "";
+  const Slice call = CallName(thread.call.number);
+  const auto matches = [call](Slice part) {
+    return absl::StrContains(call, part);
+  };
+  if (absl::c_any_of(kIdleCalls, matches)) return "";
+  std::vector<std::string> frames;
+  for (const Frame& frame : StackOf(thread)) {
+    frames.push_back(frame.Name());
+    if (frames.size() == kCrashFrames || frame.function == "main") break;
+  }
+  return absl::StrJoin(frames, " < ");
 }
 
 std::string StacksOfProcess(const Thread& first) {

@@ -18,6 +18,10 @@ struct Thread;
 // main". REQUIRES: the thread is stopped.
 std::string DescribeThread(const Thread& thread);
 
+// The top frames of a blocked thread: "pause < rotate_log < main". Empty if it
+// is not blocked, or waits as an idle server does.
+std::string WhereBlocked(const Thread& thread);
+
 // The stacks of all threads of the process of `first`, as text.
 std::string StacksOfProcess(const Thread& first);
 

@@ -1,4 +1,5 @@
 // Turns: which thread runs, and what happens between two of its syscalls.
+#include <fcntl.h>
 #include <poll.h>
 
 #include <algorithm>
@@ -22,6 +23,12 @@ constexpr Nanos kLongestSpinSleep = 64 * kMillisecond;
 // A loop through a watched function hides from the SpinWatch, so its turn ends
 // after this many entries without a trapped call.
 constexpr int kEntriesPerTurn = 1000;
+
+bool Truncates(const Thread& thread) {
+  const Slice call = CallName(thread.call.number);
+  return (call == "open" || call == "openat") &&
+         (thread.int_arg(call == "open" ? 1 : 2) & O_TRUNC) != 0;
+}
 
 }  // namespace
 
@@ -80,6 +87,7 @@ bool Kernel::HoldAtSite(Thread& thread) {
                                      .at = runtime()->busy_until(),
                                      .call = CallName(thread.call.number),
                                      .file = std::move(file),
+                                     .truncates = Truncates(thread),
                                      .text = std::move(text),
                                      .ticket = ++run_.last_ticket})) {
     return false;

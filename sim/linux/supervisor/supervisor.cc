@@ -217,6 +217,15 @@ class Supervisor final : public Guests {
       absl::StrAppend(&text, StacksOfProcess(*process->threads.front()), "\n");
     return text;
   }
+  std::vector<std::string> BlockedProcesses(NodeId node) const override {
+    std::vector<std::string> places;
+    for (const auto& process : KernelOf(node).processes()) {
+      if (process->threads.size() != 1) continue;
+      std::string place = WhereBlocked(*process->threads.front());
+      if (!place.empty()) places.push_back(std::move(place));
+    }
+    return places;
+  }
   int HostPid(NodeId node) const override {
     return KernelOf(node).sandbox().host_pid();
   }

@@ -163,6 +163,13 @@ class Buckets(Triage):
         kind, = self.sweep_json(scenario, "--seeds", "1..1")[1]["kinds"]
         self.assertEqual(kind["circumstance"], "error: store is offline")
 
+    def test_two_silent_hangs_are_told_apart_by_their_stacks(self):
+        stacks = {bug: self.circumstance(SILENT, "options.bug.value=" + bug) for bug in ("sleeps", "pauses")}
+        self.assertRegex(stacks["sleeps"], r"blocked in \w*sleep")
+        self.assertRegex(stacks["pauses"], r"blocked in \w*pause")
+        found = self.observations(SILENT, "--set", "options.bug.value=pauses", "--cause-runs", "0")
+        self.assertRegex(found["Where programs were blocked at the end"], r"n1  \w*pause < ")
+
     def test_a_loss_by_a_power_failure_does_not_hide_a_loss_by_a_crash(self):
         crash = 'faults.timeline=[{ at = "700ms", do = "crash", node = "all", for = "10ms" }]'
         by_crash = self.verdict(REPLICA, "--set", "variant=forgets", "--set", crash)
@@ -438,6 +445,26 @@ class Reports(Triage):
         found = self.observations(SILENT, "--set", "options.bug.value=log-unsynced", "--set", MANY_KEYS, "--cause-runs", "0")
         value = re.search(r"\bv\d+", next(title for title in found if title.startswith("The write")))[0]
         self.assertRegex(found["Where the lost writes were when the node stopped"], rf"^1\.500 s  n1  {value} was at byte")
+
+    def test_the_crash_that_lost_the_write_is_preferred_and_always_a_step(self):
+        def report(bug, first, second):
+            faults = (f'faults.timeline=[{{ at = "400ms", node = "n1", for = "10ms", {first} }},'
+                      f' {{ at = "1500ms", node = "n1", for = "10ms", {second} }}]')
+            house.wringer("run", SILENT, "--set", "options.bug.value=" + bug, "--set", faults, "--set", MANY_KEYS,
+                          "--out", self.results)
+            return self.found("bug-report.md").read_text(encoding="utf-8")
+        power = 'do = "power-loss", keep = "0%"'
+        text = report("log-unsynced", power, power)
+        lost_at = re.search(r"(?m)^(\S+ s)  n1  v\d+ was at byte", text)[1]
+        self.assertIn(f"Needed fault: n1 loses power at {lost_at}.", text)
+        self.assertIn("Other faults may also be enough.", text)
+        text = report("log-unsynced,third-start-forgets", power, 'do = "crash"')
+        self.assertRegex(text, r"At 1\.500 s: n1 crashes\. It lost this write")
+
+    def test_an_open_that_truncates_says_so(self):
+        crash = 'faults.timeline = [{ at = "1s", do = "crash", node = "n1", for = "10ms" }]'
+        scenario = self.shell("[ -e f ] && echo WRINGER always false it starts once; sleep 0.5; echo > f; exec sleep 99", crash)
+        self.assertIn("openat f with O_TRUNC", self.bug_report(scenario, "--seed", "1"))
 
     def test_errors_of_a_disk_fault_that_is_not_needed_are_not_shown(self):
         faults = ('faults.timeline=[{ at = "0s", do = "io-error", node = "n1", on = ["write"], path = "other", for = "1s" },'

@@ -47,9 +47,9 @@ class LostValuesTest : public testing::Test {
       op.op_id = i;
       op.kind = i <= 30 ? OpKind::kPut : OpKind::kGet;
       op.key = history.InternKey(one_key ? "k" : std::to_string(i));
-      const Nanos at = i <= 30 ? 0 : 2 * kSecond;
-      history.Complete(history.Call(op, {2 * i, at}), reports::Outcome::kOk,
-                       {2 * i + 1, at});
+      history.Complete(history.Call(op, {2 * i, 0}),
+                       i > 21 ? later_writes_ : reports::Outcome::kOk,
+                       {2 * i + 1, 0});
     }
     reports::CheckResult check{
         .lost_writes = {{19, reports::kNoOp}, {20, reports::kNoOp}}};
@@ -62,6 +62,7 @@ class LostValuesTest : public testing::Test {
   }
 
   RunResult result_;
+  reports::Outcome later_writes_ = reports::Outcome::kOk;  // after write 21
 };
 
 constexpr char kKept[] = "the value was still in log after the crash";
@@ -125,13 +126,17 @@ TEST_F(LostValuesTest, ACompactionMayDiscardOverwrittenValues) {
       Texts{"the value was removed from log, but later values were kept"});
 }
 
-TEST_F(LostValuesTest, ForAReplacedValueItsSuccessorIsTraced) {
-  Stop({{"/db", "v30"}}, {}, {"/db"});
-  Causes(/*servers=*/1, /*one_key=*/true);
-  const auto value = TraceLostValue(
-      result_, {.kind = "lost-ack", .proof_op = 40, .victim_op = 19}, 1);
-  ASSERT_TRUE(value.has_value());
-  EXPECT_EQ(value->write, 30u);
+TEST_F(LostValuesTest, ACopyInATemporaryFileHidesNothing) {
+  Stop({{"/log", "v20 v21"}, {"/snap.tmp", "v20 v21"}},
+       {{"/log", ""}, {"/snap.tmp", "v20 v21"}}, {"/log"});
+  EXPECT_EQ(Causes(), Texts{"a crash dropped unsynced writes to log"});
+}
+
+TEST_F(LostValuesTest, AWriteInFlightMayHaveReplacedTheValue) {
+  later_writes_ = reports::Outcome::kUnknown;
+  Wrote("/log", "v20 v21");
+  Stop({{"/db", "v30"}}, {{"/db", "v30"}});
+  EXPECT_EQ(Causes(/*servers=*/1, /*one_key=*/true), Texts{});
 }
 
 TEST_F(LostValuesTest, ADiskWithoutAnyValueIsNoEncoding) {
