@@ -13,7 +13,6 @@ wringer_library(
     stored_values.cc
     stream_calls.cc
     success_rate.cc
-    trouble.cc
   HEADERS
     halt.h
     inside_facts.h

@@ -8,7 +8,7 @@
 #include "engine/base/status_macros.h"
 #include "reports/history/describe.h"
 #include "sim/harness/system/system.h"
-#include "sim/harness/trouble.h"
+#include "sim/world/fault/trouble.h"
 #include "sim/world/machine/world_setup.h"
 
 namespace wringer::sim {

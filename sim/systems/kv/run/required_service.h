@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "sim/harness/deployment.h"
-#include "sim/harness/trouble.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/systems/kv/cluster/cluster.h"
 #include "sim/systems/kv/run/catch_up.h"
 #include "sim/systems/kv/run/recoverability.h"
 #include "sim/world/fault/fault_driver.h"
+#include "sim/world/fault/trouble.h"
 
 namespace wringer::sim {
 

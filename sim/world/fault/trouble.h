@@ -1,7 +1,7 @@
 // Which nodes a system must do without at this moment, because of the active
 // faults or the state of the nodes.
-#ifndef WR_SIM_HARNESS_TROUBLE_H_
-#define WR_SIM_HARNESS_TROUBLE_H_
+#ifndef WR_SIM_WORLD_FAULT_TROUBLE_H_
+#define WR_SIM_WORLD_FAULT_TROUBLE_H_
 
 #include <set>
 #include <vector>
@@ -34,4 +34,4 @@ Trouble FindTrouble(const std::vector<NodeId>& servers,
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_HARNESS_TROUBLE_H_
+#endif  // WR_SIM_WORLD_FAULT_TROUBLE_H_

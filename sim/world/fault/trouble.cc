@@ -1,4 +1,4 @@
-#include "sim/harness/trouble.h"
+#include "sim/world/fault/trouble.h"
 
 #include <algorithm>
 #include <map>
