@@ -210,6 +210,12 @@ class Buckets(Triage):
         self.assertEqual(done.returncode, 1, done.stdout)
         self.assertIn("now also safety/lost-ack: a crash dropped unsynced writes to log", " ".join(done.stdout.split()))
 
+    def test_a_known_bucket_in_another_scenario_says_why_it_is_new(self):
+        script = "echo WRINGER always false it holds; exec sleep 99"
+        self.sweep(self.shell(script), "--seeds", "1..1")
+        done = self.sweep(self.shell(script, name="other.toml"), "--seeds", "1..1", "--baseline", os.path.realpath(self.latest()))
+        self.assertIn("the baseline has it only for other scenarios", " ".join(done.stdout.split()))
+
     def test_the_saved_example_is_the_most_severe_run(self):
         # The second scenario has more events, and its node never returns to service.
         known = "sleep 0.5; echo WRINGER always false it holds; exec sleep 99"
