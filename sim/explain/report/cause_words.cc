@@ -56,8 +56,8 @@ std::string FaultEvidenceText(const Causes& causes) {
   return absl::StrCat(
       text,
       needed == 1 ? " It does not occur without any fault."
-                  : " It does not occur with fewer of these faults, but some "
-                    "of them may only affect the timing.",
+                  : " It does not occur with all but one of the needed "
+                    "faults, but some may only affect the timing.",
       needed < causes.faults_fired ? " Other faults may also be enough." : "");
 }
 
