@@ -58,7 +58,7 @@ std::optional<CompactionPlan> PickCompaction(const TableSet& tables,
 std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
                                           std::uint64_t number);
 
-// Merges sources into tables. Used for flushes too, which merge one memtable.
+// Merges sources into tables. Used for flushes too, which merge memtables.
 class MergeJob {
  public:
   // `older` are the sorted runs that are older than all sources. A tombstone,

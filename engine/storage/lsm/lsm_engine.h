@@ -96,6 +96,7 @@ class LsmEngine : public StorageEngine {
 
   // ---- background work. REQUIRES: work_mutex_ is held ----
   void RemoveDead();
+  void StartFlush();
   absl::Status Flush(std::uint64_t budget);
   absl::Status FinishFlush();
   void ReclaimCovered(const KeyRanges& deleted);
@@ -138,6 +139,8 @@ class LsmEngine : public StorageEngine {
   env::Mutex work_mutex_;
   Journal::Base base_;  // says which batches are in the tables
   std::unique_ptr<MergeJob> flush_;
+  std::size_t flushing_ = 0;   // flush_ takes this many of frozen_
+  KeyRanges flushing_ranges_;  // that they delete
   std::unique_ptr<MergeJob> compaction_;
   CompactionPlan plan_;  // plan of the running compaction_
   bool compaction_due_ = false;

@@ -30,12 +30,16 @@ absl::StatusOr<KeyRanges> DeletedBy(const std::vector<RunRef>& runs) {
   return deleted;
 }
 
-// True if the disk has space for the output of `plan`. Half of the free space
-// is left for the log and for partly filled sectors.
+// True if the disk has space for tables of this size. Half of the free space is
+// left for the log and for partly filled sectors.
+bool Fits(std::uint64_t bytes, const TableSpace& space) {
+  return bytes < space.files->FreeBytes() / 2;
+}
+
 bool Fits(const CompactionPlan& plan, const TableSpace& space) {
   std::uint64_t bytes = 0;
   for (const RunRef& run : plan.inputs) bytes += run->bytes;
-  return bytes < space.files->FreeBytes() / 2;
+  return Fits(bytes, space);
 }
 
 void Place(std::vector<TableMeta> tables, std::uint32_t level,
@@ -200,16 +204,29 @@ absl::Status LsmEngine::Checkpoint() {
 
 // ---- flush ----
 
-absl::Status LsmEngine::Flush(std::uint64_t budget) {
-  if (flush_ == nullptr) {
-    const std::shared_ptr<MemTable>& table = frozen_.front().table;
-    std::vector<std::unique_ptr<Source>> sources;
-    sources.push_back(std::make_unique<MemTableSource>(table, ordinal_));
-    flush_ = std::make_unique<MergeJob>(space_, std::move(sources),
-                                        table->ranges().All(ordinal_),
-                                        RunsFrom(*state_->tables, 0));
-    if (Traced()) Trace("storage.flush", "begins");
+// A flush takes several syncs, however small it is. So all waiting memtables go
+// into one sorted run, and flushes get cheaper when they fall behind. On a
+// nearly full disk, only those that fit are taken, but at least one.
+void LsmEngine::StartFlush() {
+  std::vector<std::unique_ptr<Source>> sources;  // from new to old
+  std::uint64_t bytes = 0;
+  flushing_ranges_ = {};
+  for (const Frozen& frozen : frozen_) {
+    bytes += frozen.table->bytes();
+    if (!sources.empty() && !Fits(bytes, *space_)) break;
+    sources.insert(sources.begin(),
+                   std::make_unique<MemTableSource>(frozen.table, ordinal_));
+    flushing_ranges_.AddAll(frozen.table->ranges().All(ordinal_));
   }
+  flushing_ = sources.size();
+  flush_ =
+      std::make_unique<MergeJob>(space_, std::move(sources), flushing_ranges_,
+                                 RunsFrom(*state_->tables, 0));
+  if (Traced()) Trace("storage.flush", "begins");
+}
+
+absl::Status LsmEngine::Flush(std::uint64_t budget) {
+  if (flush_ == nullptr) StartFlush();
   auto done = flush_->Step(budget);
   if (done.ok() && !*done) return absl::OkStatus();
   const absl::Status status = done.ok() ? FinishFlush() : done.status();
@@ -218,7 +235,7 @@ absl::Status LsmEngine::Flush(std::uint64_t budget) {
 }
 
 absl::Status LsmEngine::FinishFlush() {
-  const Frozen frozen = frozen_.front();
+  const Frozen frozen = frozen_[flushing_ - 1];  // the newest
   const std::uint64_t bytes = flush_->bytes();
   WR_ASSIGN_OR_RETURN(auto tables, flush_->Finish());
   // `barrier_` waits until the replicated log is durable up to these batches.
@@ -230,13 +247,15 @@ absl::Status LsmEngine::FinishFlush() {
                      .wal = wal == wal::WalId{} ? base_.wal : wal}};
   Place(std::move(tables), 0, space_->next_number++, &edit);
   WR_RETURN_IF_ERROR(Commit(std::move(edit)));
-  ReclaimCovered(frozen.table->ranges().All(ordinal_));
+  ReclaimCovered(flushing_ranges_);
   auto state = std::make_shared<State>(*state_);
-  WR_CHECK(state->memtables.back() == frozen.table);
-  state->memtables.pop_back();
+  for (std::size_t i = 0; i < flushing_; ++i) {
+    WR_CHECK(state->memtables.back() == frozen_.front().table);
+    state->memtables.pop_back();
+    flushed_.push_back(frozen_.front().table);
+    frozen_.pop_front();
+  }
   state_ = std::move(state);
-  frozen_.pop_front();
-  flushed_.push_back(frozen.table);
   patience_ = 0;
   ++checkpoints_;
   if (opened_) journal_.DropBefore(frozen.covers);

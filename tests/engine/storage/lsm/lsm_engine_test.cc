@@ -90,6 +90,25 @@ TEST(LsmEngine, WritesDoBackgroundWorkIfNoOtherFiberDoes) {
   EXPECT_EQ(boot.Contents(), model);
 }
 
+TEST(LsmEngine, OneFlushTakesAllFullMemtables) {
+  FakeDisk disk;
+  const EngineOptions options = LsmOptions(/*journal=*/false);
+  const std::string large(options.lsm.memtable_bytes, 'v');
+  {
+    EngineBoot boot(&disk, options);
+    ASSERT_TRUE(boot.Put("a", large, 1, Durability::kMemory).ok());
+    WriteBatch batch;
+    batch.DeleteRange("a", "c");
+    batch.Put("b", large);
+    ASSERT_TRUE(boot.Apply(batch, 2, Durability::kMemory).ok());
+    ASSERT_TRUE(boot.Put("b", large + "!", 3, Durability::kMemory).ok());
+    WorkOff(&boot);
+    EXPECT_EQ(MarksOf(&boot, Mark::kLsmFlushed), 1u);
+    EXPECT_EQ(boot.engine().durable_sequence(), Seq(3));
+  }
+  EXPECT_EQ(EngineBoot(&disk, options).Contents(), Model({{"b", large + "!"}}));
+}
+
 TEST(LsmEngine, AscendingKeysAreMovedAndNotRewritten) {
   FakeDisk disk;
   EngineBoot boot(&disk, LsmOptions());
