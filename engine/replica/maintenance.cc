@@ -23,6 +23,8 @@ constexpr Nanos kPurgeIsOver = kSecond;
 // Reclaiming space reads all data. It is worth that only if one in this many
 // entries of the engine was purged.
 constexpr std::uint64_t kEntriesPerPurged = 8;
+// Apart from keep_log, a log keeps one byte for this many free ones at most.
+constexpr std::uint64_t kFreePerKeptByte = 8;
 
 }  // namespace
 
@@ -258,11 +260,13 @@ void Maintenance::Report(std::uint64_t keep) {
   const Term term = log_->TermAt(upto);
   // A replica snapshot has replaced the log, which no longer has the entry.
   if (term.value() == 0) return;
-  // Even on a nearly full disk, keep a short log. Then a replica that is only a
-  // little behind needs no snapshot.
-  const LogIndex at_least = making_room_
-                                ? DropLimit(upto, options_.checkpoint_bytes / 4)
-                                : LogIndex{};
+  // The entries that the model keeps for other replicas must not fill the disk.
+  // But even on a nearly full disk, keep a short log. Then a replica that is
+  // only a little behind needs no snapshot.
+  const std::uint64_t spare =
+      making_room_ ? 0 : env_->files->FreeBytes() / kFreePerKeptByte;
+  const LogIndex at_least =
+      DropLimit(upto, std::max(spare, options_.checkpoint_bytes / 4));
   host_->Step(
       replication::Checkpointed{.upto = {term, upto}, .at_least = at_least});
 }

@@ -222,8 +222,8 @@ struct SnapshotInstalled {
 // The engine has made a checkpoint, so the log may drop entries up to here.
 struct Checkpointed {
   LogPosition upto;
-  // Not 0 only if the disk is nearly full. The model must then drop the entries
-  // up to here, even those that it would keep for lagging replicas.
+  // The model must drop the entries up to here, even those that it would keep
+  // for lagging replicas, because they take too much of the disk.
   LogIndex at_least{};
 };
 

@@ -14,6 +14,9 @@ namespace {
 constexpr int kSilentAfter = 64;
 // After this many, its next response shows that an outage has ended.
 constexpr int kAbsentAfter = 8;
+// After a snapshot, a follower may fall behind by twice as many entries as it
+// lacked then, and by this many more.
+constexpr std::uint64_t kSpareEntries = 1'000;
 
 }  // namespace
 
@@ -187,12 +190,26 @@ void Shipping::ContinueSnapshot(NodeId to, std::uint64_t offset,
       {to, snapshot_at, offset, chunk_bytes, without_data});
 }
 
-void Shipping::EndSnapshot(LogIndex upto) {
+void Shipping::EndSnapshot(LogIndex upto, LogIndex last) {
   WR_CHECK(snapshotting);
   snapshotting = false;
   unanswered = 0;
   flying.clear();
   next = std::max(match, upto).next();
+  max_kept = 2 * (last - upto) + kSpareEntries;
+}
+
+LogIndex Shipping::LimitDrop(LogIndex drop, LogIndex last) {
+  // A snapshot also begins for a follower that is down.
+  const bool has_begun = !snapshotting || snapshot_offset > 0;
+  if (unanswered >= (has_begun ? kSilentAfter : kAbsentAfter)) return drop;
+  if (snapshotting) {
+    return snapshot_at.index == LogIndex() ? drop
+                                           : std::min(drop, snapshot_at.index);
+  }
+  const LogIndex has = std::max(match, snapshot_at.index);
+  if (has >= drop || last - has > max_kept) max_kept = 0;
+  return max_kept == 0 ? drop : has;
 }
 
 }  // namespace wringer::replication

@@ -11,9 +11,14 @@
 // a loss, however slow the link is. Heartbeats overtake relayed entries, so
 // they name those only after a timeout (retransmission.h). Snapshot parts are
 // sent again after that timeout.
+//
+// The leader keeps the entries that follow a snapshot until the follower has
+// caught up. Otherwise a busy leader would drop them during the transfer, and
+// the follower would need one snapshot after another.
 #ifndef WR_ENGINE_REPLICATION_SHIPPING_H_
 #define WR_ENGINE_REPLICATION_SHIPPING_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -105,9 +110,13 @@ struct Shipping {
   // Does nothing for a repeated answer. REQUIRES: snapshotting.
   void ContinueSnapshot(NodeId to, std::uint64_t offset,
                         std::size_t chunk_bytes, Ready& ready);
-  // The follower has installed the snapshot, which ends at `upto`. REQUIRES:
-  // snapshotting.
-  void EndSnapshot(LogIndex upto);
+  // The follower has installed the snapshot, which ends at `upto`. The leader's
+  // log ends at `last`. REQUIRES: snapshotting.
+  void EndSnapshot(LogIndex upto, LogIndex last);
+  // Call before the leader drops its entries up to `drop`. Returns how far it
+  // may do so. A follower that is silent, or that falls further behind after
+  // its snapshot, keeps no entries.
+  LogIndex LimitDrop(LogIndex drop, LogIndex last);
 
   // Up to here the follower's log is durable and agrees with the leader's.
   // Decreases only if the follower has lost entries.
@@ -131,6 +140,9 @@ struct Shipping {
   bool reading_part = false;  // the replica has not answered a SnapshotRead
   LogPosition snapshot_at;    // 0 until the first part was read
   std::uint64_t snapshot_offset = 0;
+  // After a snapshot: the follower keeps the entries that it needs while they
+  // are fewer than this. 0: it has caught up.
+  std::uint64_t max_kept = 0;
   // True if entries may reach the follower through other nodes, or be held
   // back until they are durable. Heartbeats then overtake them.
   bool relayed = false;
@@ -146,6 +158,21 @@ struct Shipping {
   bool paused = false;
   Retransmission retransmission;
 };
+
+// Returns up to which index a log that ends at `last` may be dropped after a
+// checkpoint. It keeps `keep` entries, and those that `followers` (a map from
+// NodeId to Shipping) need after a snapshot, as far as the disk has space.
+template <typename Followers>
+LogIndex DropIndex(const Checkpointed& checkpoint, std::uint64_t keep,
+                   LogIndex last, Followers* followers) {
+  const std::uint64_t at = checkpoint.upto.index.value();
+  const LogIndex usual(at - std::min(at, keep));
+  LogIndex index = usual;
+  for (auto& [node, follower] : *followers) {
+    index = std::min(index, follower.LimitDrop(usual, last));
+  }
+  return std::max(index, checkpoint.at_least);
+}
 
 }  // namespace wringer::replication
 

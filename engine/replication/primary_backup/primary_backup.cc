@@ -142,10 +142,8 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
       // Drop no entries while a snapshot is being installed: if this log has
       // diverged, the snapshot may end before this checkpoint.
       if (self.intake_.installing()) return;
-      const std::uint64_t at = in.upto.index.value();
       const LogIndex index =
-          std::max(in.at_least,
-                   LogIndex(at - std::min<std::uint64_t>(at, kKeptEntries)));
+          DropIndex(in, kKeptEntries, self.log_.last().index, &self.progress_);
       if (index <= self.log_.base().index) return;
       const LogPosition upto{self.log_.TermAt(index), index};
       self.log_.DropPrefix(upto);

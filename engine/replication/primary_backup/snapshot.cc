@@ -44,7 +44,8 @@ void PrimaryBackup::OnSnapshotAck(NodeId from, const SnapshotAck& ack,
   progress.diverged = false;
   // Sending continues after the snapshot, or after the last entry that the
   // backup has acknowledged if that is later.
-  progress.EndSnapshot(std::min(ack.at.index, log_.last().index));
+  const LogIndex last = log_.last().index;
+  progress.EndSnapshot(std::min(ack.at.index, last), last);
   Ship(from, progress, /*probe=*/true, ready);
 }
 

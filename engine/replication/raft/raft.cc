@@ -492,10 +492,8 @@ void Raft::OnDurable(const Durable& durable, Ready& ready) {
 }
 
 void Raft::OnCheckpointed(const Checkpointed& checkpointed, Ready& ready) {
-  const std::uint64_t at = checkpointed.upto.index.value();
-  const LogIndex index =
-      std::max(checkpointed.at_least,
-               LogIndex(at - std::min<std::uint64_t>(at, raft_.keep_entries)));
+  const LogIndex index = DropIndex(checkpointed, raft_.keep_entries,
+                                   log_.last().index, &progress_);
   if (index <= log_.base().index || index > log_.last().index) return;
   WR_CHECK(index <= commit_);
   const LogPosition upto{log_.TermAt(index), index};

@@ -51,7 +51,8 @@ void Raft::OnSnapshotReply(NodeId from, const SnapshotReply& reply,
                               ready);
     return;
   }
-  progress.EndSnapshot(std::min(reply.at.index, log_.last().index));
+  const LogIndex last = log_.last().index;
+  progress.EndSnapshot(std::min(reply.at.index, last), last);
   Ship(from, progress, /*probe=*/true, ready);
 }
 

@@ -143,6 +143,7 @@ TEST_F(RaftNodes, BringALaggingReplicaBackBySnapshot) {
   cluster.Put("k", "v");
   NodeId laggard = Leader(cluster) == NodeId{1} ? NodeId{2} : NodeId{1};
   cluster.Kill(laggard);
+  cluster.Run(1 * kSecond);  // so that the leader keeps no entries for it
   for (int i = 0; i < 200; ++i) {
     cluster.Put("k" + std::to_string(i), std::string(50, 'x'));
   }
@@ -220,6 +221,7 @@ TEST_F(RaftNodes, InstallASnapshotOnceThereIsSpaceForIt) {
     cluster.Put("k", "v");
     const NodeId laggard = Leader(cluster) == NodeId{1} ? NodeId{2} : NodeId{1};
     cluster.Kill(laggard);
+    cluster.Run(1 * kSecond);  // so that the leader keeps no entries for it
     for (int i = 0; i < 100; ++i) {
       cluster.Put("k" + std::to_string(i), std::string(2000, 'x'));
     }

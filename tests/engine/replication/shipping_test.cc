@@ -2,6 +2,7 @@
 #include "engine/replication/shipping.h"
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -259,9 +260,46 @@ TEST_F(ShippingTest, ASnapshotContinuesAfterTheStoredPart) {
     ASSERT_EQ(ready_.snapshot_reads.size(), reads + 1);
     EXPECT_EQ(ready_.snapshot_reads.back().offset, 0u);
   }
-  shipping_.EndSnapshot(Index(7));
+  shipping_.EndSnapshot(Index(7), Index(9));
   EXPECT_FALSE(shipping_.snapshotting);
   EXPECT_EQ(shipping_.next, Index(8));
+}
+
+TEST_F(ShippingTest, TheEntriesAfterASnapshotStayUntilTheFollowerHasThem) {
+  EXPECT_EQ(shipping_.LimitDrop(Index(5), Index(9)), Index(5));
+  shipping_.BeginSnapshot(kPeer, 64, ready_);
+  shipping_.snapshot_at = {Term(1), Index(7)};
+  EXPECT_EQ(shipping_.LimitDrop(Index(20), Index(30)), Index(7));
+  shipping_.EndSnapshot(Index(7), Index(30));
+  shipping_.OnAccepted(Index(15), Index(15));
+  EXPECT_EQ(shipping_.LimitDrop(Index(25), Index(35)), Index(15));
+  shipping_.OnAccepted(Index(35), Index(35));
+  EXPECT_EQ(shipping_.LimitDrop(Index(30), Index(40)), Index(30));
+  EXPECT_EQ(shipping_.LimitDrop(Index(50), Index(60)), Index(50));
+}
+
+TEST_F(ShippingTest, ASilentOrSlowFollowerOrAFullDiskKeepsNoEntries) {
+  shipping_.BeginSnapshot(kPeer, 64, ready_);
+  shipping_.snapshot_at = {Term(1), Index(7)};
+  std::map<NodeId, Shipping> followers{{kPeer, shipping_}};
+  const auto drop = [&](std::uint64_t at, std::uint64_t at_least = 0) {
+    return DropIndex(
+        {.upto = {Term(1), Index(at)}, .at_least = Index(at_least)},
+        /*keep=*/1, Index(at), &followers);
+  };
+  EXPECT_EQ(drop(20), Index(7));
+  EXPECT_EQ(drop(20, /*at_least=*/15), Index(15));
+  followers[kPeer].EndSnapshot(Index(7), Index(20));
+  EXPECT_EQ(drop(500), Index(7));
+  EXPECT_EQ(drop(5000), Index(4999));
+  for (int i = 0; i < 8; ++i) SnapshotHeartbeat();
+  EXPECT_EQ(shipping_.LimitDrop(Index(20), Index(30)), Index(20));
+  // A follower that has answered a part gets more time.
+  shipping_.ContinueSnapshot(kPeer, 64, 64, ready_);
+  for (int i = 0; i < 63; ++i) SnapshotHeartbeat();
+  EXPECT_EQ(shipping_.LimitDrop(Index(20), Index(30)), Index(7));
+  SnapshotHeartbeat();
+  EXPECT_EQ(shipping_.LimitDrop(Index(20), Index(30)), Index(20));
 }
 
 TEST_F(ShippingTest, APartThatIsStillBeingReadIsNotAskedForAgain) {
