@@ -132,7 +132,12 @@ Admission::Decision Admission::Decide(const Request& request) {
       Nanos(queue.open) * queue.pace <= target) {
     return Decision::kAdmit;
   }
-  queue.late.Note(now);  // answers are in time only because of the refusals
+  // Answers may be in time only because of the refusals. But if they show
+  // almost no queueing, only the noise of the estimate would keep the refusals
+  // going.
+  if (queue.latency - queue.base_latency > (target - queue.base_latency) / 4) {
+    queue.late.Note(now);
+  }
   return Decision::kRefuse;
 }
 
@@ -169,6 +174,7 @@ void Admission::OnAnswered(const Admitted& admitted, bool served) {
   queue.newest_served = std::max(queue.newest_served, admitted.number);
   queue.served_at = now;
   Smooth(latency / Nanos(queue.served - admitted.served_before), &queue.pace);
+  Smooth(latency, &queue.latency);
   if (admitted.unqueued || latency < queue.base_latency) {
     Smooth(latency, &queue.base_latency);
   }

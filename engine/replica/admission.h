@@ -116,8 +116,9 @@ class Admission {
     std::uint64_t served = 0;
     std::uint64_t newest_served = 0;  // its number
     Nanos served_at = 0;
-    // Moving averages: the latency without a queue, and the time between two
-    // answers.
+    // Moving averages: the latency, the latency without a queue, and the time
+    // between two answers.
+    Nanos latency = 0;
     Nanos base_latency = 0;
     Nanos pace = 0;
     Delay late;
