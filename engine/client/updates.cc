@@ -32,6 +32,9 @@ constexpr std::size_t kLargePart = 4;
 // fastest update, and at least this long.
 constexpr Nanos kQueuedFactor = 4;
 constexpr Nanos kMinQueuedAttempt = 100 * kMillisecond;
+// The same after such an attempt. With a single limit, the restarts would keep
+// the queue just at that limit.
+constexpr Nanos kMinDrainingAttempt = 20 * kMillisecond;
 constexpr std::size_t kManyOpen = 4;
 
 }  // namespace
@@ -79,12 +82,13 @@ bool Updates::Thrashes() const {
   return late >= kManyLate && late * kLargePart >= updates_.size();
 }
 
-bool Updates::WaitsInQueues(const Update& update) const {
+bool Updates::WaitsInQueues(const Update& update) {
   const Nanos attempt =
       (env_->clock->Monotonic() - update.began) / update.result.attempts;
-  return options_.overload_protection && updates_.size() >= kManyOpen &&
-         fastest_ &&
-         attempt > std::max(kQueuedFactor * *fastest_, kMinQueuedAttempt);
+  const Nanos min = draining_ ? kMinDrainingAttempt : kMinQueuedAttempt;
+  draining_ = options_.overload_protection && updates_.size() >= kManyOpen &&
+              fastest_ && attempt > std::max(kQueuedFactor * *fastest_, min);
+  return draining_;
 }
 
 void Updates::Read(OpId op, std::vector<std::string> keys,

@@ -124,7 +124,7 @@ class Updates final : private env::TimerTarget {
 
   void OnTimer(std::uint64_t cookie) override;
   bool Thrashes() const;
-  bool WaitsInQueues(const Update& update) const;
+  bool WaitsInQueues(const Update& update);
   void Begin(Update begun);
   void ReadKeys(std::uint64_t id);
   void OnRead(const Asked& asked, const Completion& completion);
@@ -140,6 +140,7 @@ class Updates final : private env::TimerTarget {
   TxnClient transactions_;
   RandomStream pauses_;
   std::optional<Nanos> fastest_;  // of the updates that have written
+  bool draining_ = false;         // the last result of WaitsInQueues
   std::uint64_t last_ = 0;
   std::uint64_t last_asked_ = 0;
   std::map<std::uint64_t, Update> updates_;

@@ -226,6 +226,30 @@ TEST_F(UpdatesTest, SlowAttemptsThatConflictFailWhileManyAreOpen) {
   EXPECT_EQ(groups_.Value("a"), "xxxxx");
 }
 
+TEST_F(UpdatesTest, AfterASlowAttemptRestartsWaitUntilTheQueueIsShort) {
+  Count({"a"}, "a");
+  Work();
+  // Returns how many of the conflicting updates fail.
+  const auto conflict = [this](Nanos queue) {
+    updated_.clear();
+    for (int i = 0; i < 6; ++i) Count({"a"}, "a");
+    for (int i = 0; i < 6; ++i) {
+      updates_->Takes(groups_.Execute(groups_.Take()));
+    }
+    Idle(queue);
+    // Many updates stay open, so that only the latency ends the refusals.
+    std::deque writes = std::exchange(groups_.asked, {});
+    for (int i = 0; i < 4; ++i) Count({"z"}, "z");
+    groups_.asked = std::move(writes);
+    Work();
+    return std::ranges::count(updated_, Fate::kFailed, &UpdateResult::fate);
+  };
+  EXPECT_EQ(conflict(50 * kMillisecond), 0);
+  EXPECT_EQ(conflict(200 * kMillisecond), 5);
+  EXPECT_EQ(conflict(50 * kMillisecond), 5);
+  EXPECT_EQ(conflict(0), 0);
+}
+
 TEST_F(UpdatesTest, UpdatesThatWaitForASilentGroupKeepNobodyOut) {
   for (int i = 0; i < 4; ++i) Count({"z"}, "z");
   groups_.asked.clear();
