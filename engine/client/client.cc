@@ -34,6 +34,9 @@ constexpr Nanos kFewWaiting = 4;
 // after twice as long each further time.
 constexpr Nanos kRepeatAfterLatencies = 4;
 constexpr Nanos kMinRepeatAfter = 20 * kMillisecond;
+// A write that cannot be sent again is given up after this many timeouts. By
+// then a live coordinator has answered, if only with an error.
+constexpr Nanos kTimeoutsOfLastAttempt = 3;
 // Under load, some key of a range may always be locked. So a query waits for
 // locks only this many times. Then it starts again with a pin (query_runner.h).
 constexpr std::uint32_t kQueryWaits = 4;
@@ -57,6 +60,11 @@ bool MayBeShed(const Operation& operation) {
   if (operation.kind != OpKind::kTxn) return operation.kind != OpKind::kShard;
   return txn::IsForIndexes(operation.value) ||
          operation.value.starts_with(char(txn::Step::Kind::kPrepare));
+}
+
+// A large write is slower, so it gets several timeouts.
+Nanos TimeoutsFor(const Operation& operation) {
+  return Nanos(1 + operation.value.size() / (256 << 10));
 }
 
 RetryBudget::Service ServiceAt(NodeId node, const Operation& operation) {
@@ -231,19 +239,45 @@ void Client::ExpireQueued() {
   while (!queued_.empty() && queued_.front().called + QueueTimeout() <= now) {
     Queued queued = std::move(queued_.front());
     queued_.pop_front();
-    Completion completion;
-    completion.op = queued.operation.op;
-    completion.fate = Fate::kFailed;  // it has no open attempt
-    completion.reason =
+    const Outcome reason =
         queued.attempts == 0 ? Outcome::kUnavailable : Outcome::kSessionUnknown;
-    completion.attempts = queued.attempts;
-    completion.called = queued.called;
-    completion.returned = now;
-    completion.group = options_.group;
-    completion.operation = std::move(queued.operation);
-    sink_->OnCompleted(completion);
+    FailQueued(std::move(queued), reason);
   }
   ArmQueueTimer();
+}
+
+void Client::FailQueued(Queued queued, Outcome reason) {
+  Completion completion;
+  completion.op = queued.operation.op;
+  completion.fate = Fate::kFailed;  // it has no open attempt
+  completion.reason = reason;
+  completion.attempts = queued.attempts;
+  completion.called = queued.called;
+  completion.returned = env_->clock->Monotonic();
+  completion.group = options_.group;
+  completion.operation = std::move(queued.operation);
+  sink_->OnCompleted(completion);
+}
+
+// The sink may submit operations, so each search begins again.
+void Client::Withdraw(absl::FunctionRef<bool(const Operation&)> moved) {
+  while (true) {
+    const auto it = absl::c_find_if(
+        queued_, [&](const Queued& one) { return moved(one.operation); });
+    if (it == queued_.end()) break;
+    Queued queued = std::move(*it);
+    queued_.erase(it);
+    FailQueued(std::move(queued), Outcome::kWrongShard);
+  }
+  while (true) {
+    const auto it = absl::c_find_if(pending_, [&](const auto& one) {
+      const Operation& operation = one.second.operation;
+      return operation.kind != OpKind::kRegisterSession && moved(operation);
+    });
+    if (it == pending_.end()) break;
+    it->second.last_refusal = Outcome::kWrongShard;
+    GiveUp(it);
+  }
 }
 
 void Client::ArmQueueTimer() {
@@ -367,8 +401,9 @@ void Client::Transmit(RequestSeq seq, Pending& request, Nanos wait) {
   const Nanos overdue =
       Doubled(std::max(kMinRepeatAfter, kRepeatAfterLatencies * write_latency_),
               request.repeats, wait);
-  const bool repeats = operation.kind == OpKind::kTxn && write_latency_ > 0 &&
-                       options_.sessions && 2 * overdue <= wait;
+  const bool repeats = (operation.kind == OpKind::kTxn || operation.urgent) &&
+                       write_latency_ > 0 && options_.sessions &&
+                       2 * overdue <= wait;
   Rearm(seq, request, repeats ? overdue : wait);
   request.repeat_due = repeats;
 }
@@ -377,8 +412,7 @@ void Client::Transmit(RequestSeq seq, Pending& request, Nanos wait) {
 // add it to the log again. But leave time to ask other nodes.
 Nanos Client::AttemptTimeout(const Pending& request) const {
   const Nanos usual = options_.attempt_timeout;
-  const Nanos by_size =
-      usual * Nanos(1 + request.operation.value.size() / (256 << 10));
+  const Nanos by_size = usual * TimeoutsFor(request.operation);
   const Nanos wait = std::max(usual, std::min(by_size, options_.deadline / 3));
   return std::min(wait, Left(request));
 }
@@ -396,7 +430,12 @@ RequestSeq Client::Acknowledged() const {
 // ---- timeouts ----
 
 Nanos Client::Left(const Pending& request) const {
-  const Nanos end = request.called + options_.deadline;
+  Nanos end = request.called + options_.deadline;
+  if (!MaySendAgain(request)) {
+    end = std::min(end, request.sent + kTimeoutsOfLastAttempt *
+                                           TimeoutsFor(request.operation) *
+                                           options_.attempt_timeout);
+  }
   return std::max<Nanos>(0, end - env_->clock->Monotonic());
 }
 
@@ -518,9 +557,12 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
   Pending& request = it->second;
   const Outcome outcome = reply.outcome;
   // After "no space" from the leader, the client asks the followers. Keep that
-  // reason, because their "not leader" would hide it.
-  if (outcome != Outcome::kNotLeader ||
-      request.last_refusal != Outcome::kNoSpace) {
+  // reason, because their "not leader" would hide it. A node that only tells a
+  // new client its boot number has not restarted.
+  const bool first_contact =
+      outcome == Outcome::kOtherBoot && request.boot == 0;
+  if (!first_contact && (outcome != Outcome::kNotLeader ||
+                         request.last_refusal != Outcome::kNoSpace)) {
     request.last_refusal = outcome;
   }
   // `never`: the refusal proves that this attempt will never be executed. For

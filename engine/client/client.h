@@ -24,8 +24,9 @@
 //     toward max_attempts and is never open. The client goes on as if the node
 //     had done what it did last: refused as overloaded, or not answered.
 //  8. A step of a transaction is repeated at the same node as soon as it takes
-//     much longer than usual, because its keys stay locked while it waits. This
-//     attempt does not count toward max_attempts, and the timeout runs on.
+//     much longer than usual, because its keys stay locked while it waits. So
+//     is an Operation::urgent. This attempt does not count toward max_attempts,
+//     and the timeout runs on.
 //
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence
@@ -44,6 +45,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "absl/functional/function_ref.h"
 #include "engine/base/random.h"
 #include "engine/base/types.h"
 #include "engine/client/operation.h"
@@ -66,6 +68,10 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // The sink is never called from inside Submit. Operations submitted before
   // Start() are queued until Start().
   void Submit(Operation operation);
+
+  // Ends the operations for which `moved` is true, as if the group had answered
+  // kWrongShard. The outcome of a write with an open attempt is unknown.
+  void Withdraw(absl::FunctionRef<bool(const Operation&)> moved);
 
   // Replaces options.nodes, when a node has joined or left the cluster.
   void SetNodes(std::vector<NodeId> nodes);
@@ -135,6 +141,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // Fails the queued operations whose deadline has passed, and arms a timer for
   // the next deadline.
   void ExpireQueued();
+  void FailQueued(Queued queued, wire::Outcome reason);
   void ArmQueueTimer();
   // How long an operation may stay in the queue.
   Nanos QueueTimeout() const;
@@ -160,10 +167,12 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   void SendToOtherBoot(Requests::iterator it);
   // Sends the request again to `next`, immediately if `prompt`, else after a
   // pause. Gives up after max_attempts. If rule 4 forbids sending it again,
-  // waits for an answer until the deadline.
+  // waits for a late answer.
   void Retry(Requests::iterator it, NodeId next, bool prompt);
   bool MaySendAgain(const Pending& request) const;
   bool HasAttemptsLeft(const Pending& request) const;
+  // The time until the client gives up: at the deadline, or earlier if rule 4
+  // leaves nothing to do but wait.
   Nanos Left(const Pending& request) const;
   void GiveUp(Requests::iterator it);
   void Finish(Requests::iterator it, Fate fate, NodeId node,

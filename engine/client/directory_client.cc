@@ -51,6 +51,7 @@ void DirectoryClient::SendRead() {
   Operation operation = ReadOperation(OpId(), read_->request(),
                                       {wire::ReadLevelKind::kStrong, 0});
   operation.called = called_;
+  operation.urgent = !changes_.empty();
   client_.Submit(std::move(operation));
 }
 
@@ -130,9 +131,11 @@ void DirectoryClient::Write() {
         absl::UnavailableError("group 1 does not take the change"));
   }
   work.written.push_back(next_op_());
-  client_.Submit(BatchOperation(work.written.back(),
-                                next_.ChangeFrom(known_, work.written.back()),
-                                write_level_));
+  const OpId op = work.written.back();
+  Operation operation =
+      BatchOperation(op, next_.ChangeFrom(known_, op), write_level_);
+  operation.urgent = true;  // a frozen shard may wait for its new owner
+  client_.Submit(std::move(operation));
 }
 
 void DirectoryClient::OnWritten(const Completion& completion) {

@@ -33,6 +33,10 @@ struct Operation {
   // different groups. Such an operation is not routed again with a newer table;
   // the caller gets the refusal.
   bool several_keys = false;
+  // True if other clients wait for this operation. It may be sent several times
+  // within one timeout (rule 8 in client.h), so it and its answer should be
+  // small.
+  bool urgent = false;
   std::optional<std::int64_t> time{};  // see wire::Command
   // The number of attempts that went to groups that did not own the key.
   std::uint32_t refused_attempts = 0;

@@ -51,7 +51,7 @@ class Router {
   // OnHeard(node), because other nodes may still name a dead leader. A node
   // that is not in options.nodes is ignored only for one round of the search.
   void OnSilence(NodeId node, Nanos sent, Nanos now);
-  // A write has waited for `node` until its deadline, because it could not be
+  // A write has waited for `node` for several timeouts, because it could not be
   // sent elsewhere. A silent coordinator is then avoided for longer than that
   // took, or a client with one operation at a time would do nothing else.
   void OnWaitedInVain(NodeId node, Nanos waited, Nanos now);

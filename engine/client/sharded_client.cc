@@ -13,6 +13,9 @@ namespace {
 // Cookies of the timers.
 constexpr std::uint64_t kRefused = 0;
 constexpr std::uint64_t kMembers = 1;
+constexpr std::uint64_t kSilentGroups = 2;
+
+constexpr Nanos kSilence = 1 * kSecond;
 
 }  // namespace
 
@@ -109,7 +112,41 @@ void ShardedClient::Route(Operation operation) {
   const shard::Row& row = Table().Find(operation.key);
   operation.since = row.since;
   if (operation.several_keys) CoverAllShards(Table(), row.group, &operation);
-  LaneOf(row.group).Submit(std::move(operation));
+  Send(row.group, std::move(operation));
+}
+
+void ShardedClient::Send(GroupId group, Operation operation) {
+  if (sharded()) {
+    Nanos& since = awaited_since_[group];
+    if (since == 0) since = env_->clock->Monotonic();
+    if (!std::exchange(watching_, true)) {
+      env_->fibers->ArmTimer(kSilence, this, kSilentGroups);
+    }
+  }
+  LaneOf(group).Submit(std::move(operation));
+}
+
+void ShardedClient::LookForSilentGroups() {
+  const Nanos now = env_->clock->Monotonic();
+  std::vector<GroupId> silent;
+  watching_ = false;
+  for (auto& [group, since] : awaited_since_) {
+    if (since != 0 && now - since >= kSilence) {
+      silent.push_back(group);
+      since = 0;
+    }
+    watching_ |= since != 0;
+  }
+  if (watching_) env_->fibers->ArmTimer(kSilence, this, kSilentGroups);
+  if (silent.empty()) return;
+  directory_->Refresh(/*called=*/0, [this, silent](const absl::Status&) {
+    for (const GroupId group : silent) {
+      LaneOf(group).Withdraw([&](const Operation& operation) {
+        return !operation.to_group &&
+               Table().Find(operation.key).group != group;
+      });
+    }
+  });
 }
 
 void ShardedClient::Return(Completion& completion) {
@@ -120,7 +157,7 @@ void ShardedClient::Return(Completion& completion) {
 void ShardedClient::SubmitTo(GroupId group, Operation operation) {
   operation.to_group = true;
   CoverAllShards(Table(), group, &operation);
-  LaneOf(group).Submit(std::move(operation));
+  Send(group, std::move(operation));
 }
 
 void ShardedClient::OnMessage(NodeId from, Slice bytes) {
@@ -133,6 +170,7 @@ void ShardedClient::OnMessage(NodeId from, Slice bytes) {
 }
 
 void ShardedClient::OnCompleted(Completion& completion) {
+  if (completion.fate == Fate::kOk) awaited_since_[completion.group] = 0;
   const bool elsewhere = completion.fate == Fate::kFailed &&
                          completion.reason == wire::Outcome::kWrongShard;
   if (completion.operation.to_group) {
@@ -161,6 +199,7 @@ void ShardedClient::LookAgain() {
 
 void ShardedClient::OnTimer(std::uint64_t cookie) {
   if (cookie == kMembers) return LookForMembers();
+  if (cookie == kSilentGroups) return LookForSilentGroups();
   directory_->Refresh(refused_.front().called, [this](const absl::Status&) {
     looking_ = false;
     directory_->DropForgottenTable();

@@ -10,6 +10,10 @@
 // clients go on with the tables that they have. If the members of groups can
 // change, the directory also lists them.
 //
+// A group that is down cannot say that a key has left it. So the client also
+// reads the directory when a group has served none of its operations for a
+// second. It then takes back the operations on keys that have moved.
+//
 // This class translates user keys to routing keys (engine/shard/placement.h).
 // Completions contain the user keys again.
 //
@@ -84,6 +88,7 @@ class ShardedClient final : public env::MessageReceiver,
   // Sends `operation` to the group that owns its key. Its keys must already be
   // routing keys.
   void Route(Operation operation);
+  void Send(GroupId group, Operation operation);
   // Gives the completion to the caller.
   void Return(Completion& completion);
   void OnCompleted(Completion& completion) override;
@@ -91,6 +96,7 @@ class ShardedClient final : public env::MessageReceiver,
   // Reads the directory after a pause, and sends the refused operations again.
   void LookAgain();
   void SendRefused();
+  void LookForSilentGroups();
   // Reads the directory periodically, every options_.look_every.
   void LookForMembers();
   // Gives each group's client the members that the directory lists.
@@ -104,6 +110,9 @@ class ShardedClient final : public env::MessageReceiver,
   // Operations refused by a group that does not own their key, oldest first.
   std::vector<Completion> refused_;
   bool looking_ = false;
+  // For each group: since when it owes a successful response; 0: it owes none.
+  std::map<GroupId, Nanos> awaited_since_;
+  bool watching_ = false;  // the timer for LookForSilentGroups is set
 };
 
 }  // namespace wringer::client

@@ -198,6 +198,7 @@ void ShardManager::Submit(std::uint64_t mover, const shard::Step& step) {
     shard::EncodeChange(step.change, &operation.value);
   }
   operation.cookie = mover;
+  operation.urgent = Find(mover)->StepIsUrgent();
   client_->SubmitTo(step.group, std::move(operation));
 }
 

@@ -26,7 +26,14 @@ Mover::Mover(const Move& move) : move_(move) {
   }
 }
 
+bool Mover::StepIsUrgent() const {
+  const bool copies = step_.kind == Step::Kind::kRead ||
+                      step_.change.kind == Change::Kind::kImport;
+  return !copies || (frozen_ && small_);
+}
+
 void Mover::BeginPass() {
+  small_ = passes_ > 0 && bytes_ < kLittle && !copied_again_;
   ++passes_;
   began_ = LogIndex();
   bytes_ = 0;
@@ -104,7 +111,14 @@ void Mover::Ask(GroupId group, Change::Kind kind) {
 
 void Mover::OnChanged(const ChangeResult& result, Nanos took) {
   WR_CHECK(step_.kind == Step::Kind::kChange);
-  if (result.status == ChangeResult::Status::kDiffers && result.more) return;
+  if (result.status == ChangeResult::Status::kDiffers) {
+    if (result.more) return;
+    // The range is frozen now, so no deletion can be missed again.
+    if (frozen_ && !std::exchange(copied_again_, true)) {
+      after_ = LogIndex();
+      return BeginPass();
+    }
+  }
   if (result.status != ChangeResult::Status::kDone &&
       result.status != ChangeResult::Status::kAlreadyDone) {
     step_ = {.kind = Step::Kind::kFailed};

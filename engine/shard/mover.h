@@ -12,7 +12,7 @@
 //   grant    The new owner compares its copy with the summary. If they match,
 //            it takes over the range. They differ if a key was deleted and its
 //            tombstone purged between two passes. Then the new owner deletes
-//            its copy, and the move must begin again.
+//            its copy, and one more pass sends all records.
 //   publish  The directory, where clients look up owners, gets the new owner.
 //   drop     The old owner deletes its records.
 //
@@ -56,7 +56,7 @@ struct Step {
     kChange,   // append `change` to the log of `group`
     kPublish,  // enter the new owner in the directory
     kDone,
-    kFailed,  // a step was refused, or the copy differs from the summary
+    kFailed,  // a step was refused, or the second copy differs, too
   };
   Kind kind = Kind::kRead;
   GroupId group{};
@@ -71,6 +71,8 @@ class Mover {
   const Move& move() const { return move_; }
   // The step to do now. It stays the same until its answer is given.
   const Step& step() const { return step_; }
+  // True if clients wait for the step, and it carries little data.
+  bool StepIsUrgent() const;
   // Records sent so far, counting those that were sent again.
   std::uint64_t records_sent() const { return records_sent_; }
 
@@ -92,6 +94,7 @@ class Mover {
   Step step_;
   std::uint64_t purge_mark_ = 0;  // of the old owner, at the freeze
   bool frozen_ = false;
+  bool copied_again_ = false;  // the new owner has deleted its copy once
   // The records are sent to the new owner in parts, numbered from 0. This is
   // the number of the next part.
   std::uint64_t part_ = 0;
@@ -103,6 +106,7 @@ class Mover {
   LogIndex after_;  // only records written after this are sent
   LogIndex began_;  // log index of the pass's first read
   std::size_t bytes_ = 0;
+  bool small_ = false;  // it will probably send little
   Contents contents_;
   bool more_ = false;
   std::string next_;

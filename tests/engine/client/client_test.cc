@@ -409,6 +409,17 @@ TEST_F(ClientTest, WithoutSessionsAnOpenWriteIsNotSentAgain) {
   EXPECT_EQ(done_[0].fate, Fate::kOk);
 }
 
+TEST_F(ClientTest, WithoutSessionsAWriteWaitsForThreeTimeouts) {
+  options_.sessions = false;
+  options_.leaderless = true;
+  Start();
+  Submit(7);
+  Wait(options_.deadline);
+  ASSERT_EQ(done_.size(), 1u);
+  EXPECT_EQ(done_[0].fate, Fate::kUnknown);
+  EXPECT_EQ(done_[0].returned - done_[0].called, 3 * options_.attempt_timeout);
+}
+
 TEST_F(ClientTest, WithoutSessionsAnUnknownWriteIsGivenUpAtOnce) {
   options_.sessions = false;
   options_.leaderless = true;
@@ -666,8 +677,9 @@ class LeaderlessClientTest : public ClientTest {
   LeaderlessClientTest() {
     options_.sessions = false;
     options_.leaderless = true;
-    // Long, because puts stay open while time passes.
-    options_.deadline = 60 * kSecond;
+    // Time passes only while an event is pending.
+    env::Env* const env = node_.env();
+    env->fibers->Spawn("idle", [env] { env->fibers->Sleep(60 * kSecond); });
     Start();
   }
   // Submits an operation and returns the node that gets it first. That node
@@ -705,18 +717,19 @@ TEST_F(LeaderlessClientTest, AnotherNodeCoordinatesAfterAHomeThatRefuses) {
 }
 
 TEST_F(LeaderlessClientTest, HomeIsTriedAgainAndLessOftenEachTime) {
-  HomeIsSilent();
+  // A put that waited in vain would keep home avoided for longer.
+  Answer(HomeIsSilent(), Outcome::kUnknown);
   Wait(options_.shun_min);
-  HomeIsSilent();
+  Answer(HomeIsSilent(), Outcome::kUnknown);
   Wait(options_.shun_min);
   EXPECT_EQ(Coordinator(), NodeId{3});
   Wait(options_.shun_min);
   EXPECT_EQ(Coordinator(), NodeId{2});
 }
 
-TEST_F(LeaderlessClientTest, AWriteThatWaitedUntilItsDeadlineKeepsHomeAvoided) {
+TEST_F(LeaderlessClientTest, AWriteThatWaitedInVainKeepsHomeAvoided) {
   HomeIsSilent();
-  Wait(options_.deadline);
+  Wait(options_.attempt_timeout + options_.shun_min);
   ASSERT_EQ(done_.size(), 1u);
   EXPECT_EQ(Coordinator(), NodeId{3});
 }

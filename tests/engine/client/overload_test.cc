@@ -36,11 +36,11 @@ TEST_F(OverloadTest, AnAttemptSaysHowLongTheClientWaits) {
   EXPECT_EQ(Take().timeout, 50 * kMillisecond);
 }
 
-TEST_F(OverloadTest, AWriteThatIsSentOnlyOnceCarriesTheWholeDeadline) {
+TEST_F(OverloadTest, AWriteThatIsSentOnlyOnceCarriesTheWholeWait) {
   options_.sessions = false;
   Start();
   Submit(1);
-  EXPECT_EQ(Take().timeout, options_.deadline);
+  EXPECT_EQ(Take().timeout, 3 * options_.attempt_timeout);
 }
 
 TEST_F(OverloadTest, ARefusalIsADefiniteFailureAndTheClientKeepsItsLeader) {

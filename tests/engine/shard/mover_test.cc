@@ -136,6 +136,33 @@ TEST(PartSize, GrowsUntilAPartCausesAQueue) {
   EXPECT_EQ(reached(kMillisecond, 20 * kMillisecond), 8u);
 }
 
+TEST(Mover, CopiesAFrozenRangeAgainIfAPurgeHasHiddenADeletion) {
+  Group a(std::vector<KeyRange>{KeyRange{}});
+  Group b(std::vector<KeyRange>{});
+  ASSERT_TRUE(a.Put("j", "purged") && a.Put("k", "v"));
+  Mover mover({.keys = {}, .from = kA, .to = kB, .epoch = ShardEpoch{1}});
+  std::string steps;  // the urgent ones in upper case
+  while (mover.step().kind == Step::Kind::kRead ||
+         mover.step().kind == Step::Kind::kChange) {
+    const Step step = mover.step();
+    Group& group = step.group == kA ? a : b;
+    const bool reads = step.kind == Step::Kind::kRead;
+    steps += mover.StepIsUrgent() ? (reads ? 'R' : 'C') : (reads ? 'r' : 'c');
+    if (reads) {
+      mover.OnRead(group.Read(step.read), group.last);
+      a.items.erase("j");
+      continue;
+    }
+    const ChangeResult result = group.Execute(step.change);
+    if (result.status == ChangeResult::Status::kDiffers) b.items.clear();
+    mover.OnChanged(result);
+  }
+  // Read, import, freeze, read, grant; then read, import, grant.
+  EXPECT_EQ(steps, "rcCRCrcC");
+  EXPECT_EQ(mover.step().kind, Step::Kind::kPublish);
+  EXPECT_EQ(b.items.size(), 1u);
+}
+
 TEST(Mover, GivesUpWhenTheNewGroupHoldsSomethingElse) {
   Group a(std::vector<KeyRange>{KeyRange{}});
   Group b(std::vector<KeyRange>{});

@@ -506,6 +506,8 @@ SimClient& Cluster::NewProbeClient(std::uint32_t attempt, bool strong,
                                    Recorder* recorder) {
   SimClientOptions options = ScriptOptions();
   if (!strong) options.read_level = ReadLevelOf(scenario_);
+  // Each probe is a new client, and has no time to learn of earlier moves.
+  if (sharded()) options.born = table();
   client::ClientOptions& client = options.client;
   client.home = replicas_[attempt % replicas_.size()];
   // Every probe guesses the leader at the same place of its list. Without the
