@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 
@@ -15,6 +16,9 @@ constexpr Nanos kResolveEvery = 250 * kMillisecond;
 // normally decides within milliseconds. A slower client is not harmed: if all
 // groups have voted yes, the transaction is committed anyway.
 constexpr Nanos kClientIsGone = 1 * kSecond;
+// The same while a shard move waits for the locks. Its range takes no new
+// transactions meanwhile.
+constexpr Nanos kMoveWaits = 250 * kMillisecond;
 // How long the record of a committed transaction is kept. Normally the client
 // tells the groups much earlier to forget it.
 constexpr Nanos kForgetCommitted = 10 * kSecond;
@@ -25,10 +29,16 @@ constexpr Nanos kForgetAborted = 600 * kSecond;
 // would only add load to a group that is already overloaded.
 constexpr std::size_t kAtOnce = 6;
 
-Nanos PatienceFor(State state) {
+bool MoveWaits(const replica::Replica& replica) {
+  return absl::c_any_of(replica.owned()->intervals(), [](const auto& one) {
+    return one.second.holding == shard::Holding::kClosing;
+  });
+}
+
+Nanos PatienceFor(State state, bool move_waits) {
   switch (state) {
     case State::kPrepared:
-      return kClientIsGone;
+      return move_waits ? kMoveWaits : kClientIsGone;
     case State::kCommitted:
       return kForgetCommitted;
     case State::kAborted:
@@ -62,28 +72,34 @@ void TxnResolver::OnTimer(std::uint64_t) {
   const Nanos now = env_.clock->Monotonic();
   for (auto& [key, seen] : seen_) seen.present = false;
   for (const auto& replica : replicas_->all()) {
-    if (replica->leads() && replica->transactions() != nullptr)
-      Look(*replica, now);
+    if (replica->transactions() != nullptr) Look(*replica, now);
   }
   std::erase_if(seen_, [](const auto& one) { return !one.second.present; });
   if (HasRecords()) Arm();
 }
 
+// A follower notes the age of locks too, so that it need not begin to wait when
+// it becomes the leader.
 void TxnResolver::Look(const replica::Replica& replica, Nanos now) {
+  const bool leads = replica.leads();
+  const bool move_waits = MoveWaits(replica);
   for (const auto& [txn, record] : *replica.transactions()) {
-    Consider({replica.group(), txn}, record, now);
+    if (!leads && record.state != State::kPrepared) continue;
+    const auto [at, is_new] = seen_.try_emplace({replica.group(), txn});
+    Seen& seen = at->second;
+    seen.present = true;
+    if (is_new || seen.state != record.state) {
+      seen = {.since = now, .state = record.state};
+    }
+    if (leads && !seen.under_way &&
+        now >= seen.since + PatienceFor(seen.state, move_waits)) {
+      Resolve(at->first, record, now);
+    }
   }
 }
 
-void TxnResolver::Consider(const Key& key, const txn::TxnRecord& record,
-                           Nanos now) {
-  const auto [at, is_new] = seen_.try_emplace(key);
-  Seen& seen = at->second;
-  seen.present = true;
-  if (is_new || seen.state != record.state) {
-    seen = {.since = now, .state = record.state};
-  }
-  if (seen.under_way || now < seen.since + PatienceFor(seen.state)) return;
+void TxnResolver::Resolve(Key key, const txn::TxnRecord& record, Nanos now) {
+  Seen& seen = seen_.at(key);
   if (seen.state == State::kPrepared && WR_PLANTED(kTxnKeepsLocks)) return;
   if (seen.state == State::kAborted) {
     seen.since = now;  // to repeat the request if it gets lost
@@ -101,7 +117,7 @@ void TxnResolver::Consider(const Key& key, const txn::TxnRecord& record,
                      /*committed=*/seen.state == State::kCommitted,
                      [this, key, groups] {
                        --ending_[groups];
-                       // If the record stays, Consider begins to wait again.
+                       // If the record stays, Look begins to wait again.
                        seen_.erase(key);
                        WR_MARK(kTxnResolved);
                      });

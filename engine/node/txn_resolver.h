@@ -60,7 +60,7 @@ class TxnResolver final : private client::CompletionSink,
   void Arm();
   void OnTimer(std::uint64_t cookie) override;
   void Look(const replica::Replica& replica, Nanos now);
-  void Consider(const Key& key, const txn::TxnRecord& record, Nanos now);
+  void Resolve(Key key, const txn::TxnRecord& record, Nanos now);
   client::TxnClient& Transactions();
 
   void OnCompleted(client::Completion& completion) override {
@@ -77,7 +77,7 @@ class TxnResolver final : private client::CompletionSink,
   const ReplicaSet* const replicas_;
   std::vector<NodeId> nodes_;  // empty: use the nodes in `options_`
   env::TimerId timer_;
-  // Transactions of the groups that this node leads.
+  // Transactions of the groups that this node leads; prepared ones of all.
   std::map<Key, Seen> seen_;
   // How many transactions this node is ending, for each set of participating
   // groups. The limit applies to each set, so a group that does not answer

@@ -124,6 +124,10 @@ class Replica {
                ? &parts_.applier->transactions()
                : nullptr;
   }
+  // The key ranges of the group. Null in the same cases as transactions().
+  const shard::Ownership* owned() const {
+    return transactions() != nullptr ? &parts_.applier->owned() : nullptr;
+  }
   // The indexes of the group. Null in the same cases as transactions().
   const IndexState::Indexes* indexes() const {
     return transactions() != nullptr ? &parts_.applier->indexes() : nullptr;
