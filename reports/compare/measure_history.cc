@@ -71,9 +71,9 @@ struct Stream {
   // `op` is an operation, a scan or a transaction.
   template <typename Op>
   void Add(const Op& op, const Interval& steady) {
-    if (op.call_ns >= steady.from_ns) latency.Add(op, steady.to_ns);
-    answers += op.outcome == Outcome::kOk && op.return_ns >= steady.from_ns &&
-               op.return_ns < steady.to_ns;
+    if (op.call_ns < steady.from_ns) return;
+    latency.Add(op, steady.to_ns);
+    answers += op.outcome == Outcome::kOk && op.return_ns < steady.to_ns;
   }
 };
 

@@ -253,6 +253,14 @@ void Runner::RunLoad(Nanos length) {
   const bool serves = loop_.RunUntil(end, [&] {
     return deployment_->workload().Counts().ok > first.operations;
   });
+  // The calls that have piled up until then belong to the start-up too.
+  const std::uint64_t early = deployment_->workload().Counts().called;
+  if (serves) {
+    loop_.RunUntil(end, [&] {
+      const WorkloadCounts counts = deployment_->workload().Counts();
+      return counts.ok + counts.failed + counts.unknown >= early;
+    });
+  }
   const LoadWork started = WorkSoFar();
   if (serves) loop_.RunTo(end);
   result_.load_ended = world_.scenario_now();

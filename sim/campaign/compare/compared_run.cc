@@ -111,11 +111,19 @@ bool HitsLeader(const reports::History& history, const LedgerEntry& entry) {
   });
 }
 
+// False for a pause that could make no server seem dead.
+bool CountsAsTried(const LedgerEntry& entry) {
+  constexpr Nanos kMinPause = 10 * kMillisecond;
+  if (entry.fault.kind != FaultKind::kPause) return true;
+  return !absl::c_all_of(entry.nodes, IsClient) &&
+         (entry.ended_at < 0 || entry.ended_at - entry.fired_at >= kMinPause);
+}
+
 void CountFaults(const RunResult& result, ComparedRun* run) {
   std::string hits;
   for (const LedgerEntry& entry : result.ledger.entries()) {
     if (entry.fired) {
-      run->kinds_fired |= BitOf(entry.fault.kind);
+      if (CountsAsTried(entry)) run->kinds_fired |= BitOf(entry.fault.kind);
       run->hit_leader = run->hit_leader || HitsLeader(result.history, entry);
     }
     ++run->faults_planned;

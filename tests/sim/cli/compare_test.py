@@ -475,6 +475,19 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
         _, data = compare(path, "--set", "workload.timeout=50ms", "--set", "workload.retries=30", "--set",
                           'faults.timeline.p={at="2500ms",do="pause",node="leader",for="50ms"}')
         self.assertRegex(data["head"], r"^Take election 150ms..300ms\. Not tried")
+        for harmless in ('node="c1",for="50ms"', 'node="leader",for="1us"'):
+            _, data = compare(path, "--set", "workload.timeout=50ms", "--set", "workload.retries=30", "--set",
+                              f'faults.timeline.p={{at="2500ms",do="pause",{harmless}}}')
+            self.assertIn("without pauses", data["head"])
+
+    def test_calls_that_pile_up_during_start_up_do_not_count(self):
+        _, data = compare(
+            self.tiny, "--seeds", "1", "--axis", "replication.raft.election=150ms..300ms,3s..4s",
+            "--set", "replication.model=raft", "--set", "run.length=6s",
+            "--set", "workload.pace=open 100/s", "--set", "workload.timeout=5s")
+        fast, slow = data["cells"][0], data["cells"][-1]
+        for measure in ("throughput", "syncs"):
+            self.assertAlmostEqual(median(slow, measure) / median(fast, measure), 1, delta=0.2, msg=measure)
 
     def test_four_raft_nodes_are_not_recommended(self):
         args = [self.write("nodes.toml", FAILOVER), "--axis", "cluster.nodes=3,4,5",
