@@ -444,11 +444,14 @@ bool MeasureCapacity(const Scenario& scenario, const RunOptions& options,
           MulDiv(calls[outage.stream].Pending(kMeasured).ok,
                  std::uint64_t(outage.time.length()),
                  std::uint64_t(kMeasured.length()));
-      if (outage.waiver || outage.kind != Outage::Kind::kDown ||
-          capacity < kMinCapacity)
-        continue;
+      if (outage.waiver || outage.kind != Outage::Kind::kDown) continue;
       outage.capacity = std::max(outage.capacity.value_or(0), capacity);
     }
+  }
+  // A small sample can show that the system serves, but not that it collapsed.
+  for (Outage& outage : *outages) {
+    if (!outage.capacity || *outage.capacity >= kMinCapacity) continue;
+    if (3 * outage.calls.ok < kMinCapacity) outage.capacity.reset();
   }
   return true;
 }
