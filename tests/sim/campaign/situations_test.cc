@@ -115,6 +115,30 @@ TEST(Situations, SingleMessagesArriveLate) {
       60);
 }
 
+TEST(Situations, APartitionGrowsLinkByLink) {
+  ExpectSeen(
+      Has("creep-config"),
+      [](const RunResult& result) {
+        const LedgerEntry* first = Effective(result, "creep");
+        const LedgerEntry* next = Effective(result, "creep-config");
+        return first != nullptr && next != nullptr &&
+               next->fired_at < first->ended_at;
+      },
+      15);
+}
+
+TEST(Situations, ANodeRestartsTwiceWhileItsMessagesAreLate) {
+  ExpectSeen(
+      Has("echo-2"),
+      [](const RunResult& result) {
+        const LedgerEntry* late = Effective(result, "echo");
+        const LedgerEntry* restart = Effective(result, "echo-2");
+        return late != nullptr && restart != nullptr &&
+               restart->ended_at < late->ended_at;
+      },
+      20);
+}
+
 TEST(Situations, TheLoadHasABurst) {
   const Drawn drawn = [](const Scenario& s) {
     return !s.workload.changes.empty();

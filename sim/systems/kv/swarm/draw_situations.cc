@@ -18,7 +18,11 @@
 //             so their retries go to another node.
 //   deaf-move Clients get no replies, and then a range moves.
 //   copies    Duplicates of requests arrive after their clients have finished
-//             these requests.
+//             these requests, and perhaps lost their sessions.
+//   creep     A partition grows link by link. The nodes lose the config service
+//             at other times than each other.
+//   echo      A node restarts several times while its messages arrive late, so
+//             it gets responses that were meant for an earlier process.
 //   parts     Parts of transactions reach a node so late that the other groups
 //             have already ended these transactions.
 //   orders    Messages that a node sends during a range move arrive seconds
@@ -45,6 +49,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "sim/harness/nemesis/sites.h"
@@ -341,9 +346,78 @@ void DrawLateCopies(Draw draw, Scenario* s) {
   copies.link.to = {Target::Of(Role::kAll)};
   copies.link.duplicate = draw.Count(20, 100) * 10'000;
   copies.link.delay = {0, draw.Between(20, 500) * kMillisecond, 0};
+  const bool evicts = draw.Percent(40);
   if (!on) return;
   s->network.order = MessageOrder::kAny;
+  if (evicts) {
+    // The original is often on time, so the session is used and evicted first.
+    copies.link.stragglers = 500'000;
+    Kv(s->cluster).sessions = 2;  // Reconcile leaves room for half the clients
+  }
   s->faults.timeline.push_back(std::move(copies));
+}
+
+// Partial partitions: Alfatafta et al., "Toward a Generic Fault Tolerance
+// Technique for Partial Network Partitioning", OSDI 2020.
+void DrawCreepingPartition(Draw draw, Scenario* s) {
+  const Design& design = DesignOf(*s);
+  if (!draw.Percent(25) || !design.TakesEpochsOf(*s) || s->cluster.nodes < 3) {
+    return;
+  }
+  const Nanos timeout = Kv(*s).replication.primary_backup.failover_timeout;
+  const Nanos end = 2 * timeout + draw.Between(100, 500) * kMillisecond;
+  const Target config = Target::Of(Role::kConfig);
+  FaultSpec first = Fault("creep", FaultKind::kLink, end);
+  first.trigger.at = draw.Moment(s->run.length / 2);
+  first.link.from = {Target::Of(Role::kLeader)};
+  first.link.to = {config};
+  first.link.loss = 1'000'000;
+  s->faults.timeline.push_back(first);
+  // Cuts more links at about the time of the failover.
+  const auto cut = [&](Slice name, std::vector<Target> from,
+                       std::vector<Target> to) {
+    const Nanos after = draw.Between(timeout / 2, timeout * 5 / 4);
+    FaultSpec next =
+        Fault(absl::StrCat("creep-", name), FaultKind::kLink, end - after);
+    next.link.from = std::move(from);
+    next.link.to = std::move(to);
+    next.link.loss = 1'000'000;
+    Follows(first, FaultTrigger::Kind::kFault, after, &next);
+    s->faults.timeline.push_back(std::move(next));
+  };
+  std::vector<Target> with_config;
+  std::vector<Target> without;
+  for (std::uint32_t i = 1; i <= s->cluster.nodes; ++i) {
+    (draw.Percent(40) ? with_config : without)
+        .push_back(Target::Node(NodeId(i)));
+  }
+  if (with_config.empty() || without.empty()) return;
+  cut("config", {config}, without);
+  cut("in", with_config, without);
+  cut("out", without, with_config);
+}
+
+void DrawEcho(Draw draw, Scenario* s) {
+  if (!draw.Percent(8) || s->cluster.nodes < 3) return;
+  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+  const Nanos delay = draw.Between(100, 1200) * kMillisecond;
+  const std::uint32_t restarts = draw.Count(2, 3);
+  FaultSpec last = Fault("echo", FaultKind::kLink, delay * (restarts + 1));
+  last.trigger.at = draw.Moment(s->run.length / 3);
+  last.link.from = {Target::Of(Role::kOthers)};
+  last.link.to = {node};
+  last.link.delay = {delay, delay, 0};
+  s->faults.timeline.push_back(last);
+  for (std::uint32_t i = 1; i <= restarts; ++i) {
+    FaultSpec restart = Fault(absl::StrCat("echo-", i), FaultKind::kCrash,
+                              draw.Between(1, 30) * kMillisecond);
+    restart.nodes = {node};
+    Follows(last,
+            i == 1 ? FaultTrigger::Kind::kFault : FaultTrigger::Kind::kEnd,
+            draw.Between(delay / 2, delay), &restart);
+    last = restart;
+    s->faults.timeline.push_back(std::move(restart));
+  }
 }
 
 // Single messages between nodes arrive after timeouts and elections, while the
@@ -551,19 +625,34 @@ struct Situation {
 
 // The order matters, because a situation sees what earlier ones have changed.
 constexpr Situation kSituations[] = {
-    {DrawLateAnswers, 2000},     {DrawClientPauses, 2001},
-    {DrawQuietPhase, 2002},      {DrawBridgeRestart, 2003},
-    {DrawUpgrade, 2011},         {DrawRollingFailures, 2004, Origin::kRolling},
-    {DrawSlowWork, 2005},        {DrawSlowCpu, 2019},
-    {DrawSuspect, 2020},         {DrawReturn, 2006, Origin::kReturn},
-    {DrawOutrun, 2007},          {DrawAmnesia, 2008},
-    {DrawChanges, 2009},         {DrawDeafMoves, 2016},
-    {DrawLateCopies, 2017},      {DrawLateParts, 2018},
-    {DrawTableErrors, 2010},     {DrawLeftOut, 2012, Origin::kLeftOut},
-    {DrawTightLeases, 2013},     {DrawSmallSegments, 2014},
-    {DrawRollbackJournal, 2015}, {DrawLongLease, 2021},
-    {DrawStragglers, 2030},      {DrawSiteStrikes, 2031},
-    {DrawHeldMessages, 2032},    {DrawBurst, 2033}};
+    {DrawLateAnswers, 2000},
+    {DrawClientPauses, 2001},
+    {DrawQuietPhase, 2002},
+    {DrawBridgeRestart, 2003},
+    {DrawUpgrade, 2011},
+    {DrawRollingFailures, 2004, Origin::kRolling},
+    {DrawSlowWork, 2005},
+    {DrawSlowCpu, 2019},
+    {DrawSuspect, 2020},
+    {DrawReturn, 2006, Origin::kReturn},
+    {DrawOutrun, 2007},
+    {DrawAmnesia, 2008},
+    {DrawChanges, 2009},
+    {DrawDeafMoves, 2016},
+    {DrawLateCopies, 2017},
+    {DrawLateParts, 2018},
+    {DrawTableErrors, 2010},
+    {DrawLeftOut, 2012, Origin::kLeftOut},
+    {DrawTightLeases, 2013},
+    {DrawSmallSegments, 2014},
+    {DrawRollbackJournal, 2015},
+    {DrawLongLease, 2021},
+    {DrawStragglers, 2030},
+    {DrawSiteStrikes, 2031},
+    {DrawHeldMessages, 2032},
+    {DrawBurst, 2033},
+    {DrawCreepingPartition, 2034},
+    {DrawEcho, 2035}};
 
 }  // namespace
 

@@ -101,6 +101,15 @@ void DrawWorkload(std::uint64_t seed, WorkloadSpec* workload) {
   workload->records = draw.Percent(20);
   const bool resp = draw.Percent(15);
   workload->through = resp ? ClientPath::kResp : ClientPath::kLibrary;
+  // A key that is soon written again hides that its last write was lost. So
+  // some runs have many keys, of which most are cold.
+  const std::uint32_t many = draw.Count(100, 400);
+  if (draw.Percent(12)) {
+    workload->keys.count = many;
+    workload->keys.pick.kind = KeyPick::Kind::kZipf;
+    workload->keys.pick.theta_millionths = 900'000;
+    workload->preload = false;
+  }
   DrawTransactions(seed, /*percent=*/25, workload);
   DrawIndex(seed, /*percent=*/50, workload);
 }

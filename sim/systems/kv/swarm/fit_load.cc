@@ -2,8 +2,8 @@
 //
 // A cluster that is overloaded from the start answers few requests, so its run
 // tests little, and says nothing about recovery. The capacity is estimated from
-// the usual bottlenecks: syncs, the replication window, connections that
-// execute one command after another, and keys that transactions lock. The
+// the usual bottlenecks: syncs, flushes, the replication window, connections
+// that execute one command after another, and keys that transactions lock. The
 // estimates are low on purpose.
 #include <algorithm>
 
@@ -40,21 +40,40 @@ Nanos EntriesPerWrite(const Scenario& s) {
   return Kv(s.cluster).groups > 1 && s.workload.mix.has_transactions() ? 3 : 1;
 }
 
-// For how long one operation keeps a disk busy, background work included.
+// For how long one operation keeps a disk busy, checkpoints included.
 Nanos DiskTime(const Scenario& s) {
   const Nanos sync = SyncTime(s.disk);
   return EntriesPerWrite(s) *
          (Kv(s).wal.sync == SyncPolicy::kEvery ? 2 * sync : sync * 3 / 4);
 }
 
-// From a leader's message until its acknowledgement.
+// The same for the flushes of a write buffer that is full after a few writes.
+Nanos FlushTime(const Scenario& s) {
+  const settings::EngineCost cost = CostOf(Kv(s).storage);
+  if (cost.buffer_bytes == 0) return 0;
+  constexpr std::uint64_t kRecordsOfSession = 200;  // bytes for each write
+  const WorkloadSpec& load = s.workload;
+  const std::uint64_t bytes =
+      std::min(cost.buffer_bytes,
+               (load.values.low + load.values.high) / 2 + kRecordsOfSession);
+  const std::uint64_t all = std::max<std::uint64_t>(load.mix.total(), 1);
+  const std::uint64_t writes = all - load.mix.get - load.mix.scan;
+  return EntriesPerWrite(s) * cost.syncs_per_flush * SyncTime(s.disk) *
+         Nanos(bytes * writes) / Nanos(cost.buffer_bytes * all);
+}
+
+// From a leader's message until its acknowledgement. If replicas forward it, a
+// loss is noticed only after some heartbeats.
 Nanos RoundTrip(const Scenario& s) {
   const DesignFacts& facts = DesignOf(s).facts();
-  const bool forwards =
-      facts.leader_changes && !facts.votes &&
-      Kv(s).replication.primary_backup.ship != ShipRule::kStar;
+  const PrimaryBackupOptions& pb = Kv(s).replication.primary_backup;
   const Nanos hop = s.network.quality.latency.high + SyncTime(s.disk);
-  return hop * (forwards ? s.cluster.nodes : 2);
+  if (!facts.leader_changes || facts.votes || pb.ship == ShipRule::kStar) {
+    return 2 * hop;
+  }
+  const Nanos stalls =
+      4 * pb.heartbeat * Nanos{s.network.quality.loss} / 1'000'000;
+  return (hop + stalls) * s.cluster.nodes;
 }
 
 // The latency of a write in an idle cluster.
@@ -151,9 +170,9 @@ void FitLoad(Scenario* s) {
   LimitCost(s);
   if (workload.pace.kind != PaceSpec::Kind::kOpen) return;
   const Nanos conflicts = std::min(ConflictTime(*s), kSecond / Nanos{kMinRate});
-  const auto capacity =
-      std::uint64_t(kSecond / std::max({service, ConnectionTime(*s), conflicts,
-                                        kMicrosecond}));
+  const auto capacity = std::uint64_t(
+      kSecond / std::max({service, FlushTime(*s), ConnectionTime(*s), conflicts,
+                          kMicrosecond}));
   workload.pace.per_second =
       std::min(workload.pace.per_second, std::max<std::uint64_t>(capacity, 1));
 }
