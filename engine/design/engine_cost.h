@@ -1,5 +1,6 @@
-// What a storage engine costs in a simulated run, fitted to sweeps: real CPU
-// time, and syncs. The swarm gives an expensive engine less load.
+// What a storage engine costs in a simulated run: real CPU time, fitted to
+// sweeps, and an estimate of its syncs. The swarm gives an expensive engine
+// less load.
 #ifndef WR_ENGINE_DESIGN_ENGINE_COST_H_
 #define WR_ENGINE_DESIGN_ENGINE_COST_H_
 
