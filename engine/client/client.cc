@@ -605,6 +605,10 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
                            env_->clock->Monotonic(), &request.search);
   // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
+  if (outcome == Outcome::kNotLeader && !HasAttemptsLeft(request) &&
+      router_.AnyNodeAnswers(request.operation)) {
+    router_.OnReadFailed(from, env_->clock->Monotonic());
+  }
   // A lost message must cost only one attempt.
   if (next == reply.hint && next != from &&
       next == std::exchange(request.timed_out, kNoNode)) {

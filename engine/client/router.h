@@ -41,6 +41,10 @@ class Router {
   // Otherwise two stale nodes would trap a client that makes few attempts.
   Search BeginSearch(const Operation& operation, NodeId first) const;
   void OnGaveUp(const Operation& operation, const Search& search);
+  // A read that any node may answer has failed, because `node` refused its last
+  // attempt. The node may have left the group, so it is avoided for a while.
+  // Otherwise a client without retries would fail there for ever.
+  void OnReadFailed(NodeId node, Nanos now) { Shun(node, now); }
   // Returns the node for the next attempt, after `failed` refused or did not
   // answer. `hint` is the node that `failed` named as leader; 0 if none.
   NodeId Next(const Operation& operation, NodeId failed, NodeId hint, Nanos now,
@@ -65,8 +69,8 @@ class Router {
   // A coordinator that failed an operation is avoided for the time `span`,
   // which ends at `until`. Each new failure doubles `span`, up to a limit, so a
   // dead node gets few attempts. A successful answer removes the entry. In
-  // models with a leader, a replica is avoided only if a read timed out there,
-  // and only until its next message.
+  // models with a leader, a replica is avoided only if a read failed there;
+  // after a timeout, only until its next message.
   struct Shunned {
     Nanos until = 0;
     Nanos span = 0;

@@ -643,6 +643,26 @@ TEST_F(ClientTest, LocalReadsAvoidASilentHomeUntilItAnswers) {
   EXPECT_EQ(read(3).to, NodeId{2});
 }
 
+TEST_F(ClientTest, LocalReadsWithoutRetriesLeaveAHomeThatRefuses) {
+  options_.read_routing = ReadRouting::kHome;
+  options_.max_attempts = 1;
+  Start();
+  const auto read = [this](std::uint64_t op) {
+    Operation get;
+    get.op = OpId{op};
+    get.kind = OpKind::kGet;
+    get.read_level = {wire::ReadLevelKind::kLocal, 0};
+    client_->Submit(get);
+    return Take();
+  };
+  Answer(read(1), Outcome::kNotLeader);
+  const Sent second = read(2);
+  EXPECT_EQ(second.to, NodeId{3});
+  Answer(second);
+  node_.Run([&] { node_.env()->fibers->Sleep(options_.shun_min); });
+  EXPECT_EQ(read(3).to, NodeId{2});
+}
+
 TEST_F(ClientTest, LocalReadsNeedNoSession) {
   options_.read_routing = ReadRouting::kHome;
   options_.reads_before_session = true;
