@@ -353,7 +353,7 @@ Admission::Request Replica::ForAdmission(wire::OpKind kind, std::size_t bytes,
     const NodeId leader = parts_.replicator->status().leader;
     work.redirected = !leads() && (!read || leader == kNoNode);
     if (!read && leads() && parts_.applier != nullptr) {
-      work.store_delay = parts_.applier->delay();
+      work.store_delay = parts_.applier->TimeToReach(status()->last.index);
       work.store_backlog = parts_.applier->backlog();
       work.log_end = status()->last.index;
       work.committed = status()->commit;

@@ -54,7 +54,8 @@ absl::Status ReplaceUsers(Slice value, storage::StorageEngine* engine,
 
 // The applier reports progress at least this often, if it makes any.
 constexpr Nanos kMaxSliceTime = 100 * kMillisecond;
-// The approximate number of entries in the moving average `entry_time_`.
+// The approximate number of entries in the moving average `entry_time_`. The
+// first entries weigh more, or a slow engine would seem fast for a long time.
 constexpr Nanos kAveragedEntries = 16;
 
 }  // namespace
@@ -178,6 +179,19 @@ void Applier::Run() {
   }
 }
 
+Nanos Applier::EntryTimeWith(Nanos took) const {
+  return entry_time_ + (took - entry_time_) / (timed_entries_ + 1);
+}
+
+// An entry that waits for the engine counts before it has ended. Otherwise
+// writes would be admitted at the old speed for as long as it waits.
+Nanos Applier::TimeToReach(LogIndex index) const {
+  const Nanos running =
+      entry_began_ ? env_->clock->Monotonic() - *entry_began_ : 0;
+  const auto entries = Nanos(index - std::min(index, applied_.index));
+  return entries * std::max(entry_time_, EntryTimeWith(running));
+}
+
 absl::Status Applier::ApplyPage() {
   const LogIndex commit = commit_;
   page_.clear();
@@ -188,23 +202,32 @@ absl::Status Applier::ApplyPage() {
     return read;
   }
   std::size_t slice = 0;
-  Nanos slice_began = env_->clock->Monotonic();
-  Nanos entry_began = slice_began;
+  Nanos slice_time = 0;
+  Nanos now = env_->clock->Monotonic();
   for (const LogEntry& entry : page_) {
     if (stopped_ || install_.has_value()) return absl::OkStatus();
     WR_CHECK(entry.index == applied_.index.next());
+    entry_began_ = now;
+    const Nanos cost = options_.cpu.per_apply +
+                       options_.cpu.per_kib * Nanos(entry.payload.size() >> 10);
+    env_->cpu->Charge(cost);
     WR_RETURN_IF_ERROR(ApplyEntry(entry));
-    const Nanos now = env_->clock->Monotonic();
-    entry_time_ += (now - entry_began - entry_time_) / kAveragedEntries;
-    entry_began = now;
+    now = env_->clock->Monotonic();
+    // The simulated clock shows charged time only after the fiber has yielded.
+    const Nanos took = std::max(now - *entry_began_, cost);
+    entry_began_.reset();
+    entry_time_ = EntryTimeWith(took);
+    timed_entries_ = std::min(timed_entries_ + 1, kAveragedEntries - 1);
+    slice_time += took;
     if (++slice == options_.limits.apply_slice_entries ||
-        now - slice_began >= kMaxSliceTime) {
+        slice_time >= kMaxSliceTime) {
       // Executing all of `page_` may take long. Report progress, or the model
       // would conclude that the disk hangs.
       host_->OnAppliedUpTo(applied_);
       env_->fibers->Sleep(0);
       slice = 0;
-      slice_began = entry_began = env_->clock->Monotonic();
+      slice_time = 0;
+      now = env_->clock->Monotonic();
     }
   }
   page_.clear();  // now, while the entries are in the CPU cache
@@ -215,8 +238,6 @@ absl::Status Applier::ApplyPage() {
 absl::Status Applier::ApplyEntry(const LogEntry& entry) {
   batch_.Clear();
   delta_.Clear();
-  env_->cpu->Charge(options_.cpu.per_apply +
-                    options_.cpu.per_kib * Nanos(entry.payload.size() >> 10));
   Result result;
   result.position = entry.position();
   WR_RETURN_IF_ERROR(Execute(entry, &result));

@@ -75,8 +75,8 @@ class Applier {
     return commit_ > applied_.index ? commit_.value() - applied_.index.value()
                                     : 0;
   }
-  // The time that the backlog will take at the recent speed.
-  Nanos delay() const { return Nanos(backlog()) * entry_time_; }
+  // The time to execute the entries up to `index`, at the recent speed.
+  Nanos TimeToReach(LogIndex index) const;
   // 0 if the replica keeps no digest.
   std::uint64_t state_digest() const { return digest_.value(); }
   // Payload of the last executed kConfig entry, which lists the group's
@@ -140,6 +140,8 @@ class Applier {
  private:
   void Run();
   absl::Status ApplyPage();
+  // `entry_time_`, after one more entry that took `took`.
+  Nanos EntryTimeWith(Nanos took) const;
   absl::Status ApplyEntry(const replication::LogEntry& entry);
   // Collects the effects in `batch_` and `delta_`. Before the call only the
   // position of `*result` is set.
@@ -205,7 +207,9 @@ class Applier {
   // Sequence number = 2 * index + offset, wrapping.
   std::uint64_t sequence_offset_ = 0;
   std::uint64_t bytes_applied_ = 0;
-  Nanos entry_time_ = 0;  // moving average of the time to execute an entry
+  Nanos entry_time_ = 0;     // moving average of the time to execute an entry
+  Nanos timed_entries_ = 0;  // in that average
+  std::optional<Nanos> entry_began_;  // of the entry that is being executed
   std::int64_t first_end_ = 0;
   std::uint64_t ends_written_ = 0;
   LogIndex last_tombstone_;

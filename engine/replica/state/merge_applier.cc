@@ -25,6 +25,8 @@ using replication::Versioned;
 // in each interval of QuorumOptions::hint_replay.
 constexpr std::size_t kDataPageBytes = 1 << 20;
 constexpr std::size_t kHintPageBytes = 8 << 20;
+// A large group yields after this much CPU time, so that messages are handled.
+constexpr Nanos kYieldAfter = 20 * kMillisecond;
 
 absl::Status Unreadable() {
   return absl::DataLossError("a versioned value cannot be read");
@@ -125,10 +127,17 @@ absl::Status MergeApplier::WriteGroup(const std::vector<Merge>& group) {
   winners.reserve(group.size());
   // From here on, reads of these keys wait for the end of the group.
   for (const Merge& merge : group) writing_.try_emplace(StoredKey(merge));
+  Nanos charged = 0;
   for (const Merge& merge : group) {
-    env_->cpu->Charge(options_.cpu.per_apply +
-                      options_.cpu.per_kib *
-                          Nanos(merge.value.value.size() >> 10));
+    if (charged >= kYieldAfter) {
+      env_->fibers->Sleep(0);
+      charged = 0;
+    }
+    const Nanos cost =
+        options_.cpu.per_apply +
+        options_.cpu.per_kib * Nanos(merge.value.value.size() >> 10);
+    env_->cpu->Charge(cost);
+    charged += cost;
     WR_ASSIGN_OR_RETURN(Pending * pending, Lookup(StoredKey(merge)));
     winners.push_back(MergeInto(*pending, merge));
   }
