@@ -1,6 +1,7 @@
 #include "engine/replica/admission.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/base/planted.h"
 
@@ -21,6 +22,8 @@ constexpr std::uint64_t kLongLogEnd = 64;
 constexpr Nanos kCpuShare = 8;
 // Well below the usual election timeouts.
 constexpr Nanos kMaxCpuDelay = 40 * kMillisecond;
+// The limit of rule 7 ends if it was not lowered for this many timeouts.
+constexpr Nanos kWindowTimeouts = 10;
 
 void Smooth(Nanos sample, Nanos* average) {
   *average += *average == 0 ? sample : (sample - *average) / 4;
@@ -90,6 +93,31 @@ bool Admission::LogIsBehind(const Request& request, Nanos base_latency,
   return log_.Lasts(now);
 }
 
+// Compares the late responses and the successes of one timeout at a time. A
+// network whose latency has a long tail always causes some late responses.
+bool Admission::ExceedsWindow(const Request& request) {
+  if (request.model_timeout == 0) return false;
+  const Nanos now = clock_->Monotonic();
+  std::size_t open = 0;
+  Round next{.began = now, .overdue = request.overdue};
+  for (const Queue& queue : queues_) {
+    open += queue.open;
+    next.served += queue.served;
+  }
+  if (now - round_.began >= request.model_timeout) {
+    const std::uint64_t late = next.overdue - round_.overdue;
+    if (late > 1 && late > next.served - round_.served) {
+      window_ = std::max<std::size_t>(1, (window_ == 0 ? open : window_) / 2);
+      window_cut_at_ = now;
+    }
+    round_ = next;
+  }
+  if (now - window_cut_at_ > kWindowTimeouts * request.model_timeout) {
+    window_ = 0;
+  }
+  return window_ != 0 && open >= window_;
+}
+
 Admission::Decision Admission::Decide(const Request& request) {
   if (request.timeout == 0) return Decision::kAdmit;
   const Nanos now = clock_->Monotonic();
@@ -108,6 +136,7 @@ Admission::Decision Admission::Decide(const Request& request) {
   const Nanos max_delay = std::min(target, TimeLeft(request));
   const bool store_late = request.store_delay > max_delay;
   if (store_late) store_.Note(now);
+  if (ExceedsWindow(request)) return Decision::kRefuse;
   if (LogIsBehind(request, queue.base_latency, max_delay)) {
     return serves ? Decision::kRefuse : Decision::kStuck;
   }
@@ -170,6 +199,10 @@ void Admission::OnAnswered(const Admitted& admitted, bool served) {
   if (!served) return;
   const Nanos now = clock_->Monotonic();
   const Nanos latency = now - admitted.at;
+  if (window_ != 0 && ++served_in_window_ >= 2 * window_) {
+    ++window_;
+    served_in_window_ = 0;
+  }
   ++queue.served;
   queue.newest_served = std::max(queue.newest_served, admitted.number);
   queue.served_at = now;

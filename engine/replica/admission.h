@@ -22,6 +22,11 @@
 //     trips than it has time for, or if many of them have waited that long.
 //     Behind such a backlog every write times out, so rules 3 and 5 get no
 //     answers to measure, and new writes would keep it as long as it is.
+//  7. A leaderless coordinator limits its open requests while more responses
+//     arrive after their timeout than requests succeed. That work still fills
+//     the queues of the network and the disks, but no other rule sees it. The
+//     limit halves once in each such timeout, and grows with successes
+//     (Jacobson, "Congestion Avoidance and Control", 1988, section 3).
 //
 // In rules 2 to 4, only a delay that has lasted for some time counts,
 // because a small burst or a pause leaves a queue that soon drains (Nichols and
@@ -58,6 +63,7 @@ class Admission {
     Nanos waited = 0;   // for the CPU, since it reached this machine
     // The model gives up on a request after this time; 0: never.
     Nanos model_timeout = 0;
+    std::uint64_t overdue = 0;  // for rule 7: see replication::Status
     // For rule 4: how long a write waits for the storage engine, and the number
     // of committed log entries that wait for it.
     Nanos store_delay = 0;
@@ -129,11 +135,21 @@ class Admission {
   };
 
   bool LogIsBehind(const Request& request, Nanos base_latency, Nanos max_delay);
+  bool ExceedsWindow(const Request& request);
 
   const env::Clock* const clock_;
   Delay cpu_;
   Delay store_;
   Delay log_;
+  // Rule 7.
+  struct Round {  // the totals when it began
+    Nanos began = 0;
+    std::uint64_t overdue = 0;
+    std::uint64_t served = 0;
+  } round_;
+  std::size_t window_ = 0;  // 0: no limit
+  std::size_t served_in_window_ = 0;
+  Nanos window_cut_at_ = 0;
   std::int64_t write_bytes_ = 0;  // a moving average
   // The last entry of one window at a time is timed until its commit.
   LogIndex timed_entry_;

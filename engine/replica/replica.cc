@@ -363,6 +363,7 @@ Admission::Request Replica::ForAdmission(wire::OpKind kind, std::size_t bytes,
     }
   } else {
     work.model_timeout = parts_.options.replication.quorum.request_timeout;
+    work.overdue = parts_.replicator->status().overdue;
     if (!read) work.store_delay = parts_.merge_applier->delay();
   }
   return work;

@@ -487,6 +487,9 @@ struct Status {
   // Models whose versions use a clock: the time of the newest version that
   // this replica has issued since its boot.
   std::uint64_t numbered = 0;
+  // Leaderless: how often work was done or dropped only after its operation had
+  // timed out. Unlike timeouts, this shows overload and not an outage.
+  std::uint64_t overdue = 0;
 };
 
 // How a replica would act in an election, for oracles. Only models with votes.

@@ -131,6 +131,7 @@ void QuorumReplicator::StartCollect(std::uint64_t id, std::size_t need,
                                     Ready& ready) {
   Operation& op = operations_.at(id);
   op.phase = Operation::Phase::kCollect;
+  op.asked_at = now_.monotonic;
   op.need = need;
   for (NodeId owner : op.owners) {
     if (!InScope(owner)) continue;
@@ -147,7 +148,7 @@ void QuorumReplicator::StartCollect(std::uint64_t id, std::size_t need,
 void QuorumReplicator::OnReadReply(NodeId from, const ReadReply& reply,
                                    Ready& ready) {
   const auto it = operations_.find(reply.id);
-  if (it == operations_.end()) return;
+  if (it == operations_.end()) return OnLateResponse(reply.id);
   Operation& op = it->second;
   const bool owner = absl::c_linear_search(op.owners, from);
   if (!owner || op.replies.contains(from)) return;
@@ -265,6 +266,7 @@ void QuorumReplicator::StartStore(std::uint64_t id, std::size_t need,
                                   Ready& ready) {
   Operation& op = operations_.at(id);
   op.phase = Operation::Phase::kStore;
+  op.asked_at = now_.monotonic;
   op.need = need;
   if (StoreSatisfied(op)) {
     Answer(id, ready);
@@ -310,7 +312,7 @@ bool QuorumReplicator::StoreSatisfied(const Operation& op) const {
 
 void QuorumReplicator::OnStored(std::uint64_t id, NodeId owner, Ready& ready) {
   const auto it = operations_.find(id);
-  if (it == operations_.end()) return;
+  if (it == operations_.end()) return OnLateResponse(id);
   Operation& op = it->second;
   if (!absl::c_linear_search(op.owners, owner)) return;
   if (op.wiped.contains(owner)) return;  // it may have answered before the loss
@@ -318,6 +320,14 @@ void QuorumReplicator::OnStored(std::uint64_t id, NodeId owner, Ready& ready) {
   if (op.phase == Operation::Phase::kStore && StoreSatisfied(op)) {
     Answer(id, ready);
   }
+}
+
+// On a slow network, two round trips may exceed the timeout without any queue.
+// So a response is overdue only if its own round trip did.
+void QuorumReplicator::OnLateResponse(std::uint64_t id) {
+  const auto it = timed_out_.find(id);
+  if (it == timed_out_.end()) return;
+  if (now_.monotonic - it->second > q_.request_timeout) ++status_.overdue;
 }
 
 void QuorumReplicator::ForgetCopies(NodeId owner) {
@@ -422,6 +432,12 @@ void QuorumReplicator::Expire(Ready& ready) {
   }
   for (const std::uint64_t id : dead) {
     const Operation& op = operations_.at(id);
+    if (op.phase != Operation::Phase::kDone) {
+      constexpr std::size_t kRemembered = 256;
+      if (timed_out_.size() == kRemembered)
+        timed_out_.erase(timed_out_.begin());
+      timed_out_[id] = op.asked_at;
+    }
     // The write may still take effect later, so its outcome is unknown (rule
     // 9). A read has no effect.
     Refuse(op.ticket, op.read ? Outcome::kUnavailable : Outcome::kUnknown,

@@ -160,16 +160,10 @@ void QuorumReplicator::OnReceive(const Receive& receive, Ready& ready) {
     }
     void operator()(WriteAck& m) const {
       if (self.OnItemsStored(from, m.id, ready)) return;
-      const auto hint = self.hint_writes_.find(m.id);
-      if (hint == self.hint_writes_.end()) {
-        self.OnStored(m.id, from, ready);
-        return;
+      if (self.hint_writes_.contains(m.id)) {
+        return self.OnHintAcknowledged(m.id, ready);
       }
-      // The owner has stored the value, so the hint is no longer needed.
-      WR_MARK(kQuorumHintDelivered);
-      self.hint_owners_[from].silent_since.reset();
-      self.RemoveHint(from, hint->second.item, ready);
-      self.hint_writes_.erase(hint);
+      self.OnStored(m.id, from, ready);
     }
     void operator()(ReadRequest& m) const {
       self.OnReadRequest(from, m, ready);
@@ -251,7 +245,10 @@ void QuorumReplicator::OnStoreRead(const StoreReadDone& done, Ready& ready) {
   if (it == work_.end()) return;
   const StoreWork work = it->second;
   work_.erase(it);
-  if (!done.ok) return;
+  if (!done.ok) {
+    ++status_.overdue;
+    return;
+  }
   const ReadReply reply{work.id, done.held};
   if (work.kind == StoreWork::Kind::kOwnRead) {
     OnReadReply(options_.self, reply, ready);

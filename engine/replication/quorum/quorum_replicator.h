@@ -132,6 +132,7 @@ class QuorumReplicator : public Replicator {
     std::set<NodeId> wiped;    // owners whose copy may be lost (rule 7)
     std::size_t need = 0;      // number of answers that this phase waits for
     Nanos deadline = 0;        // on the node's monotonic clock
+    Nanos asked_at = 0;        // when the current phase began
     Nanos counts_until = 0;    // no copies count after this time (rule 7)
   };
   // A key with writes in progress at this node. The local store may not have
@@ -184,6 +185,7 @@ class QuorumReplicator : public Replicator {
     StoreOp op;               // 0: none is running
     bool incomplete = false;  // there may be hints that the scan does not show
     std::string next;  // where the next page begins; empty: there is none
+    bool from_start = false;  // the first page is due again, before `next`
     StoreOp last_removal;
     // When the first page was read after the newest hint was stored. All hints
     // are at least that old, also those of later pages.
@@ -248,10 +250,11 @@ class QuorumReplicator : public Replicator {
   void OnReadRequest(NodeId from, const ReadRequest& request, Ready& ready);
   void ReplayHints(Ready& ready);
   void OnHintScan(NodeId owner, const StoreScanDone& done, Ready& ready);
-  void HandOver(NodeId owner, const Item& item, Nanos since, Ready& ready);
+  bool DropIfOld(NodeId owner, const Item& item, Nanos since, Ready& ready);
   void OnHintRemoved(NodeId owner, StoreOp removal, Ready& ready);
   bool AwaitsHintAck(NodeId owner) const;
   bool TakesHints(NodeId owner) const;
+  void OnHintAcknowledged(std::uint64_t id, Ready& ready);
   void RemoveHint(NodeId owner, const Item& item, Ready& ready);
   void AskForRebuild(Ready& ready);
   void OnRebuildRequest(NodeId from, const RebuildRequest& request,
@@ -297,6 +300,8 @@ class QuorumReplicator : public Replicator {
                     Ready& ready);
   StoreOp Scan(StoreWork work, StoreSpace space, std::string from,
                Ready& ready);
+  // Call when an owner responds to an operation that no longer exists.
+  void OnLateResponse(std::uint64_t id);
   void Refuse(Ticket ticket, wire::Outcome outcome, Ready& ready) const;
   bool abd() const { return options_.quorum.versions == VersionScheme::kAbd; }
   bool keeps_dots() const {
@@ -337,6 +342,8 @@ class QuorumReplicator : public Replicator {
   std::map<std::uint64_t, Operation> operations_;
   std::map<std::string, Writing> writing_;
   std::set<std::pair<Nanos, std::uint64_t>> deadlines_;  // of all operations
+  // The latest operations that timed out, with the time of their last request.
+  std::map<std::uint64_t, Nanos> timed_out_;
   std::uint64_t next_store_op_ = 0;
   std::map<StoreOp, StoreWork> work_;
   // Hints that were sent to their owner, by the id of the WriteRequest.
@@ -344,6 +351,7 @@ class QuorumReplicator : public Replicator {
     NodeId owner;
     Item item;
     Nanos sent_at = 0;
+    bool awaited = true;  // false: its acknowledgement is overdue
   };
   std::map<std::uint64_t, HintWrite> hint_writes_;
   // When the age of this version of a hint began, by owner and key.

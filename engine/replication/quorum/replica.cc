@@ -39,11 +39,14 @@ void QuorumReplicator::ReadStore(const StoreWork& work, const std::string& key,
 }
 
 void QuorumReplicator::ReplayHints(Ready& ready) {
-  // Forget hints that were sent a while ago and not acknowledged. The scan
-  // below sends them again.
+  // A late acknowledgement still counts for this many intervals.
+  constexpr Nanos kIntervals = 16;
   std::erase_if(hint_writes_, [&](const auto& item) {
-    return now_.monotonic - item.second.sent_at >= q_.hint_replay;
+    return now_.monotonic - item.second.sent_at >= kIntervals * q_.hint_replay;
   });
+  for (auto& [id, write] : hint_writes_) {
+    write.awaited = now_.monotonic - write.sent_at < q_.hint_replay;
+  }
   for (auto& [owner, scan] : hint_owners_) {
     if (AwaitsHintAck(owner) || scan.op != StoreOp()) continue;
     scan.op = Scan({StoreWork::Kind::kHintScan, owner, 0}, StoreSpace::kHint,
@@ -53,9 +56,10 @@ void QuorumReplicator::ReplayHints(Ready& ready) {
 }
 
 bool QuorumReplicator::AwaitsHintAck(NodeId owner) const {
-  return std::any_of(
-      hint_writes_.begin(), hint_writes_.end(),
-      [&](const auto& item) { return item.second.owner == owner; });
+  return std::any_of(hint_writes_.begin(), hint_writes_.end(),
+                     [&](const auto& item) {
+                       return item.second.awaited && item.second.owner == owner;
+                     });
 }
 
 // Hints after the first page expire only when no new ones are stored. So they
@@ -74,6 +78,7 @@ void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
   HintScan& scan = hint_owners_.at(owner);
   scan.op = StoreOp();
   scan.next.clear();
+  scan.from_start = false;
   if (done.items.empty()) {
     if (done.ok && !scan.incomplete) hint_owners_.erase(owner);
     return;
@@ -87,9 +92,33 @@ void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
                item.second.peer == owner;
       });
   if (storing || !scan.unchanged_since) scan.unchanged_since = now_.monotonic;
+  // Unacknowledged hints may still wait in a queue of the owner. Sending the
+  // page again would make that queue grow for ever, so send a single hint.
+  const bool probes = absl::c_any_of(hint_writes_, [&](const auto& item) {
+    return item.second.owner == owner;
+  });
   for (const Item& item : done.items) {
-    HandOver(owner, item, *scan.unchanged_since, ready);
+    if (DropIfOld(owner, item, *scan.unchanged_since, ready)) continue;
+    if (probes && AwaitsHintAck(owner)) continue;
+    const std::uint64_t id = ++next_id_;
+    hint_writes_[id] = {owner, item, now_.monotonic};
+    Send(owner, WriteRequest{id, item.first, item.second}, {}, ready);
   }
+}
+
+// The owner has stored the value, so the hint is no longer needed. Overdue
+// hints that were sent before it are lost, and are sent again as a whole page.
+void QuorumReplicator::OnHintAcknowledged(std::uint64_t id, Ready& ready) {
+  WR_MARK(kQuorumHintDelivered);
+  const HintWrite write = std::move(hint_writes_.extract(id).mapped());
+  HintScan& scan = hint_owners_[write.owner];
+  scan.silent_since.reset();
+  RemoveHint(write.owner, write.item, ready);
+  const auto lost = std::erase_if(hint_writes_, [&](const auto& item) {
+    return item.first < id && item.second.owner == write.owner &&
+           !item.second.awaited;
+  });
+  scan.from_start |= lost > 0;
 }
 
 // Reads the next page as soon as all hints of this page are gone.
@@ -98,29 +127,26 @@ void QuorumReplicator::OnHintRemoved(NodeId owner, StoreOp removal,
   const auto it = hint_owners_.find(owner);
   if (it == hint_owners_.end()) return;
   HintScan& scan = it->second;
-  if (removal != scan.last_removal || scan.next.empty()) return;
+  if (removal != scan.last_removal) return;
+  if (scan.next.empty() && !scan.from_start) return;
   if (AwaitsHintAck(owner) || scan.op != StoreOp()) return;
   scan.op = Scan({StoreWork::Kind::kHintScan, owner, 0}, StoreSpace::kHint,
-                 scan.next, ready);
+                 scan.from_start ? std::string() : scan.next, ready);
   scan.incomplete = true;
 }
 
-// Sends a hint to its owner, or drops it if it is too old; then anti-entropy
-// has to update the owner. If this node sees the hint for the first time since
-// it booted, the age counts from `since`, on its own clock.
-void QuorumReplicator::HandOver(NodeId owner, const Item& item, Nanos since,
-                                Ready& ready) {
+// Drops a hint that is too old; then anti-entropy has to update the owner. If
+// this node sees the hint for the first time since it booted, the age counts
+// from `since`, on its own clock.
+bool QuorumReplicator::DropIfOld(NodeId owner, const Item& item, Nanos since,
+                                 Ready& ready) {
   // Restart the age if a later write has replaced the hint by a newer version.
   HintAge& age = hints_tried_[{owner, item.first}];
   if (age.version != item.second.version) age = {item.second.version, since};
-  if (now_.monotonic - age.since >= q_.hint_ttl) {
-    WR_MARK(kQuorumHintExpired);
-    RemoveHint(owner, item, ready);
-    return;
-  }
-  const std::uint64_t id = ++next_id_;
-  hint_writes_[id] = {owner, item, now_.monotonic};
-  Send(owner, WriteRequest{id, item.first, item.second}, {}, ready);
+  if (now_.monotonic - age.since < q_.hint_ttl) return false;
+  WR_MARK(kQuorumHintExpired);
+  RemoveHint(owner, item, ready);
+  return true;
 }
 
 void QuorumReplicator::RemoveHint(NodeId owner, const Item& item,

@@ -58,6 +58,18 @@ TEST_F(AdmissionTest, AServerWithTooMuchWorkAnswersItsCapacityInTime) {
   EXPECT_EQ(Second(kMillisecond / 2).refused, 0) << "the overload is over";
 }
 
+TEST_F(AdmissionTest, LateResponsesLimitACoordinatorOnlyForAWhile) {
+  request_.model_timeout = 300 * kMillisecond;
+  const Nanos travel = 50 * kMillisecond;
+  EXPECT_EQ(Second(kMicrosecond, travel).refused, 0);
+  request_.overdue += 50;
+  EXPECT_EQ(Second(kMicrosecond, travel).refused, 0) << "most succeed";
+  request_.overdue += 500;
+  EXPECT_GT(Second(kMicrosecond, travel).refused, 200);
+  for (int i = 0; i < 3; ++i) Second(kMicrosecond, travel);
+  EXPECT_EQ(Second(kMicrosecond, travel).refused, 0);
+}
+
 TEST_F(AdmissionTest, ABurstLeavesLittleWorkBehind) {
   request_.timeout = kSecond;
   Second(kMicrosecond);

@@ -301,6 +301,25 @@ TEST_F(ManyHints, TheNextPageIsReadWhenTheLastOneIsDelivered) {
   EXPECT_EQ(Said<WriteRequest>(Page(next, "b")).size(), 1u);
 }
 
+TEST_F(ManyHints, ASilentOwnerGetsOneHintUntilItAcknowledges) {
+  const auto two_hints = [&](const StoreScan& scan) {
+    return Said<WriteRequest>(Give(StoreScanDone{
+        .op = scan.op, .items = {{"a", Value(1)}, {"b", Value(1)}}}));
+  };
+  now_ += kSecond;
+  const auto probes = two_hints(HintScans(kHintReplay).at(0));
+  ASSERT_EQ(probes.size(), 1u);
+  const Ready removed = Removed(Hear(2, WriteAck{probes[0].second.id}));
+  EXPECT_EQ(removed.store_scans.at(0).from, "");
+  EXPECT_EQ(two_hints(removed.store_scans.at(0)).size(), 2u);
+}
+
+TEST_F(ManyHints, ALateAcknowledgementRemovesItsHint) {
+  now_ += 3 * kSecond;
+  Page(HintScans(kHintReplay).at(0), "a");
+  Removed(Hear(2, WriteAck{Said<WriteRequest>(sent_).at(0).second.id}));
+}
+
 TEST_F(ManyHints, AllPagesExpireTogether) {
   now_ += kTtl;
   const Ready first = Page(HintScans(kHintReplay).at(0), "a");
