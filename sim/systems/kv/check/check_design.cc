@@ -9,6 +9,7 @@
 #include "sim/scenario/names.h"
 #include "sim/scenario/schema/schema.h"
 #include "sim/systems/kv/check/checks.h"
+#include "sim/systems/kv/design/common.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/scenario/synced_store.h"
@@ -200,6 +201,9 @@ void CheckDesign(const Scenario& s, DiagnosticsByPath* diagnostics) {
   CheckWal(s, diagnostics);
   CheckStorage(s, diagnostics);
   CheckConfigGroup(s, diagnostics);
+  if (const InputError late = WhyValuesDelayHeartbeats(s); !late.ok()) {
+    diagnostics->Warning("workload.values", late.message, late.help);
+  }
   design.CheckOptions(s, diagnostics);
 }
 

@@ -17,6 +17,7 @@
 #include "reports/report/figures.h"
 #include "reports/report/from_history.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/kv/design/common.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/explain/why_blocked.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
@@ -877,7 +878,9 @@ Reason WhyClusterUnserved(const Scenario& scenario, const RunResult& result,
     absent = AwayOf(result, members, led, wait, wait.start()).text;
   }
   if (!timeouts.empty() && away.nodes.size() <= 1) absent.clear();
-  return Told({timeouts, absent, config}, suspects, symptom, wait);
+  const std::string values =
+      led ? "" : WhyValuesDelayHeartbeats(scenario).message;
+  return Told({timeouts, absent, config, values}, suspects, symptom, wait);
 }
 
 }  // namespace wringer::sim
