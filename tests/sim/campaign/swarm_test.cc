@@ -100,6 +100,14 @@ TEST(Swarm, APartThatTheBaseSetsChangesNoOtherDraw) {
   ExpectNoOtherChange(&Scenario::disk, set.disk);
 }
 
+TEST(Swarm, AStatedSessionLimitStays) {
+  Scenario base;
+  Kv(base.cluster).sessions = 500;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    EXPECT_EQ(Kv(DrawSwarm(base, seed).cluster).sessions, 500u) << seed;
+  }
+}
+
 TEST(Swarm, AStatedWalStays) {
   Scenario base;
   Kv(base).wal = WalOptions{};

@@ -17,6 +17,7 @@ from house import wringer
 # gets at least 40 of 2,000 runs of the whole swarm.
 PROOFS = {
     "purge": ["purge_removes_successor"],
+    "shards": ["shard_forgets_freeze", "shard_moves_locked"],
     "sets": ["dots_revive_elements"],
     "scrub": ["scrub_skips_checksums"],
     "old-epoch": ["pb_accepts_old_ack"],

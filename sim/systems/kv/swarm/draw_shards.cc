@@ -74,7 +74,7 @@ FaultSpec FailureInMove(Draw* draw, std::uint32_t round, const Scenario& s) {
   fault.trigger.kind = FaultTrigger::Kind::kEvent;
   fault.trigger.event =
       draw->Percent(60) ? FaultEvent::kShardFrozen : FaultEvent::kShardGranted;
-  fault.trigger.count = draw->Count(1, 9);
+  fault.trigger.count = draw->Count(1, Kv(s.cluster).copies);
   fault.trigger.after = draw->Between(0, 10) * kMillisecond;
   const NodeId node(draw->Count(1, s.cluster.nodes));
   fault.nodes = {draw->Percent(50) ? Target::Of(Role::kLeader)
@@ -168,6 +168,32 @@ void FitGroups(Scenario* s) {
   std::uint64_t& keys = s->workload.keys.count;
   keys = std::max<std::uint64_t>(
       keys, std::max(Kv(cluster).groups, Kv(cluster).shards));
+}
+
+// Among all the faults of other runs, few moves advance before the load ends.
+void StageShardMoves(std::uint64_t seed, Scenario* s) {
+  SilenceNemesis(s);
+  const std::uint32_t groups = Kv(s->cluster).groups;
+  if (groups == 1) return;
+  DrawTransactions(seed, /*percent=*/60, &s->workload);
+  Lengthen(std::max(s->run.length, 8 * kSecond), s);  // moves may be slow
+  Draw draw = StageDraw(seed);
+  std::string key = KeyOf(&draw, *s);
+  const std::uint32_t moves = draw.Count(2, 4);
+  for (std::uint32_t i = 1; i <= moves; ++i) {
+    FaultSpec move;
+    move.id = absl::StrCat("swarm-shard-", i);
+    move.kind = FaultKind::kMoveShard;
+    move.trigger.at = s->run.length * i / (moves + 2);
+    if (draw.Percent(30)) key = KeyOf(&draw, *s);
+    move.key = key;
+    move.group = 2 + i % groups;  // group 1 is the directory
+    FaultSpec failure = FailureInMove(&draw, i, *s);
+    failure.trigger.from = move.trigger.at;
+    if (draw.Percent(60)) failure.nodes = {Target::Of(Role::kSame)};
+    s->faults.timeline.push_back(std::move(move));
+    s->faults.timeline.push_back(std::move(failure));
+  }
 }
 
 void DrawShards(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins) {

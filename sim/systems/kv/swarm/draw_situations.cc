@@ -351,7 +351,10 @@ void DrawLateCopies(Draw draw, Scenario* s) {
   s->network.order = MessageOrder::kAny;
   if (evicts) {
     // The original is often on time, so the session is used and evicted first.
+    // The late messages mostly keep their order.
     copies.link.stragglers = 500'000;
+    copies.link.duplicate = 1'000'000;
+    copies.link.delay.low = copies.link.delay.high * 2 / 3;
     Kv(s->cluster).sessions = 2;  // Reconcile leaves room for half the clients
   }
   s->faults.timeline.push_back(std::move(copies));

@@ -121,6 +121,8 @@ void StageRotUnderScrub(std::uint64_t seed, Scenario* scenario);
 // A primary loses entries that its backups have acknowledged, gets a new epoch,
 // and receives these acknowledgements only then.
 void StageOldEpoch(std::uint64_t seed, Scenario* scenario);
+// Shards move, and a node fails in each move.
+void StageShardMoves(std::uint64_t seed, Scenario* scenario);
 // The situations "late" and "parts" of draw_situations.cc, undisturbed.
 void StageLateAnswers(std::uint64_t seed, Scenario* scenario);
 void StageLateParts(std::uint64_t seed, Scenario* scenario);

@@ -219,7 +219,7 @@ constexpr Feature kFeatures[] = {
     {"mixed",                  35, AnyModel,      UseAnything},
     {"purge",                   3, HasLog,        UsePurge},
     {"server-defaults",         2, RunsInServer,  UseServerDefaults},
-    {"shards",                  2, HasGroups,     UseShards},
+    {"shards",                  2, HasGroups,     UseShards,         StageShardMoves},
     {"balancer",                2, HasGroups,     UseBalancer},
     {"cross-group",             3, HasGroups,     UseCrossGroup},
     {"snapshot-isolation",      3, HasLog,        UseSnapshotIsolation},

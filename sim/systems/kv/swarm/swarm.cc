@@ -115,6 +115,8 @@ void KeepOptions(const Scenario& base, const SwarmOptions& options,
   KeepReplication(Kv(base).replication, options, &Kv(*s).replication);
   KeepStorage(Kv(base).storage, &Kv(*s).storage);
   Keep(Kv(base).wal, &Kv(*s).wal, settings::DefaultWal());
+  Keep(Kv(base.cluster).sessions, &Kv(s->cluster).sessions,
+       KvCluster{}.sessions);
   Keep(base.network, &s->network);
   KeepWorkload(base.workload, &s->workload);
 }
