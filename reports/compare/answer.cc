@@ -273,11 +273,13 @@ std::vector<Answer> ChangesOf(const Comparison& comparison) {
     const std::int64_t last = curve.figures.back();
     if (first == kNoValue || last == kNoValue) continue;
     const MeasureInfo& info = Info(curve.measure);
+    const bool equal =
+        ValueText(info.unit, first) == ValueText(info.unit, last);
     answers.push_back(
         {.measure = info.title,
-         .cell = last > first   ? "rises"
-                 : last < first ? "falls"
-                                : "is equal",
+         .cell = equal          ? "is equal"
+                 : last > first ? "rises"
+                                : "falls",
          .value = ValueText(info.unit, last),
          .against = absl::StrCat("with ", loads.back().title, "; ",
                                  ValueText(info.unit, first), " with ",
@@ -323,6 +325,29 @@ std::string PriceOf(const Comparison& comparison, const ComparedCell& taken) {
   }
   if (prices.empty()) return "";
   return absl::StrCat(" The cost: ", absl::StrJoin(prices, "; "), ".");
+}
+
+// A design that gives up early has low latencies. So warn if `taken` serves far
+// less than another design, even if the user did not ask for availability, or
+// has excluded that design. Leaves out what PriceOf names.
+std::string LowAvailabilityOf(const Comparison& comparison,
+                              const ComparedCell& taken) {
+  constexpr std::int64_t kFarLess = 200'000;  // parts per million
+  for (const Measure measure : {Measure::kCanWrite, Measure::kCanRead}) {
+    const MeasureInfo& info = Info(measure);
+    for (const ComparedCell& other : comparison.cells) {
+      const Difference d = DifferenceOf(other, taken, measure);
+      const bool is_price = absl::c_linear_search(comparison.best, measure) &&
+                            Eligible(comparison, other);
+      if (is_price || !d.clear() || d.median < kFarLess) continue;
+      return absl::StrCat(" Its ", info.title, " is only ",
+                          ValueText(info.unit, SpreadOf(taken, measure).figure),
+                          ", against ",
+                          ValueText(info.unit, SpreadOf(other, measure).figure),
+                          " with ", other.name, ".");
+    }
+  }
+  return "";
 }
 
 // A rare outage may appear in too few runs to decide the recommendation. Warns
@@ -395,7 +420,9 @@ std::string Headline(const Comparison& comparison) {
   auto [text, only] = Recommendation(comparison);
   for (const ComparedCell& cell : comparison.cells) {
     if (cell.name != only) continue;
-    text += UnconfirmedRiskOf(comparison, cell) + PriceOf(comparison, cell);
+    absl::StrAppend(&text, LowAvailabilityOf(comparison, cell),
+                    UnconfirmedRiskOf(comparison, cell),
+                    PriceOf(comparison, cell));
   }
   text += DowntimesOf(comparison);
   if (absl::StartsWith(text, "Take ") && !comparison.not_tried.empty()) {

@@ -139,30 +139,51 @@ void FillRegions(const History& history, const Interval& load,
   (*values)[std::size_t(Measure::kSlowestRegion)] = slowest;
 }
 
+// When the last group got its first leader; 0 if there is only one group.
+std::int64_t AllGroupsLed(const History& history) {
+  std::map<std::uint32_t, std::int64_t> first;  // by group
+  std::int64_t last = 0;
+  for (const GroupRole& role : history.group_roles()) {
+    if (role.role != NodeEventKind::kLeader) continue;
+    last = std::max(last, first.try_emplace(role.group, role.ns).first->second);
+  }
+  return last;
+}
+
 }  // namespace
 
 Interval SteadyState(const History& history, const Interval& load) {
+  const auto for_each_call = [&](const auto& note) {
+    absl::c_for_each(history.ops(), note);
+    absl::c_for_each(history.transactions(), note);
+    absl::c_for_each(history.scans(), note);
+    absl::c_for_each(history.exchanges(), note);
+  };
   std::int64_t call = load.to_ns;
   std::int64_t answer = load.to_ns;
-  const auto note = [&](const auto& calls) {
-    for (const auto& op : calls) {
-      if (op.call_ns < load.from_ns) continue;
-      call = std::min(call, op.call_ns);
-      if (op.outcome == Outcome::kOk) answer = std::min(answer, op.return_ns);
-    }
+  for_each_call([&](const auto& op) {
+    if (op.call_ns < load.from_ns) return;
+    call = std::min(call, op.call_ns);
+    if (op.outcome == Outcome::kOk) answer = std::min(answer, op.return_ns);
+  });
+  const std::int64_t serving = std::max(answer, AllGroupsLed(history));
+  std::int64_t drained = serving;
+  for_each_call([&](const auto& op) {
+    if (op.call_ns < load.from_ns || op.call_ns >= serving) return;
+    drained = std::max(drained, op.return_ns);
+  });
+  const auto undisturbed = [&](std::int64_t until) {
+    return until < load.to_ns && absl::c_none_of(
+                                     history.faults(),
+                                     [until](const FaultWindow& fault) {
+                                       return fault.start_ns < until;
+                                     });
   };
-  note(history.ops());
-  note(history.transactions());
-  note(history.scans());
-  note(history.exchanges());
+  if (undisturbed(drained) && drained - serving <= 2 * (load.to_ns - drained)) {
+    return {drained, load.to_ns};
+  }
   const bool soon = answer - call <= (load.to_ns - call) / 10;
-  const bool undisturbed =
-      answer < load.to_ns && absl::c_none_of(
-                                 history.faults(),
-                                 [answer](const FaultWindow& fault) {
-                                   return fault.start_ns < answer;
-                                 });
-  return {soon || undisturbed ? answer : call, load.to_ns};
+  return {soon || undisturbed(answer) ? answer : call, load.to_ns};
 }
 
 void MeasureHistory(const History& history, std::int64_t from_ns,

@@ -11,10 +11,12 @@
 
 namespace wringer::reports {
 
-// Returns the part of `load` after start-up. Clients begin after the first
-// election and then open their sessions, so start-up ends with the first
-// response. Exception: if a fault precedes that response, and the response
-// takes more than a tenth of the load, the wait is an outage and is included.
+// Returns the part of `load` after start-up. The cluster serves once it has
+// responded and every group has had a leader. Start-up ends when the calls from
+// before that time have returned. If a fault precedes that, or less than a
+// third of the time would remain, it ends with the first response. If a fault
+// precedes even that response, and the response takes more than a tenth of the
+// load, the wait is an outage and is included.
 Interval SteadyState(const History& history, const Interval& load);
 
 // Uses the operations called in [from_ns, to_ns). Fills in latency, throughput

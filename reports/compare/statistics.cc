@@ -240,7 +240,9 @@ std::vector<std::size_t> SafestCells(const Comparison& comparison) {
 }
 
 std::vector<std::size_t> BestCells(const Comparison& comparison) {
-  std::vector<std::size_t> cells = SafestCells(comparison);
+  // "Not clearly worse" is not transitive. Without the front, a design could
+  // win only because a third one has eliminated a better rival.
+  std::vector<std::size_t> cells = Front(comparison);
   for (const Measure measure : comparison.best) {
     const bool write_availability =
         measure == Measure::kCanWrite || measure == Measure::kWriteOutage;

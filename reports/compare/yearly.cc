@@ -85,7 +85,7 @@ std::string ParseRates(Slice text, FailureRates* rates) {
                   {"disks", "", &rates->disks},
                   {"rebuild", "h", &rates->rebuild_hours}};
   constexpr char kExample[] =
-      "write failures=4,repair=1h,disks=1.57%,rebuild=6h";
+      "write failures=4,repair=1h,disks=1.57%,rebuild=6h, with times in hours";
   for (const Slice word : absl::StrSplit(text, ',')) {
     const std::pair<Slice, Slice> entry =
         absl::StrSplit(word, absl::MaxSplits('=', 1));

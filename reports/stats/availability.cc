@@ -17,8 +17,9 @@ constexpr std::int64_t kMinPatience = 50 * kMillisecond;
 constexpr std::int64_t kMaxPatience = 1000 * kMillisecond;
 
 // The median latency of a client is used only if it has this many answers. With
-// fewer, an outage could distort the median.
+// fewer, an outage could distort the median, so its fastest answer is used.
 constexpr std::size_t kMinAnswers = 8;
+constexpr std::size_t kMinAnswersForFastest = 3;
 
 std::int64_t MedianOf(std::vector<std::int64_t>* values) {
   if (values->empty()) return 0;
@@ -38,8 +39,10 @@ std::int64_t PatienceOf(const std::vector<ClientCall>& calls) {
   }
   std::int64_t usual = MedianOf(&latencies);
   for (auto& [client, its_own] : by_client) {
-    if (its_own.size() < kMinAnswers) continue;
-    usual = std::max(usual, MedianOf(&its_own));
+    if (its_own.size() < kMinAnswersForFastest) continue;
+    usual = std::max(usual, its_own.size() < kMinAnswers
+                                ? *absl::c_min_element(its_own)
+                                : MedianOf(&its_own));
   }
   return std::clamp(3 * std::min(usual, kMaxPatience), kMinPatience,
                     kMaxPatience);

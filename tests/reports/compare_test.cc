@@ -285,6 +285,38 @@ TEST(Advice, OneBadRunMayBeChance) {
   EXPECT_TRUE(absl::StartsWith(Headline(c), "Take three. More --seeds may"));
 }
 
+// Five nodes eliminate three, and four are between them.
+TEST(Advice, ADesignDoesNotWinBecauseItsRivalWasEliminated) {
+  Comparison c = TwoEngines();
+  c.best = {Measure::kCanWrite, Measure::kSyncs};
+  constexpr std::int64_t kLow = 850'000;
+  constexpr std::int64_t kHigh = 950'000;
+  c.cells = {
+      Cell("three", Measure::kCanWrite, {kLow, kLow, kLow, kLow, kLow, kHigh}),
+      Cell("four", Measure::kCanWrite,
+           {kLow, kHigh, kHigh, kHigh, kHigh, kHigh}),
+      Cell("five", Measure::kCanWrite, std::vector<std::int64_t>(6, kHigh))};
+  std::int64_t syncs = 3'000;
+  for (ComparedCell& cell : c.cells) {
+    for (ComparedRun& run : cell.runs) {
+      run.values[std::size_t(Measure::kSyncs)] = syncs;
+    }
+    syncs += 1'000;
+  }
+  EXPECT_TRUE(absl::StartsWith(Headline(c), "Take five.")) << Headline(c);
+}
+
+TEST(Advice, NamesALowAvailabilityThatWasNotAskedFor) {
+  Comparison c = TwoEngines();
+  for (std::size_t i = 0; i < c.cells[0].runs.size(); ++i) {
+    c.cells[0].runs[i].values[std::size_t(Measure::kCanWrite)] = 1'000'000;
+    c.cells[1].runs[i].values[std::size_t(Measure::kCanWrite)] = 450'000;
+  }
+  EXPECT_EQ(Headline(c),
+            "Take lsm. Its write availability is only 45 %, against 100 % "
+            "with btree.");
+}
+
 TEST(Advice, AgreesWithTheYearlyDowntime) {
   Comparison c = TwoEngines();
   c.best = {Measure::kCanWrite, Measure::kWriteP99};

@@ -111,12 +111,17 @@ bool HitsLeader(const reports::History& history, const LedgerEntry& entry) {
   });
 }
 
-// False for a pause that could make no server seem dead.
+// False for a masked fault, and for a pause or slow disk that could make no
+// server seem dead.
 bool CountsAsTried(const LedgerEntry& entry) {
-  constexpr Nanos kMinPause = 10 * kMillisecond;
-  if (entry.fault.kind != FaultKind::kPause) return true;
-  return !absl::c_all_of(entry.nodes, IsClient) &&
-         (entry.ended_at < 0 || entry.ended_at - entry.fired_at >= kMinPause);
+  constexpr Nanos kMinStall = 10 * kMillisecond;
+  const FaultKind kind = entry.fault.kind;
+  if (kind != FaultKind::kPause && kind != FaultKind::kSlowDisk) {
+    return entry.verdict() != FaultVerdict::kMasked;
+  }
+  return entry.verdict() == FaultVerdict::kEffective &&
+         !absl::c_all_of(entry.nodes, IsClient) &&
+         (entry.ended_at < 0 || entry.ended_at - entry.fired_at >= kMinStall);
 }
 
 void CountFaults(const RunResult& result, ComparedRun* run) {

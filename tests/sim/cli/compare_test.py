@@ -475,9 +475,10 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
         _, data = compare(path, "--set", "workload.timeout=50ms", "--set", "workload.retries=30", "--set",
                           'faults.timeline.p={at="2500ms",do="pause",node="leader",for="50ms"}')
         self.assertRegex(data["head"], r"^Take election 150ms..300ms\. Not tried")
-        for harmless in ('node="c1",for="50ms"', 'node="leader",for="1us"'):
+        for harmless in ('do="pause",node="c1",for="50ms"', 'do="pause",node="leader",for="1us"',
+                         'do="slow-disk",node="leader",factor=2,for="1ms"'):
             _, data = compare(path, "--set", "workload.timeout=50ms", "--set", "workload.retries=30", "--set",
-                              f'faults.timeline.p={{at="2500ms",do="pause",{harmless}}}')
+                              f'faults.timeline.p={{at="2500ms",{harmless}}}')
             self.assertIn("without pauses", data["head"])
 
     def test_calls_that_pile_up_during_start_up_do_not_count(self):
@@ -488,6 +489,23 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
         fast, slow = data["cells"][0], data["cells"][-1]
         for measure in ("throughput", "syncs"):
             self.assertAlmostEqual(median(slow, measure) / median(fast, measure), 1, delta=0.2, msg=measure)
+
+    def test_the_first_elections_of_all_groups_are_start_up(self):
+        _, data = compare(
+            self.tiny, "--seeds", "3", "--axis", "cluster.groups=6", "--set", "replication.model=raft",
+            "--set", "replication.raft.election=1s..2s", "--set", "run.length=4s",
+            "--set", "workload.keys.count=64", "--set", "workload.pace=closed 10ms",
+            "--set", "workload.timeout=3s")
+        self.assertGreater(min(data["cells"][0]["values"]["can_write"]), 950_000)
+
+    def test_a_distant_client_with_few_calls_is_no_outage(self):
+        path = self.write("far.toml", """name = "far"
+run.length = "3s"
+network.regions = "three-continents"
+workload = { clients = 3, pace = "closed 1ms" }
+""")
+        _, data = compare(path, "--seeds", "6", "--axis", "replication.primary_backup.ack=async")
+        self.assertGreater(min(data["cells"][0]["values"]["can_write"]), 950_000)
 
     def test_four_raft_nodes_are_not_recommended(self):
         args = [self.write("nodes.toml", FAILOVER), "--axis", "cluster.nodes=3,4,5",
