@@ -134,6 +134,7 @@ void PrimaryBackup::OnHeartbeat(Ready& ready) {
   }
   if (!proposed_in_sync_.empty()) ProposeInSync(proposed_in_sync_, ready);
   MaybeAdmit(ready);
+  MaybePauseForJoin(ready);
   Arm(kHeartbeat, pb_.heartbeat, ready);
 }
 
@@ -149,6 +150,7 @@ void PrimaryBackup::OnAck(NodeId from, const Ack& ack, Ready& ready) {
   progress.applied = std::max(progress.applied, ack.applied);
   progress.round = std::max(progress.round, ack.round);
   progress.OnAccepted(ack.written, ack.durable);
+  if (join_pause_ && !InSync(from)) MaybeAdmit(ready);
   Advance(ready);
   Ship(from, progress, /*probe=*/false, ready);
 }
@@ -229,6 +231,12 @@ LogIndex PrimaryBackup::AckedIn(const std::vector<NodeId>& in_sync,
   return std::min(durable_, acked[needed - 1]);
 }
 
+// An asynchronous primary waits for no backup, in sync or not.
+LogIndex PrimaryBackup::Unpaused(LogIndex acked) const {
+  if (!join_pause_ || pb_.ack == AckRule::kAsync) return acked;
+  return std::min(acked, join_pause_->index);
+}
+
 void PrimaryBackup::Advance(Ready& ready) {
   MaybeRestore();
   // Only durable entries can be safe. If durable means "in the page cache", the
@@ -243,7 +251,7 @@ void PrimaryBackup::Advance(Ready& ready) {
 }
 
 void PrimaryBackup::RaiseSafe(Ready& ready) {
-  const LogIndex acked = AckedIndex(AwaitedFor(safe_.next()));
+  const LogIndex acked = Unpaused(AckedIndex(AwaitedFor(safe_.next())));
   const bool early =
       pb_.visible == Visibility::kBeforeAck || WR_MUTANT(kPbVisibleBeforeAck);
   const LogIndex target = early ? std::max(acked, durable_) : acked;
@@ -318,7 +326,7 @@ void PrimaryBackup::ReleaseWrites(Ready& ready) {
   if (pb_.acked_by == AckedBy::kRemoteApply) {
     acked = std::min(acked, AckedIndex(&Progress::applied));
   }
-  acked = std::min(acked, safe_);
+  acked = Unpaused(std::min(acked, safe_));
   // Writes are usually released in order. But a write that asked for a higher
   // level than the ack rule needs may wait longer than later writes.
   absl::InlinedVector<PendingWrite, 4> waiting;
@@ -391,9 +399,10 @@ void PrimaryBackup::MaybeAdmit(Ready& ready) {
   // any entry from before its epoch may be acknowledged. To join the in-sync
   // set, a backup must therefore reach both `safe_` and `epoch_start_`, as in
   // Kafka (Partition.isFollowerInSync: high watermark and epoch start).
+  const LogIndex acked = join_pause_ ? join_pause_->index : safe_;
   const LogIndex enough = WR_MUTANT(kPbAdmitsTooEarly)
                               ? epoch_start_
-                              : std::max(safe_, epoch_start_);
+                              : std::max(acked, epoch_start_);
   std::vector<NodeId> in_sync = view_.in_sync;
   admits_ = false;
   for (const auto& [node, progress] : progress_) {
@@ -408,7 +417,34 @@ void PrimaryBackup::MaybeAdmit(Ready& ready) {
   }
   if (in_sync.size() == view_.in_sync.size()) return;
   std::sort(in_sync.begin(), in_sync.end());
+  join_pause_.reset();  // from now on, writes wait for the proposed set
   ProposeInSync(std::move(in_sync), ready);
+}
+
+// Under a steady load, a backup that no write waits for is always a round trip
+// behind `safe_`, and would never be admitted. So once it needs only a short
+// time to reach what was safe, acknowledgements pause until it has arrived.
+// Kafka also holds its high watermark for such replicas
+// (Partition.maybeIncrementLeaderHW).
+void PrimaryBackup::MaybePauseForJoin(Ready& ready) {
+  const Nanos now = now_.monotonic;
+  if (join_pause_ && now >= join_pause_->until) {
+    join_pause_.reset();
+    Advance(ready);
+  }
+  if (!TakesEpochs(pb_) || !proposed_in_sync_.empty() || join_pause_) return;
+  const Nanos limit = pb_.degrade == DegradeRule::kBlock ? pb_.failover_timeout
+                                                         : pb_.degrade_after;
+  for (auto& [node, progress] : progress_) {
+    if (InSync(node) || progress.match < progress.goal) continue;
+    const bool keeps_up = progress.goal >= epoch_start_ &&
+                          now - progress.goal_set_at <= limit + pb_.heartbeat;
+    if (keeps_up && !progress.snapshotting && progress.match < safe_) {
+      join_pause_ = JoinPause{safe_, now + limit};
+    }
+    progress.goal = safe_;
+    progress.goal_set_at = now;
+  }
 }
 
 void PrimaryBackup::ProposeInSync(std::vector<NodeId> in_sync, Ready& ready) {

@@ -475,6 +475,7 @@ void PrimaryBackup::BecomePrimary(Ready& ready) {
   epoch_began_ = now_.monotonic;
   chain_max_index_ = epoch_start_;
   admits_ = false;
+  join_pause_.reset();
   Disarm(kSilence, ready);
   Arm(kHeartbeat, pb_.heartbeat, ready);
   ShipAll(ready);

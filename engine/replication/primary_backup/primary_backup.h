@@ -45,6 +45,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -65,6 +66,9 @@ struct Progress : Shipping {
   LogIndex applied;
   std::uint64_t round = 0;  // newest read round acknowledged
   bool diverged = false;    // the base of its log is not in the primary's log
+  // While it is not in sync: what was safe at the time `goal_set_at`.
+  LogIndex goal;
+  Nanos goal_set_at = 0;
 };
 
 Capabilities PrimaryBackupCapabilities(const ReplicationOptions& options);
@@ -186,7 +190,9 @@ class PrimaryBackup : public Replicator {
   // still wait for the level it asked for.
   bool DeliveredLevel(const PendingWrite& write, wire::WriteLevel* out) const;
   void ReleaseWrites(Ready& ready);
+  LogIndex Unpaused(LogIndex acked) const;
   void MaybeAdmit(Ready& ready);
+  void MaybePauseForJoin(Ready& ready);
   // Ends degraded mode once the backups have caught up and the write level
   // `missed_` can be met again.
   void MaybeRestore();
@@ -342,6 +348,13 @@ class PrimaryBackup : public Replicator {
   // `chain_max_index_`. Until it has them, the end of the chain may not commit
   // further entries.
   bool admits_ = false;
+  // Set while a backup that keeps up is fetching the entries up to `index`, to
+  // join the in-sync set. Later entries are not acknowledged meanwhile.
+  struct JoinPause {
+    LogIndex index;
+    Nanos until = 0;
+  };
+  std::optional<JoinPause> join_pause_;
 
   // Backup.
   // Up to here the log agrees with that of this epoch's primary; 0: unknown.
