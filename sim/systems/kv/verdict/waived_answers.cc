@@ -43,6 +43,7 @@ class WaivedAnswers {
       leaders.insert(event.node);
       const bool abandoned = !absl::c_linear_search(kept, Term(event.term));
       leaderships_.push_back({event.ns, event.node, abandoned});
+      if (abandoned && event.ns >= from_ns) abandoned_.insert(event.term);
     }
   }
 
@@ -69,7 +70,7 @@ class WaivedAnswers {
              event->ns < read.return_ns && Outdated(read, event->ns);
     };
     return dropped_.contains(read.observed_tag) ||
-           Outdated(read, read.return_ns) ||
+           Outdated(read, read.return_ns) || FollowsAbandoned(read) ||
            absl::c_any_of(step_downs_, answered_before);
   }
 
@@ -96,12 +97,29 @@ class WaivedAnswers {
     return false;
   }
 
+  // True if the node that answered was following a term that began after a
+  // fault, and left no entry in the final log.
+  bool FollowsAbandoned(const Operation& read) const {
+    if (abandoned_.empty()) return false;
+    bool follows = false;
+    for (const NodeEvent& event : history_.node_events()) {
+      if (event.node != read.node || event.ns > read.return_ns) continue;
+      if (event.kind == NodeEventKind::kFollower) {
+        follows = abandoned_.contains(event.term);
+      } else if (event.kind == NodeEventKind::kLeader) {
+        follows = false;
+      }
+    }
+    return follows;
+  }
+
   const History& history_;
   const std::int64_t from_ns_;
   absl::flat_hash_set<reports::Tag> dropped_;
   absl::flat_hash_set<reports::Tag> repeated_;
   absl::flat_hash_set<reports::Tag> retried_;
-  std::vector<Leadership> leaderships_;  // by time
+  absl::flat_hash_set<std::uint64_t> abandoned_;  // terms, from `from_ns_` on
+  std::vector<Leadership> leaderships_;           // by time
   std::vector<const NodeEvent*> step_downs_;
 };
 

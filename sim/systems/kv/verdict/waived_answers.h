@@ -9,7 +9,8 @@
 //    its entry was lost and the next leader executed a retry of it with
 //    success;
 //  - a read that saw a lost write;
-//  - a read from a leader whose term has no entry in the final log;
+//  - a read from a leader whose term has no entry in the final log, or from a
+//    follower of that leader, such as the end of its chain;
 //  - a read from an old leader, after another node had become leader.
 //
 // All other answers must be as correct as without faults. If the logs do not
