@@ -315,7 +315,7 @@ TEST_F(ManyHints, ASilentOwnerGetsOneHintUntilItAcknowledges) {
 }
 
 TEST_F(ManyHints, ALateAcknowledgementRemovesItsHint) {
-  now_ += 3 * kSecond;
+  now_ += kSecond;
   Page(HintScans(kHintReplay).at(0), "a");
   Removed(Hear(2, WriteAck{Said<WriteRequest>(sent_).at(0).second.id}));
 }
