@@ -92,7 +92,10 @@ std::string FiguresText(const CheckedRun& checked,
   if (faults.planned > 0) {
     absl::StrAppend(&out, "  faults    ", faults.planned, " planned, ",
                     faults.fired, " fired, ", faults.effective,
-                    " had an effect, ", faults.masked, " masked",
+                    " had an effect",
+                    faults.masked > 0
+                        ? absl::StrCat(", ", faults.masked, " changed nothing")
+                        : "",
                     options.ledger ? "" : "  (--ledger)", "\n");
   }
   absl::StrAppend(&out, ShardsText(run), MembersText(run));

@@ -622,7 +622,7 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
       return absl::StrCat(NodeName(halt.node), " halted", when,
                           halt.remains_without_faults
                               ? ", also in a rerun without its disk faults: "
-                              : ", although its disk is healthy: ",
+                              : ", and no disk fault explains it: ",
                           halt.why);
     }
     default:
