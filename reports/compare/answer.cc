@@ -208,8 +208,9 @@ std::string UntestedTimeoutText(const Comparison& comparison,
   for (const std::size_t i : best) names.push_back(comparison.cells[i].name);
   return absl::StrCat(
       "No recommendation for ", comparison.untested_timeout,
-      ". No run had a pause or a slow disk, and a pause longer than the "
-      "timeout looks like a failure. Add a \"pause\" fault as long as the "
+      ". No pause or slow disk has tested it, and a pause longer than the "
+      "timeout looks like a failure. Add \"pause\" faults, also for the "
+      "leader, as long as the "
       "stalls that you expect. Best without pauses: ",
       absl::StrJoin(names, "; "), ".");
 }
@@ -376,6 +377,18 @@ std::string UnconfirmedRiskOf(const Comparison& comparison,
   return "";
 }
 
+// A design that leads only by chance must not look like a second
+// recommendation. So `taken` replaces it, if their medians do not clearly
+// differ.
+void PreferInTie(const Comparison& comparison, std::size_t taken,
+                 Choice* choice) {
+  if (choice->cell == taken || Info(choice->measure).worst) return;
+  const Difference d = DifferenceOf(
+      comparison.cells[taken], comparison.cells[choice->cell], choice->measure);
+  if (!d.has_interval || d.clear()) return;
+  *choice = {choice->measure, taken, choice->cell, d};
+}
+
 std::string DowntimesOf(const Comparison& comparison) {
   std::vector<std::string> times;
   for (const std::size_t i : EligibleCells(comparison)) {
@@ -394,7 +407,9 @@ std::string DowntimesOf(const Comparison& comparison) {
 std::vector<Answer> AnswersOf(const Comparison& comparison) {
   if (!comparison.loads.empty()) return AnswersByLoad(comparison);
   std::vector<Answer> answers;
-  for (const Choice& choice : Choose(comparison)) {
+  const std::vector<std::size_t> best = BestCells(comparison);
+  for (Choice choice : Choose(comparison)) {
+    if (best.size() == 1) PreferInTie(comparison, best[0], &choice);
     const MeasureInfo& info = Info(choice.measure);
     const ComparedCell& cell = comparison.cells[choice.cell];
     Answer answer{

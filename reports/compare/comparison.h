@@ -54,8 +54,8 @@ struct ComparedRun {
   bool client_decides = false;
   // True if the load ended during a write outage, so its length is unknown.
   bool ends_in_outage = false;
-  bool hit_leader = false;        // a fault hit a node while it was the leader
   std::uint64_t kinds_fired = 0;  // one bit for each kind of fault that fired
+  std::uint64_t kinds_at_leader = 0;  // those of them that hit a leader
 };
 
 struct ComparedCell {

@@ -60,6 +60,7 @@ class JsonDocument {
     json_.List("needs", c_.needs, &Need::text);
     json_.List("best", c_.best, [](Measure best) { return Info(best).id; });
     json_.Field("head", Headline(c_));
+    json_.List("winners", BestCells(c_), [](std::size_t cell) { return cell; });
     Answers();
     json_.Field("riskier", RiskierCells(c_));
     json_.Field("refused", RefusedCells(c_));

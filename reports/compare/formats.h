@@ -15,6 +15,7 @@ namespace wringer::reports {
 //   needs: ["lost_acks==0", ..]    conditions that a design must meet
 //   best: ["write_p99", ..]        measures by which a design is chosen
 //   head: the recommendation as a sentence
+//   winners: indexes of the cells that no measure has eliminated; see BestCells
 //   answers: [{measure, cell, value, against, clear, load}]   see Answer
 //   loads: axes that are loads, not designs
 //   riskier, refused, left_out, years, tested, notes, guarantee_notes:

@@ -304,6 +304,7 @@ TEST(Advice, ADesignDoesNotWinBecauseItsRivalWasEliminated) {
     syncs += 1'000;
   }
   EXPECT_TRUE(absl::StartsWith(Headline(c), "Take five.")) << Headline(c);
+  EXPECT_EQ(AnswersOf(c)[0].cell, "five") << "four has the same median";
 }
 
 TEST(Advice, NamesALowAvailabilityThatWasNotAskedFor) {
@@ -354,6 +355,11 @@ TEST(Advice, ALoadIsNoDesignToTake) {
             "This compares loads, not designs. write, p99: 13 ms with clients "
             "10, 8.0 ms with clients 20.");
   EXPECT_EQ(AnswersOf(c)[0].cell, "falls");
+  c.cells[1].runs = c.cells[0].runs;
+  for (ComparedRun& run : c.cells[1].runs) {
+    ++run.values[std::size_t(Measure::kWriteP99)];
+  }
+  EXPECT_EQ(AnswersOf(c)[0].cell, "is equal") << "both print as 13 ms";
   // Two designs under two loads: the answer is a design for each load.
   Comparison both = TwoEngines();
   both.loads = {1};

@@ -4,8 +4,8 @@
 import { render } from 'preact';
 import { useState } from 'preact/hooks';
 import {
-  broken, cost, difference, differenceText, meets, questionable, resultText, safest, spread, valueText, wasHit, worstRun,
-  type Comparison, type Design, type Measure,
+  broken, cost, difference, differenceText, meets, preferInTie, questionable, resultText, safest, spread, valueText, wasHit,
+  worstRun, type Comparison, type Design, type Measure,
 } from './compare_data';
 import { Differences, Scatter } from './compare_plots';
 import { showCopyButton } from './text';
@@ -138,7 +138,7 @@ function App({ doc }: { doc: Comparison }) {
   const enough = order.filter((c) => meets(c, needed));
   // A reader who does not ask for "lost-acks" accepts that writes may be lost.
   const mayLose = asked.some((g) => g.id === 'lost-acks') && !needed.has('lost-acks');
-  const good = mayLose ? enough : safest(enough);
+  const good = preferInTie(doc, mayLose ? enough : safest(enough), by);
   const riskier = enough.filter((c) => !good.includes(c));
   const bad = order.filter((c) => !meets(c, needed));
   const toggle = (id: string) => {

@@ -25,6 +25,7 @@ export interface Design {
 export interface Comparison {
   title: string; head: string; axes: string[]; loads: string[]; baseline: number;
   needs: string[]; best: string[];
+  winners: number[];  // the cells that no measure has eliminated
   measures: Measure[]; guarantees: { id: string; title: string }[];
   seeds: string[]; ranks: [number, number] | null;
   cells: Design[];
@@ -133,6 +134,15 @@ export const meets = (design: Design, needed: ReadonlySet<string>) =>
 const isSafer = (a: Design, b: Design) => a.loses !== b.loses ? (a.loses & ~b.loses) === 0
   : a.risk_ranks.some((rank, i) => rank < b.risk_ranks[i]) && a.risk_ranks.every((rank, i) => rank <= b.risk_ranks[i]);
 export const safest = (designs: Design[]) => designs.filter((a) => !designs.some((b) => isSafer(b, a)));
+
+// Returns `ordered`, but with the recommended design in front if the first one
+// leads only by chance, as in PreferInTie of answer.cc.
+export function preferInTie(doc: Comparison, ordered: Design[], measure: Measure): Design[] {
+  const taken = doc.cells[doc.winners[0]];
+  if (doc.winners.length !== 1 || !ordered.includes(taken) || measure.worst || !doc.ranks) return ordered;
+  const d = difference(doc, taken, ordered[0], measure);
+  return d && !d.clear ? [taken, ...ordered.filter((design) => design !== taken)] : ordered;
+}
 
 // Returns the Pareto front: the designs for which no other design is better in
 // one measure and at least as good in the other.

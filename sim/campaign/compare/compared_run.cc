@@ -127,9 +127,10 @@ bool CountsAsTried(const LedgerEntry& entry) {
 void CountFaults(const RunResult& result, ComparedRun* run) {
   std::string hits;
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    if (entry.fired) {
-      if (CountsAsTried(entry)) run->kinds_fired |= BitOf(entry.fault.kind);
-      run->hit_leader = run->hit_leader || HitsLeader(result.history, entry);
+    if (entry.fired && CountsAsTried(entry)) {
+      const std::uint64_t kind = BitOf(entry.fault.kind);
+      run->kinds_fired |= kind;
+      if (HitsLeader(result.history, entry)) run->kinds_at_leader |= kind;
     }
     ++run->faults_planned;
     run->faults_effective +=
@@ -341,7 +342,7 @@ std::string EncodeComparedRun(const ComparedRun& run) {
       run.faults_effective, " ", run.faults_hash, " ",
       run.client_decides ? 1 : 0, " ", run.ends_in_outage ? 1 : 0, " ",
       run.unmeasured ? 1 : 0, " ", run.dead.size(), " ", run.unmet.size(), " ",
-      run.kinds_fired, " ", run.hit_leader ? 1 : 0);
+      run.kinds_fired, " ", run.kinds_at_leader);
   for (const GuaranteeState state : run.guarantees) {
     absl::StrAppend(&text, " ", static_cast<int>(state));
   }
@@ -360,7 +361,6 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   std::uint64_t client_decides = 0;
   std::uint64_t ends_in_outage = 0;
   std::uint64_t unmeasured = 0;
-  std::uint64_t hit_leader = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t unmet_bytes = 0;
   std::uint64_t* const head[] = {&run.seed,           &run.digest,
@@ -368,7 +368,7 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
                                  &run.faults_hash,    &client_decides,
                                  &ends_in_outage,     &unmeasured,
                                  &dead_bytes,         &unmet_bytes,
-                                 &run.kinds_fired,    &hit_leader};
+                                 &run.kinds_fired,    &run.kinds_at_leader};
   std::size_t at = 0;
   for (std::uint64_t* number : head) {
     if (!absl::SimpleAtoi(words[at++], number)) return damaged;
@@ -386,13 +386,11 @@ absl::StatusOr<ComparedRun> DecodeComparedRun(const std::string& text) {
   }
   const std::string& texts = words[at];
   if (dead_bytes > texts.size() || unmet_bytes > texts.size() - dead_bytes ||
-      client_decides > 1 || ends_in_outage > 1 || unmeasured > 1 ||
-      hit_leader > 1)
+      client_decides > 1 || ends_in_outage > 1 || unmeasured > 1)
     return damaged;
   run.client_decides = client_decides == 1;
   run.ends_in_outage = ends_in_outage == 1;
   run.unmeasured = unmeasured == 1;
-  run.hit_leader = hit_leader == 1;
   run.dead = texts.substr(0, dead_bytes);
   run.unmet = texts.substr(dead_bytes, unmet_bytes);
   run.defect = texts.substr(dead_bytes + unmet_bytes);

@@ -89,6 +89,12 @@ bool HadStall(std::uint64_t kinds_fired) {
   return (kinds_fired & (BitOf(kPause) | BitOf(kSlowDisk))) != 0;
 }
 
+// True if the key sets how long a leader may be silent before it is replaced.
+bool IsLeaderTimeout(Slice key) {
+  return absl::EndsWith(key, ".election") ||
+         absl::EndsWith(key, ".failover_timeout");
+}
+
 // True if the key sets how long a node may be silent before it counts as
 // failed.
 bool IsTimeout(Slice key) {
@@ -100,13 +106,16 @@ bool IsTimeout(Slice key) {
 }  // namespace
 
 std::string UntestedTimeout(const DesignMatrix& matrix,
-                            std::uint64_t kinds_fired) {
-  if (HadStall(kinds_fired)) return "";
+                            std::uint64_t kinds_fired,
+                            std::uint64_t kinds_at_leader) {
   for (std::size_t axis = 0; axis < matrix.axes.size(); ++axis) {
     const bool varies = absl::c_any_of(matrix.cells, [&](const auto& cell) {
       return cell.values[axis] != matrix.cells[0].values[axis];
     });
-    if (varies && IsTimeout(matrix.axes[axis])) return matrix.axes[axis];
+    const std::string& key = matrix.axes[axis];
+    const bool tested =
+        HadStall(IsLeaderTimeout(key) ? kinds_at_leader : kinds_fired);
+    if (varies && IsTimeout(key) && !tested) return key;
   }
   return "";
 }

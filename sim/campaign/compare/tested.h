@@ -38,9 +38,11 @@ std::vector<std::string> WhatWasTested(const std::vector<DesignCell>& cells,
                                        std::uint64_t kinds_fired);
 
 // Returns the first axis that varies a timeout, unless a pause or a slow disk
-// is among `kinds_fired`. Returns "" if there is no such axis.
+// is among `kinds_fired`. For a timeout that replaces a leader, it must be
+// among `kinds_at_leader`. Returns "" if there is no such axis.
 std::string UntestedTimeout(const DesignMatrix& matrix,
-                            std::uint64_t kinds_fired);
+                            std::uint64_t kinds_fired,
+                            std::uint64_t kinds_at_leader);
 
 }  // namespace wringer::sim
 

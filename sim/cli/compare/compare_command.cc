@@ -119,17 +119,19 @@ std::string WhyNoYear(const sim::Scenario& scenario,
   }
   if (spares && design.facts().has_leader &&
       sim::Kv(scenario.cluster).groups == 1 &&
-      std::ranges::none_of(cell.runs, &ComparedRun::hit_leader)) {
+      std::ranges::none_of(cell.runs, &ComparedRun::kinds_at_leader)) {
     return "the fault caused no failover in any run; aim it at \"any\", with "
            "enough seeds";
   }
   return "";
 }
 
-std::uint64_t KindsFired(const reports::Comparison& comparison) {
+std::uint64_t KindsFired(
+    const reports::Comparison& comparison,
+    std::uint64_t ComparedRun::* which = &ComparedRun::kinds_fired) {
   std::uint64_t kinds = 0;
   for (const reports::ComparedCell& cell : comparison.cells) {
-    for (const ComparedRun& run : cell.runs) kinds |= run.kinds_fired;
+    for (const ComparedRun& run : cell.runs) kinds |= run.*which;
   }
   return kinds;
 }
@@ -164,7 +166,8 @@ class Compare {
     c_.tested = sim::WhatWasTested(matrix_.cells, KindsFired(c_));
     if (!options_.rates.empty()) AddYears();
     c_.not_tried = sim::NotTried(KindsFired(c_));
-    c_.untested_timeout = sim::UntestedTimeout(matrix_, KindsFired(c_));
+    c_.untested_timeout = sim::UntestedTimeout(
+        matrix_, KindsFired(c_), KindsFired(c_, &ComparedRun::kinds_at_leader));
     reports::AddRiskRanks(&c_);
     if (text) {
       Out(reports::ComparisonText(c_, StyleFor(common_, 1)));

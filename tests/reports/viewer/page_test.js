@@ -236,6 +236,9 @@ test('a comparison: what is needed decides, and a number leads to its worst run'
   assert.ok(await lossless.isChecked(), 'a lost write is never recommended by default');
   await lossless.uncheck();
   assert.match(await best.textContent(), /^async/);
+  await page.getByLabel('Measure to choose by').selectOption('can_write');
+  assert.match(await best.textContent(), /^semi-sync/, 'the recommended design wins a tie');
+  await page.getByLabel('Measure to choose by').selectOption('write_p50');
   await lossless.check();
   assert.doesNotMatch(await best.textContent(), /^async/);
   await page.locator('.cell').first().click();

@@ -78,6 +78,11 @@ workload.pace = "closed 20ms"
             'at = "500ms"', 'when = { event = "leader-changed", count = 9 }')
         self.assertIn("Not tried: a crash", self.answer([never], *self.ACK))
 
+    def test_a_crash_of_a_node_that_is_down_was_not_tried(self):
+        faults = ('faults.timeline = [{ at = "400ms", do = "power-loss", node = "n3", for = "1s" }, '
+                  '{ at = "500ms", do = "crash", node = "n3", for = "100ms" }]')
+        self.assertIn("Not tried: a crash, a network partition", self.answer([faults], *self.ACK))
+
     def test_a_load_that_only_one_design_can_run_keeps_the_other_answers(self):
         text = self.answer([], "--axis", "replication.model=quorum,raft",
                            "--axis", "workload.mix.cas=0,1")
@@ -476,6 +481,7 @@ timeline = [ { id = "lose", at = "600ms", do = "power-loss", node = "n1", for = 
                           'faults.timeline.p={at="2500ms",do="pause",node="leader",for="50ms"}')
         self.assertRegex(data["head"], r"^Take election 150ms..300ms\. Not tried")
         for harmless in ('do="pause",node="c1",for="50ms"', 'do="pause",node="leader",for="1us"',
+                         'do="pause",node="followers",for="50ms"',
                          'do="slow-disk",node="leader",factor=2,for="1ms"'):
             _, data = compare(path, "--set", "workload.timeout=50ms", "--set", "workload.retries=30", "--set",
                               f'faults.timeline.p={{at="2500ms",{harmless}}}')
@@ -512,7 +518,9 @@ workload = { clients = 3, pace = "closed 1ms" }
                 "--best", "can_write,syncs", "--set", "workload.timeout=200ms",
                 "--set", "workload.pace=closed 20ms"]
         for seed in ("1", "101"):
-            self.assertRegex(compare(*args, "--first-seed", seed)[1]["head"], r"^Take nodes 3\.")
+            _, data = compare(*args, "--first-seed", seed)
+            self.assertRegex(data["head"], r"^Take nodes 3\.")
+            self.assertNotIn("nodes 4", [answer["cell"] for answer in data["answers"]])
         self.assertRegex(compare(*args, "--a-year", RATES)[1]["head"], r"^Take nodes 5\.")
 
     def test_fast_clients_do_not_hide_a_slow_one(self):
