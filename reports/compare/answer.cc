@@ -378,11 +378,10 @@ std::string UnconfirmedRiskOf(const Comparison& comparison,
 }
 
 // A design that leads only by chance must not look like a second
-// recommendation. So `taken` replaces it, if their medians do not clearly
-// differ.
+// recommendation. So `taken` replaces it, unless it is clearly worse.
 void PreferInTie(const Comparison& comparison, std::size_t taken,
                  Choice* choice) {
-  if (choice->cell == taken || Info(choice->measure).worst) return;
+  if (choice->cell == taken) return;
   const Difference d = DifferenceOf(
       comparison.cells[taken], comparison.cells[choice->cell], choice->measure);
   if (!d.has_interval || d.clear()) return;

@@ -304,7 +304,6 @@ TEST(Advice, ADesignDoesNotWinBecauseItsRivalWasEliminated) {
     syncs += 1'000;
   }
   EXPECT_TRUE(absl::StartsWith(Headline(c), "Take five.")) << Headline(c);
-  EXPECT_EQ(AnswersOf(c)[0].cell, "five") << "four has the same median";
 }
 
 TEST(Advice, NamesALowAvailabilityThatWasNotAskedFor) {

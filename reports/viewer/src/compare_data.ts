@@ -139,7 +139,7 @@ export const safest = (designs: Design[]) => designs.filter((a) => !designs.some
 // leads only by chance, as in PreferInTie of answer.cc.
 export function preferInTie(doc: Comparison, ordered: Design[], measure: Measure): Design[] {
   const taken = doc.cells[doc.winners[0]];
-  if (doc.winners.length !== 1 || !ordered.includes(taken) || measure.worst || !doc.ranks) return ordered;
+  if (doc.winners.length !== 1 || !ordered.includes(taken) || !doc.ranks) return ordered;
   const d = difference(doc, taken, ordered[0], measure);
   return d && !d.clear ? [taken, ...ordered.filter((design) => design !== taken)] : ordered;
 }
