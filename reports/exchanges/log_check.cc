@@ -26,7 +26,7 @@ class LogChecker {
       if (result_.holds()) CheckNodesCaughtUp(key, log);
       if (result_.holds()) CheckCommitsKept(key, log);
     }
-    std::size_t unseen = 0;
+    std::uint64_t unseen = 0;
     for (const auto& [key, log] : logs_) {
       for (const auto& [offset, entry] : log.entries) {
         ++(entry.polled ? result_.coverage : unseen);

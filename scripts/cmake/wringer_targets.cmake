@@ -10,8 +10,8 @@ function(wringer_precompiled target name deps)
     return()
   endif()
   get_target_property(options ${target} COMPILE_OPTIONS)
-  # Since version 13, g++ refuses a header that was compiled at another level -O.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13 AND
+  # Only g++ 12 accepts a header that was compiled at another optimization level.
+  if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^GNU 12[.]" AND
      name STREQUAL "wringer_pch" AND WR_RARE_FLAGS AND WR_RARE_FLAGS IN_LIST options)
     set(name wringer_rare_pch)
   endif()

@@ -117,7 +117,9 @@ if(NOT EXISTS ${zstd}/zstd.c)
                   OUTPUT_QUIET COMMAND_ERROR_IS_FATAL ANY)
 endif()
 wringer_wasi_library(wasi_zstd zstd-* zstd.c)
-target_compile_definitions(wasi_zstd PRIVATE __EMSCRIPTEN__)
+# With its forced inlining, zstd would be more than a quarter of the program.
+target_compile_definitions(wasi_zstd PRIVATE __EMSCRIPTEN__ ZSTD_NO_INLINE)
+target_compile_options(wasi_zstd PRIVATE -Oz)
 add_library(PkgConfig::zstd ALIAS wasi_zstd)
 
 # Headers alone.
