@@ -8,12 +8,17 @@ wringer_readme_program(
   readme_cluster_test ${CMAKE_SOURCE_DIR}/docs/database/library.md 1
   DEPS sim_kv sim_harness sim_scenario sim_verdict)
 
+if(WR_SANITIZE)
+  set(sanitize -fsanitize=${WR_SANITIZE})
+endif()
 add_test(
   NAME readme_install_test
   COMMAND
     ${CMAKE_COMMAND} -DBUILD=${CMAKE_BINARY_DIR}
     -DSOURCE=${CMAKE_CURRENT_BINARY_DIR}/readme_store_test.cc
     -DPROJECT=${CMAKE_CURRENT_SOURCE_DIR}/outside.cmake
+    -DCOMPILER=${CMAKE_CXX_COMPILER}
+    -DFLAGS=${sanitize}
     -DWORK=${CMAKE_CURRENT_BINARY_DIR}/install -P
     ${CMAKE_CURRENT_SOURCE_DIR}/install_test.cmake)
 set_tests_properties(readme_install_test PROPERTIES LABELS unit RESOURCE_LOCK build_tree)

@@ -23,6 +23,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent
 from real_cluster import Client, Node, wait_for  # noqa: E402
 
 WRINGERD = sys.argv.pop()
+SANITIZED = b"__asan_init" in pathlib.Path(WRINGERD).read_bytes()
+exhausts_files = unittest.skipIf(SANITIZED, "UBSan needs spare file descriptors; use the release build")
 # They fill a small file of the log. The reads keep them in separate entries.
 WRITES = 8 * (b"SET k " + 6000 * b"v" + b"\r\nSTRLEN k\r\n")
 
@@ -83,6 +85,7 @@ class WringerdTest(unittest.TestCase):
         self.assertEqual(code, 4)
         self.assertIn("Address already in use. Stop the program", text)
 
+    @exhausts_files
     def test_a_lack_of_files_is_no_mistake(self):
         self.node.end(signal.SIGKILL)
         done = subprocess.run(
@@ -106,6 +109,7 @@ class WringerdTest(unittest.TestCase):
                          (8, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
         return node, client
 
+    @exhausts_files
     def test_a_node_that_restarts_itself_keeps_its_name(self):
         node, client = self.start_without_spare_files()
         client.socket.sendall(WRITES)
@@ -113,6 +117,7 @@ class WringerdTest(unittest.TestCase):
         name = pathlib.Path(f"/proc/{node.process.pid}/comm")
         self.assertEqual(name.read_text(encoding="utf-8"), "wringerd\n")
 
+    @exhausts_files
     def test_a_node_that_halts_while_it_stops_does_not_restart(self):
         node, client = self.start_without_spare_files()
         # The writes wait until the client reads the long replies.
@@ -298,6 +303,7 @@ class WringerdTest(unittest.TestCase):
         text = pathlib.Path(f"/proc/{self.node.process.pid}/status").read_text()
         return int(re.search(r"VmRSS:\s+(\d+)", text)[1]) * 1024
 
+    @unittest.skipIf(SANITIZED, "ASan keeps freed memory; use the release build")
     def test_a_long_reply_needs_little_memory(self):
         self.node.cli("-x", "SET", "k", stdin="x" * 500_000)
         command = b"*401\r\n$4\r\nMGET\r\n" + b"$1\r\nk\r\n" * 400

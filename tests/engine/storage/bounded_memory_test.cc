@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <functional>
 #include <memory>
 #include <new>
@@ -20,6 +19,7 @@
 #include "engine/replica/state/snapshot_stream.h"
 #include "engine/replica/state/stored_value.h"
 #include "engine/storage/factory.h"
+#include "tests/engine/posix/temporary_folder.h"
 #include "tests/engine/storage/posix_files.h"
 #include "tests/engine/test_node.h"
 
@@ -43,6 +43,9 @@ void Free(void* memory) {
 }  // namespace
 
 void* operator new(std::size_t n) { return Count(std::malloc(n)); }
+void* operator new(std::size_t n, const std::nothrow_t&) noexcept {
+  return Count(std::malloc(n));
+}
 void* operator new(std::size_t n, std::align_val_t alignment) {
   const auto a = static_cast<std::size_t>(alignment);
   return Count(std::aligned_alloc(a, (n + a - 1) / a * a));
@@ -67,11 +70,7 @@ constexpr LogPosition kLast{Term{1}, LogIndex{kKeys}};
 
 class BoundedMemory : public ::testing::TestWithParam<const char*> {
  protected:
-  BoundedMemory() { std::filesystem::create_directories(directory_); }
-  ~BoundedMemory() override {
-    node_.Kill();
-    std::filesystem::remove_all(directory_);
-  }
+  ~BoundedMemory() override { node_.Kill(); }
 
   std::unique_ptr<storage::StorageEngine> NewEngine(const std::string& name,
                                                     const char* folder) {
@@ -103,11 +102,9 @@ class BoundedMemory : public ::testing::TestWithParam<const char*> {
     return peak_bytes - before;
   }
 
-  const std::filesystem::path directory_ =
-      std::filesystem::path(::testing::TempDir()) /
-      ("bounded_memory_" + std::string(GetParam()));
+  const TemporaryFolder directory_;
   const std::unique_ptr<env::FileSystem> files_ =
-      testing::NewPosixFiles(directory_.string());
+      testing::NewPosixFiles(directory_.path());
   testing::TestNode node_{files_.get()};
 };
 

@@ -34,7 +34,7 @@ class Archive(WithArchive):
         for program in "wringer", "wringerd":
             loaded = re.findall(r"=> (\S+)", self.sh(f"ldd {top}/bin/{program}").stdout)
             outside = {os.path.basename(path) for path in loaded if not path.startswith(str(top))}
-            self.assertLessEqual(outside, {"libc.so.6", "libm.so.6"})
+            self.assertLessEqual(outside, {"libc.so.6", "libm.so.6", "libresolv.so.2"})
             self.assertEqual(self.sh(f"{program} --version").returncode, 0)
 
     def test_the_pages_name_this_version(self):

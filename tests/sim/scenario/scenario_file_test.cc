@@ -9,6 +9,7 @@
 #include "sim/scenario/file/scenario_folder.h"
 #include "sim/scenario/names.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
+#include "tests/engine/posix/temporary_folder.h"
 #include "tests/sim/scenario/testing.h"
 
 namespace wringer::sim {
@@ -120,7 +121,8 @@ TEST(ListScenarios, ListsByPathAndSaysWhichDoNotParse) {
   for (std::size_t i = 1; i < good->size(); ++i) {
     EXPECT_LT((*good)[i - 1].path, (*good)[i].path);
   }
-  const std::string broken = testing::TempDir() + "broken.toml";
+  const TemporaryFolder directory;
+  const std::string broken = directory.path() + "/broken.toml";
   WriteText(broken, "format = 1\nnmae = \"x\"\n");
   const auto bad = ListScenarios(broken);
   ASSERT_TRUE(bad.ok());

@@ -683,6 +683,7 @@ TEST(Limits, AFinishedCommandStartsNoOtherWhileTheClientReadsNothing) {
   client.reads = true;
   client.connection.OnRead();
   EXPECT_EQ(client.cluster.waiting(), 1u);
+  client.cluster.Step();  // a task is freed when its operation completes
 }
 
 TEST(Limits, ATransactionWithRenameCountsWhatSetrangeFills) {
