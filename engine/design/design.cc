@@ -197,7 +197,7 @@ const Table& RaftTable() {
   static const Table kTable = Section<S>(
       "Options of Raft.",
       {Value<DurationRangeCodec, &S::election>(
-           "election", "election timeout, drawn anew each time")
+           "election", "election timeout, chosen at random each time")
            .AtLeast(1),
        Value<DurationCodec, &S::heartbeat>(
            "heartbeat", "pause between the leader's heartbeats")

@@ -259,7 +259,7 @@ int MainOfOneSystem(int argc, char** argv) {
         "To get started:\n  ", sim::ProgramName(),
         " sweep --swarm --seeds 1..300\n\n", "To run a server for real:\n  ",
         sim::ProgramName(),
-        " serve n1 FOLDER ADDRESS-OF-n1 ADDRESS-OF-n2 ... [--client]"));
+        " serve n1 DIR ADDRESS-OF-n1 ADDRESS-OF-n2 ... [--client]"));
   };
   return Main(argc, argv, extras);
 }

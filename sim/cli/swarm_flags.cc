@@ -45,7 +45,7 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
     Err(absl::StrCat(
         "warning: `--set ", setting,
         "` does not apply to this run: the swarm changed it to fit "
-        "the drawn design\n"));
+        "the generated design\n"));
   }
   return run;
 }

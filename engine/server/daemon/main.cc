@@ -92,7 +92,7 @@ absl::StatusOr<std::string> ReadText(const std::string& path) {
 constexpr char kReplaceFolder[] =
     "move the directory to OLD and run `wringer deploy up`, or `wringerd "
     "format "
-    "--data FOLDER --node NUMBER --like OLD --config OLD/node.toml --lost`. "
+    "--data DIR --node NUMBER --like OLD --config OLD/node.toml --lost`. "
     "The node then copies the data from the others";
 
 // Reads the options in a file. An error message includes the location.
@@ -213,9 +213,9 @@ absl::Status Create(const CommandLine& line) {
 void Greet(const Identity& identity, const NodeFile& options,
            std::size_t nodes) {
   std::fprintf(stderr,
-               "wringerd %s (g++ %s)   node %s   cluster 0x%016llx   %s, %zu "
+               "wringerd %s   node %s   cluster 0x%016llx   %s, %zu "
                "node%s, %s, %s sync\n",
-               WR_VERSION, __VERSION__, NodeName(identity.node).c_str(),
+               WR_VERSION, NodeName(identity.node).c_str(),
                static_cast<unsigned long long>(identity.cluster),
                options.model().c_str(), nodes, nodes == 1 ? "" : "s",
                options.storage.engine.c_str(),

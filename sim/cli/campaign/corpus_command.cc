@@ -409,7 +409,7 @@ int CorpusTool(const CommonOptions& common, const CorpusOptions& options) {
   if (options.verb == "add") return Add(common, options);
   if (!options.files.empty() || options.seed) {
     return Complain("only `corpus add` takes files and --seed",
-                    "name the corpus with --dir FOLDER and --seeds-file FILE");
+                    "name the corpus with --dir DIR and --seeds-file FILE");
   }
   if (options.verb == "list") return List(common, options);
   if (options.verb == "verify") return Verify(common, options);

@@ -358,7 +358,7 @@ std::vector<std::string> NotTested(const sim::SweepOutcome& o) {
         absl::StrCat("`--set ", setting, "` held in ", o.sampled - changed,
                      " of ", o.sampled < o.tally->runs ? "the first " : "",
                      sim::Plural(o.sampled, "run"),
-                     "; the swarm changed it to fit the drawn design"));
+                     "; the swarm changed it to fit the generated design"));
   }
   return texts;
 }

@@ -20,7 +20,7 @@ namespace wringer::sim {
 namespace {
 
 constexpr char kServeUsage[] =
-    "serve NODE FOLDER ADDRESS... [--client], with the address of each server: "
+    "serve NODE DIR ADDRESS... [--client], with the address of each server: "
     "serve n1 data1 127.0.0.1:7001 127.0.0.1:7002";
 
 class RealHost final : public NodeHost {
