@@ -119,7 +119,6 @@ endif()
 wringer_wasi_library(wasi_zstd zstd-* zstd.c)
 # With its forced inlining, zstd would be more than a quarter of the program.
 target_compile_definitions(wasi_zstd PRIVATE __EMSCRIPTEN__ ZSTD_NO_INLINE)
-target_compile_options(wasi_zstd PRIVATE -Oz)
 add_library(PkgConfig::zstd ALIAS wasi_zstd)
 
 # Headers alone.

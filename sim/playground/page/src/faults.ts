@@ -81,7 +81,7 @@ export const kFaults: Record<string, FaultKind> = {
     now: (who) => `${who} gets the disk of another node`,
   },
   slow: {
-    menu: 'make its disk 10 times slower', short: 'slow disk', for: 1000, toml: ofNode('slow-disk', 'factor = 10'),
+    menu: 'make its disk 20 times slower', short: 'slow disk', for: 1000, toml: ofNode('slow-disk', 'factor = 20'),
     now: (who) => `the disk of ${who} becomes slow`,
   },
   full: {

@@ -208,7 +208,7 @@ export function answerOf(scene: Scene, design: Design): Answer {
     const links = design.faults.every((fault) => fault.kind === 'link');
     const because = idle && links ? 'No message was sent on this link: copies come from the leader.'
       : idle ? 'The fault met nothing that the nodes used. It may when a node starts again: break it twice.'
-      : broken ? `And nobody noticed the fault: a write still takes ${short(costs.write)}.`
+      : broken ? `Writes never paused for more than ${short(costs.gap)}, and a typical one takes ${short(costs.write)}.`
       : `Nothing is broken yet. A write takes ${short(costs.write)}.`;
     return { bad: '', rest, because };
   }
